@@ -141,7 +141,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         Running.OnSnapshot(result, Now);
 
         // What it does not take over it has not promised anything about.
-        if (result is SnapshotResult.Received received && Running.Raft.Snapshot == received.Snapshot) Home.Checker.OnSnapshot(Position, Id, received.Snapshot, isOwn: false);
+        if (result is SnapshotResult.Received received && Running.Raft.Snapshot == received.Snapshot)
+            Home.Checker.OnSnapshot(Position, Id, received.Snapshot, isOwn: false);
         if (Running.AppliedIndex != applied && !HasGoneWrong) Home.Reads.OnRestored(Id, View());
         if (Running.AppliedIndex != applied) _world.OnMoment(this, Moment.Restored);
         OnInput();

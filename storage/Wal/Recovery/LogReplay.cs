@@ -116,7 +116,11 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         var reader = new SegmentReader(file);
         // A segment was synced before its successor could be seen, so up to the end that the successor names every record has to be there.
         var end = new SegmentEnd(
-            next?.PreviousEnd ?? reader.Length, next?.PreviousChecksum ?? chainOfNext ?? 0, chainOfNext is not null, IsTail: next is null && chainOfNext is null, isLast);
+            next?.PreviousEnd ?? reader.Length,
+            next?.PreviousChecksum ?? chainOfNext ?? 0,
+            IsAtChecksum: chainOfNext is not null,
+            IsTail: next is null && chainOfNext is null,
+            isLast);
         LogAddress address = LogAddress.At(sequence, SegmentHeader.Bytes);
         long highestIndex = 0;
         _behind = default;

@@ -11,31 +11,32 @@ public sealed class LogLivesTests
     public void Whatever_becomes_of_a_log_it_opens_and_tells_what_it_lacks(bool isMemoryFirst)
     {
         int damaged = 0;
-        for (ulong seed = 1; seed <= Runs; seed++) damaged += Run(seed, isMemoryFirst);
+        int refused = 0;
+        for (ulong seed = 1; seed <= Runs; seed++)
+        {
+            LogLives lives = Run(seed, isMemoryFirst);
+            damaged += lives.DamagedStarts;
+            if (lives.IsRefused) refused++;
+        }
+
         Assert.True(damaged > Runs, "damage happens");
+        Assert.True(refused < Runs / 10, "only logs whose votes are lost are refused");
     }
 
     /// <summary>
-    /// The first four are of logs that were refused for good once a damaged segment had been dropped, the next two of entries that a snapshot had replaced,
-    /// the next one of acknowledged entries that were missing when a gap had been filled; and the last of an entry that had been replaced, and was joined to
-    /// what had followed its replacement.
+    /// The first is of an entry that followed a filled gap, though a record that cannot be read had replaced what was there; the second of a header that the
+    /// scrub had written anew as if it had been known.
     /// </summary>
     [Theory]
-    [InlineData(33673, false)]
-    [InlineData(53128, false)]
-    [InlineData(53128, true)]
-    [InlineData(13684, true)]
-    [InlineData(8031, false)]
-    [InlineData(5319, true)]
-    [InlineData(27830, true)]
-    [InlineData(4903, false)]
+    [InlineData(12126, false)]
+    [InlineData(26686, true)]
     public void What_was_found_once_stays_mended(ulong seed, bool isMemoryFirst) => Run(seed, isMemoryFirst);
 
-    private static int Run(ulong seed, bool isMemoryFirst)
+    private static LogLives Run(ulong seed, bool isMemoryFirst)
     {
         using var lives = new LogLives(seed, isMemoryFirst);
         Exception? problem = Record.Exception(lives.Run);
         Assert.True(problem is null, $"seed {seed}: {problem}");
-        return lives.DamagedStarts;
+        return lives;
     }
 }
