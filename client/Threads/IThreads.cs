@@ -17,11 +17,11 @@ internal interface IThreads
     /// <inheritdoc cref="Enter"/>
     static abstract void Exit(object gate);
 
-    /// <summary>Lets go of the gate until another thread pulses it, at most that long.</summary>
-    static abstract void Wait(object gate, TimeSpan time);
+    /// <summary>Waits until the signal is set, at most that long, and resets it.</summary>
+    static abstract void Wait(AutoResetEvent signal, TimeSpan time);
 
-    /// <summary>Wakes all that wait at the gate.</summary>
-    static abstract void PulseAll(object gate);
+    /// <summary>Sets the signal.</summary>
+    static abstract void Set(AutoResetEvent signal);
 
     /// <summary>Has a cancellation call back, on the thread that cancels.</summary>
     static abstract CancellationTokenRegistration Register(Action<object?> callback, object state, CancellationToken cancellation);
@@ -44,9 +44,9 @@ internal readonly struct RealThreads : IThreads
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Exit(object gate) => Monitor.Exit(gate);
 
-    public static void Wait(object gate, TimeSpan time) => Monitor.Wait(gate, time);
+    public static void Wait(AutoResetEvent signal, TimeSpan time) => signal.WaitOne(time);
 
-    public static void PulseAll(object gate) => Monitor.PulseAll(gate);
+    public static void Set(AutoResetEvent signal) => signal.Set();
 
     public static CancellationTokenRegistration Register(Action<object?> callback, object state, CancellationToken cancellation) =>
         cancellation.UnsafeRegister(callback, state);

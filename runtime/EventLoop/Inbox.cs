@@ -14,7 +14,6 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
     private readonly Queue<InboxItem> _items = new();
     private TaskCompletionSource? _room;
     private long _frameBytes;
-    private bool _consumerWaits;
     private bool _isClosed;
 
     /// <summary>Takes an item unless the inbox is full or closed.</summary>
@@ -59,13 +58,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
         int count = 0;
         using (_gate.Hold())
         {
-            if (_items.Count == 0 && wait > TimeSpan.Zero && !_isClosed)
-            {
-                _consumerWaits = true;
-                _gate.Wait(wait);
-                _consumerWaits = false;
-            }
-
+            if (_items.Count == 0 && wait > TimeSpan.Zero && !_isClosed) _gate.Wait(wait);
             while (count < output.Length && _items.TryDequeue(out InboxItem item))
             {
                 _frameBytes -= item.FrameBytesHeld;
@@ -89,7 +82,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
             _isClosed = true;
             room = _room;
             _room = null;
-            _gate.PulseAll();
+            _gate.Wake();
         }
 
         room?.SetResult();
@@ -99,6 +92,6 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
     {
         _items.Enqueue(item);
         _frameBytes += item.FrameBytesHeld;
-        if (_consumerWaits) _gate.PulseAll();
+        _gate.Wake();
     }
 }

@@ -149,7 +149,11 @@ public sealed partial class NodeLoop : IPassPort
 
             try
             {
-                result.SetResult(function(node, now));
+                T answer = function(node, now);
+
+                // What the caller reads from the counters next is no older than this answer.
+                Counters.Update(node);
+                result.SetResult(answer);
             }
             catch (Exception error)
             {

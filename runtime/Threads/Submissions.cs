@@ -24,7 +24,7 @@ internal sealed class Submissions<TWork, TThreads>
         {
             if (_isStopping) return;
             _submitted.Add(work);
-            _gate.PulseAll();
+            _gate.Wake();
         }
     }
 
@@ -34,7 +34,7 @@ internal sealed class Submissions<TWork, TThreads>
         using (_gate.Hold())
         {
             _isStopping = true;
-            _gate.PulseAll();
+            _gate.Wake();
         }
     }
 

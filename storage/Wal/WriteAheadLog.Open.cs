@@ -55,7 +55,8 @@ public sealed partial class WriteAheadLog
         LogPosition last = replay.Entries.IsEmpty ? LogPosition.Origin : replay.Entries[^1].Position;
         _isUsable = true;
         bool isVoteNews = !replay.IsHardStateCertain || hardState != replay.HardState;
-        bool isNews = life != replay.Life || replay.IsDamaged != isMissed || replay.CoveredBefore > 0 || replay.IsTailLost || replay.Lost.Count + replay.LostHeaders.Count > 0;
+        bool isNews = life != replay.Life || replay.IsDamaged != isMissed || replay.CoveredBefore > 0 || replay.IsTailLost
+            || replay.Lost.Count + replay.LostHeaders.Count > 0;
         long firstSegment = replay.Segments[0].Sequence > replay.FirstNeeded ? replay.Segments[0].Sequence : 0;
 
         // What is behind the damage counts for nothing any more. That has to be written down, for the damaged segment may go first (seed 584).

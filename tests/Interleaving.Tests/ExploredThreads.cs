@@ -7,6 +7,7 @@ namespace DEngine.Interleaving.Tests;
 internal readonly struct ExploredThreads : IThreads
 {
     private static readonly ConditionalWeakTable<object, GateState> Gates = [];
+    private static readonly ConditionalWeakTable<AutoResetEvent, StrongBox<bool>> Signals = [];
 
     public static void Step(string at = "") => ThreadSet.Step(at);
 
@@ -33,16 +34,18 @@ internal readonly struct ExploredThreads : IThreads
 
     public static void Exit(object gate) => Gates.GetOrCreateValue(gate).IsHeld = false;
 
-    public static void Wait(object gate, TimeSpan time)
+    public static void Wait(AutoResetEvent signal, TimeSpan time)
     {
-        GateState state = Gates.GetOrCreateValue(gate);
-        int pulses = state.Pulses;
-        state.IsHeld = false;
-        ThreadSet.Step("wait", () => !state.IsHeld && state.Pulses != pulses);
-        state.IsHeld = true;
+        StrongBox<bool> isSet = Signals.GetOrCreateValue(signal);
+        ThreadSet.Step("wait", () => isSet.Value);
+        isSet.Value = false;
     }
 
-    public static void PulseAll(object gate) => Gates.GetOrCreateValue(gate).Pulses++;
+    public static void Set(AutoResetEvent signal)
+    {
+        ThreadSet.Step("wake");
+        Signals.GetOrCreateValue(signal).Value = true;
+    }
 
     public static CancellationTokenRegistration Register(Action<object?> callback, object state, CancellationToken cancellation)
     {
@@ -64,8 +67,6 @@ internal readonly struct ExploredThreads : IThreads
     private sealed class GateState
     {
         public bool IsHeld { get; set; }
-
-        public int Pulses { get; set; }
     }
 
     private sealed class Callback(Action<object?> callback, object state)

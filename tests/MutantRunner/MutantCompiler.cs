@@ -44,7 +44,7 @@ internal sealed class MutantCompiler
 
             string arguments = Path.Combine(directory, project.FileName + ".rsp");
             File.WriteAllLines(arguments, project.ArgumentsFor(directory, sources, references));
-            (int? code, string output) = Tool.Run("dotnet", ["exec", _compiler, "/nologo", "/noconfig", $"@{arguments}"], project.Directory, Limit);
+            (int? code, string output) = Tool.Run("dotnet", ["exec", _compiler, "/shared", "/nologo", "/noconfig", $"@{arguments}"], project.Directory, Limit);
             if (code != 0) return ([], output.Split('\n').FirstOrDefault(line => line.Contains("error ", StringComparison.Ordinal)) ?? output);
             assemblies.Add(Path.Combine(directory, project.FileName));
             string reference = Path.Combine(directory, "ref", project.FileName);

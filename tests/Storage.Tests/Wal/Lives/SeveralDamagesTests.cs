@@ -172,7 +172,8 @@ public sealed class SeveralDamagesTests
         using SimulatedDisk copy = disk.Copy();
         copy.ProcessCrash();
         long offset = 0;
-        LogInspection.Read(copy, (in LoggedRecord record) => offset = record.File == file && record.IsEntry && record.Position == entry ? record.Offset : offset);
+        LogInspection.Read(copy, (in LoggedRecord record) =>
+            offset = record.File == file && record.IsEntry && record.Position == entry ? record.Offset : offset);
         Assert.NotEqual(0, offset);
         disk.Poke(file, offset + 4, Garbage);
     }
