@@ -16,6 +16,15 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
     private long _frameBytes;
     private bool _isClosed;
 
+    /// <summary>Whether nothing waits at this moment.</summary>
+    public bool IsEmpty
+    {
+        get
+        {
+            using (_gate.Hold()) return _items.Count == 0;
+        }
+    }
+
     /// <summary>Takes an item unless the inbox is full or closed.</summary>
     public PostResult TryPost(in InboxItem item)
     {

@@ -22,6 +22,8 @@ namespace DEngine.Runtime.EventLoop;
 /// </summary>
 public sealed partial class NodeLoop : IPassPort
 {
+    private const int ManyCallers = 8;
+
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
 
     private readonly NodeLoopOptions _options;
@@ -44,6 +46,7 @@ public sealed partial class NodeLoop : IPassPort
     private DirectoryStamp _directory;
     private volatile bool _refusing;
     private volatile bool _endRequested;
+    private bool _hasManyCallers;
     private int _failed;
     private int _arrivals;
     private int _stepped;
@@ -207,13 +210,20 @@ public sealed partial class NodeLoop : IPassPort
         _ended.SetResult();
     }
 
-    void IPassPort.TakeArrivals() => _arrivals = _inbox.Take(_items, TimeToWait(_node.NextDeadline));
+    void IPassPort.TakeArrivals()
+    {
+        // Where processors are few, many callers run first: else the first of their next requests would wake the loop for a pass of its own. A single
+        // caller gains nothing, and would wait for a whole time slice of another program.
+        if (_hasManyCallers && _inbox.IsEmpty) Thread.Yield();
+        _arrivals = _inbox.Take(_items, TimeToWait(_node.NextDeadline));
+    }
 
     void IPassPort.StepArrivals(TimeSpan now)
     {
         // Counted before it is handled: if one throws, the node may have taken it already, and not those behind it.
         for (_stepped = 0; _stepped < _arrivals;) Handle(_items[_stepped++], now);
         Array.Clear(_items, 0, _arrivals);
+        _hasManyCallers = _replies.Count >= ManyCallers;
     }
 
     void IPassPort.FlushLinks() => _network.Flush();
