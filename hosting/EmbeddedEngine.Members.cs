@@ -1,13 +1,55 @@
-using DEngine.Configuration;
 using DEngine.Core.Members;
+using DEngine.Core.Orders;
 using DEngine.Engine;
+using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine;
 
 public sealed partial class EmbeddedEngine
 {
-    private static readonly TimeSpan ReplacementPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan OrderPause = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>
+    /// Adds a running node as a learner, or gives a member that has moved its new address. A node whose own configuration lists it as a learner needs this only
+    /// after it was removed. Any node takes this order and those below, and each may be repeated.
+    /// </summary>
+    /// <param name="node">Its number, 1 and up.</param>
+    /// <param name="address">HOST:PORT as in the node's own configuration; null: the address that it has told the leader.</param>
+    /// <param name="cancellationToken">Stops the waiting, not the order.</param>
+    /// <returns>False: it was so already.</returns>
+    /// <exception cref="InvalidRequestException">Refused, or not possible in time. Nothing was changed; the message says what to do.</exception>
+    /// <exception cref="NoLeaderException">No leader answered within <see cref="EngineServices.RequestTimeout"/>. Nothing was changed.</exception>
+    /// <exception cref="NotReadyException">This node has stopped.</exception>
+    /// <exception cref="UnknownOutcomeException">It may have been done, or may still be. Ask again.</exception>
+    public Task<bool> JoinMemberAsync(uint node, string? address = null, CancellationToken cancellationToken = default)
+    {
+        string? known = address is null ? null : EngineSettings.ToAddress(address) ?? throw new InvalidRequestException("An address is HOST:PORT.");
+        return OrderAsync(MemberOrder.Join(new NodeId(node), known), cancellationToken);
+    }
+
+    /// <summary>Makes a learner that has caught up a voter.</summary>
+    /// <inheritdoc cref="JoinMemberAsync"/>
+    public Task<bool> PromoteMemberAsync(uint node, CancellationToken cancellationToken = default) => ChangeMembersAsync([node], [], cancellationToken);
+
+    /// <summary>Removes a member, which stays out until <see cref="JoinMemberAsync"/>. A leader hands over first.</summary>
+    /// <inheritdoc cref="JoinMemberAsync"/>
+    public Task<bool> RemoveMemberAsync(uint node, CancellationToken cancellationToken = default) => ChangeMembersAsync([], [node], cancellationToken);
+
+    /// <summary>Promotes and removes several nodes in one change: all of it, or nothing.</summary>
+    /// <param name="promote">Learners, 16 at most.</param>
+    /// <param name="remove">Members, 16 at most.</param>
+    /// <param name="cancellationToken">Stops the waiting, not the order.</param>
+    /// <inheritdoc cref="JoinMemberAsync"/>
+    public Task<bool> ChangeMembersAsync(IEnumerable<uint> promote, IEnumerable<uint> remove, CancellationToken cancellationToken = default) =>
+        OrderAsync(MemberOrder.Change(promote.Select(node => new NodeId(node)), remove.Select(node => new NodeId(node))), cancellationToken);
+
+    /// <summary>Has the leader hand leadership over, and waits until that has happened.</summary>
+    /// <param name="target">A voter; null for the one that is furthest along among those that answer.</param>
+    /// <param name="cancellationToken">Stops the waiting, not the order.</param>
+    /// <inheritdoc cref="JoinMemberAsync"/>
+    public Task<bool> TransferLeadershipAsync(uint? target = null, CancellationToken cancellationToken = default) =>
+        OrderAsync(target is { } node ? MemberOrder.Transfer(new NodeId(node)) : MemberOrder.StepDown(default), cancellationToken);
 
     /// <summary>
     /// An operator's order for when the data directory of a voter was wiped or swapped for good: the member that the cluster knew is removed, and the node that
@@ -26,8 +68,8 @@ public sealed partial class EmbeddedEngine
     /// </exception>
     public async Task ReplaceMemberAsync(uint node, CancellationToken cancellation = default)
     {
-        ClusterMember? listed = _options.Cluster.InitialCluster.FirstOrDefault(member => member.Id == node);
-        var replacement = new Replacement(new NodeId(node), listed is not null, becomesVoter: listed is not { Role: MemberRole.Learner });
+        Replacement replacement = await AskLoopAsync(loop => loop.CallAsync((running, _) => Replacement.Of(new NodeId(node), running.Raft)), cancellation)
+            .ConfigureAwait(false);
         TimeSpan deadline = _clock.Now + _services.RequestTimeout;
         int voters = 0;
         ReplacementStep step = default;
@@ -35,7 +77,7 @@ public sealed partial class EmbeddedEngine
         {
             for (bool isFirst = true; step.Stage != ReplacementStage.Done; isFirst = false)
             {
-                if (!isFirst) await Task.Delay(ReplacementPause, cancellation).ConfigureAwait(false);
+                if (!isFirst) await Task.Delay(OrderPause, cancellation).ConfigureAwait(false);
                 (step, voters) = await AskLoopAsync(
                     loop => loop.CallAsync((running, now) => (running.Advance(replacement, now), running.Raft.Membership.Voters.Length)), cancellation)
                     .ConfigureAwait(false);
@@ -48,6 +90,37 @@ public sealed partial class EmbeddedEngine
         {
             if (replacement.HasBegun && step.Stage != ReplacementStage.Done)
                 EngineLog.ReplacementLeft(_log, NodeId, node, ReplacementText.WaitOf(step.Reason), voters);
+        }
+    }
+
+    private async Task<bool> OrderAsync(MemberOrder order, CancellationToken cancellationToken)
+    {
+        if (!order.IsWellFormed) throw new InvalidRequestException($"Name 1 to {MemberOrder.NodesMax} nodes, each once, by numbers from 1 on.");
+        cancellationToken.ThrowIfCancellationRequested();
+        PendingOrder pending = await AskLoopAsync(
+            loop => loop.CallAsync((running, now) => running.SubmitOrder(order, now + _services.RequestTimeout)), cancellationToken).ConfigureAwait(false);
+        (OrderAnswer answer, bool mayHaveActed) = await ResultAsync(pending, cancellationToken).ConfigureAwait(false);
+        if (answer.Status == OrderStatus.Done) return mayHaveActed;
+        string reason = OrderText.Of(order, answer);
+        if (mayHaveActed) throw new UnknownOutcomeException($"{reason} The order may have been carried out, or may still be: give it again.");
+        throw answer.Status is OrderStatus.NoLeader or OrderStatus.Confirming
+            ? new NoLeaderException($"{reason} Nothing was changed.", null)
+            : new InvalidRequestException($"{reason} Nothing was changed.");
+    }
+
+    private async Task<OrderResult> ResultAsync(PendingOrder pending, CancellationToken cancellationToken)
+    {
+        try
+        {
+            while (true)
+            {
+                await Task.Delay(OrderPause, cancellationToken).ConfigureAwait(false);
+                if (await _loop.CallAsync((_, _) => pending.Result).ConfigureAwait(false) is { } result) return result;
+            }
+        }
+        catch (ObjectDisposedException)
+        {
+            throw new UnknownOutcomeException("This node has stopped. The order may have been carried out: give it again at another node.");
         }
     }
 

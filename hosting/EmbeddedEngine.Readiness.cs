@@ -74,6 +74,6 @@ public sealed partial class EmbeddedEngine
             if (_observer.RefusalOf(member.Id) is { } refusal) return $"Node {member.Id} refuses this node: {refusal}.";
         }
 
-        return null;
+        return _membersLog.WhyNotJoined;
     }
 }

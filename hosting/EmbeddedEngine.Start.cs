@@ -37,10 +37,11 @@ public sealed partial class EmbeddedEngine
 
         TransportOptions transport = EngineSettings.ToTransport(options);
         HandshakeIdentity identity = EngineSettings.ToIdentity(options, transport);
-        var observer = _observer = new EngineObserver(NodeId, loggers, _leaders, Metrics, DataDirectory);
-        _network = new PeerNetwork(identity, EngineSettings.ToPeers(options), transport, observer, OnFatal, (peer, said) => _loop!.PostGreeting(peer, said));
-        NodeStart start = storage.Recovery.Begin(
-            identity.Node, EngineSettings.ToInitialMembers(options), EngineSettings.ToNode(options), storage.StateMachine, storage.Life.Stamp);
+        Membership listed = EngineSettings.ToInitialMembers(options);
+        _membersLog = new MembersLog(identity.Node, storage.Life.Directory, listed, storage.Recovery.Members, loggers);
+        var observer = _observer = new EngineObserver(NodeId, loggers, _leaders, Metrics, _membersLog, DataDirectory);
+        _network = new PeerNetwork(identity, transport, observer, OnFatal, (peer, said) => _loop!.PostGreeting(peer, said));
+        NodeStart start = storage.Recovery.Begin(identity.Node, listed, EngineSettings.ToNode(options), storage.StateMachine, storage.Life.Stamp);
         var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, Metrics.RecordSync, OnScrubbed, SetDirectory);
         _loop = new NodeLoop(start, ports, EngineSettings.ToLoop(options) with { HandOverTimeout = services.HandOverTimeout }, RandomSeed());
 
@@ -49,7 +50,7 @@ public sealed partial class EmbeddedEngine
         _client = new EngineClient(_loop, storage.Reader, requests, _clock, services.RequestTimeout, ConsistencyOf, () => Leader, _condition, Metrics);
         _port = new TcpPort(listener, new TcpPortServices
         {
-            Identity = identity,
+            Identity = identity with { ConnectedAs = _network.ConnectedAs },
             Clients = new ClientServices(_loop, storage.Reader, requests.MayPropose, asked => ConsistencyOf(asked)),
             Observer = observer,
             OnFatal = OnFatal,
@@ -57,7 +58,7 @@ public sealed partial class EmbeddedEngine
             HttpConnections = services.HttpConnections,
         }, transport);
         SetDirectory(_loop.Directory);
-        Metrics.Attach(_loop, () => EngineSettings.ToPeers(options).Sum(peer => _network.DroppedFrames(peer.Id)), () => _port.Connections);
+        Metrics.Attach(_loop, () => _network.DroppedFrames, () => _port.Connections);
     }
 
     /// <summary>Starts a node as a file, overridden by environment variables (DENGINE__CLUSTER__NODE_ID=2), says.</summary>
@@ -162,20 +163,12 @@ public sealed partial class EmbeddedEngine
         Metrics.OnOpened(recovery.Storage);
         if (recovery.Storage.IsNew && recovery.Snapshot.IsNone) EngineLog.NewNode(_log, NodeId);
         else EngineLog.Recovered(_log, NodeId, recovery.HardState.Term, last.Term, last.Index, recovery.Snapshot.Last.Index, recovery.Storage.TornBytes);
-        if (recovery.Members is { } members) TellIfOthersAreListed(members);
+        if (recovery.Members is { } members) _membersLog.CompareWithFile(members);
         _dispatching = VitalTask.RunAsync(DispatchLeaderChangesAsync, OnFatal);
         _watching = VitalTask.RunAsync(WatchDirectoryAsync, OnFatal);
-        _loop.Start();
         _network.Start();
+        _loop.Start();
         _port.Start();
-    }
-
-    /// <summary>The members are those that the log names, whatever the file lists; a warning says when the two differ.</summary>
-    private void TellIfOthersAreListed(Membership members)
-    {
-        uint[] listed = [.. _options.Cluster.InitialCluster.Select(member => member.Id).Order()];
-        uint[] known = [.. members.Members.ToArray().Select(member => member.Id.Value)];
-        if (!listed.AsSpan().SequenceEqual(known)) EngineLog.OthersListed(_log, NodeId, string.Join(", ", listed), string.Join(", ", known));
     }
 
     private string DataDirectory => EngineStorage.DirectoryOf(_options);
@@ -183,7 +176,7 @@ public sealed partial class EmbeddedEngine
     private string AddressOf(NodeId id)
     {
         if (id.Value == NodeId && _options.Cluster.AdvertiseAddress is { } advertised) return advertised;
-        return _options.Cluster.InitialCluster.FirstOrDefault(member => member.Id == id.Value)?.Address ?? "";
+        return _network.AddressOf(id) ?? _options.Cluster.InitialCluster.FirstOrDefault(member => member.Id == id.Value)?.Address ?? "";
     }
 
     private ReadConsistency ConsistencyOf(ReadConsistency? asked)

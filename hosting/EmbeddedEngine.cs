@@ -1,5 +1,6 @@
 using DEngine.Configuration;
 using DEngine.Core.Identity;
+using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.Recovery;
@@ -27,6 +28,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     private readonly MonotonicClock _clock = new();
     private readonly LeaderBoard _leaders;
     private readonly EngineObserver _observer;
+    private readonly MembersLog _membersLog;
     private readonly EngineClient _client;
     private readonly NodeCondition _condition;
     private readonly NodeLoop _loop;
@@ -68,30 +70,6 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <summary>The node and its cluster as it sees them now.</summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<EngineStatus> GetStatusAsync(CancellationToken cancellation = default) => AskLoopAsync(loop => loop.CallAsync(CreateStatus), cancellation);
-
-    /// <summary>Hands leadership from this node to another, and waits until that has happened.</summary>
-    /// <param name="target">A voter; null for the one that is furthest along among those that can be reached.</param>
-    /// <param name="cancellation">Stops the waiting.</param>
-    /// <exception cref="InvalidRequestException">This node does not lead, a transfer is under way, or there is no such voter.</exception>
-    /// <exception cref="NotReadyException">The node has stopped.</exception>
-    /// <exception cref="UnknownOutcomeException">The target did not take over in time; this node leads on unless it was replaced meanwhile.</exception>
-    public async Task TransferLeadershipAsync(uint? target = null, CancellationToken cancellation = default)
-    {
-        bool begun = await AskLoopAsync(loop => loop.TransferLeadershipAsync(new NodeId(target ?? 0)), cancellation).ConfigureAwait(false);
-        if (!begun)
-        {
-            throw new InvalidRequestException(target is null
-                ? $"Node {NodeId} cannot hand leadership over: it does not lead, a transfer is under way, or there is no other voter."
-                : $"Node {NodeId} cannot hand leadership to node {target}: it does not lead, a transfer is under way, or {target} is no other voter.");
-        }
-
-        TimeSpan deadline = _clock.Now + (2 * TimeSpan.FromMilliseconds(_options.Election.ElectionTimeoutMaxMs));
-        while (Leader is not { } leader || leader.NodeId == NodeId)
-        {
-            if (_clock.Now >= deadline) throw new UnknownOutcomeException("No other node took over in time.");
-            await Task.Delay(TimeSpan.FromMilliseconds(5), cancellation).ConfigureAwait(false);
-        }
-    }
 
     /// <summary>
     /// An operator's order for when a majority of the voters lacks what it acknowledged and not all of them can be brought back: this node goes on with what
@@ -191,14 +169,14 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
                 _ => throw new InvariantViolationException($"unknown reason {raft.Recovery}"),
             },
             MissingMembers = [.. raft.MissingMembers.Select(member => member.Value)],
-            Members = [.. _options.Cluster.InitialCluster.OrderBy(member => member.Id).Select(member => CreateMember(member, node, now))],
+            Members = [.. raft.Membership.Members.ToArray().Select(member => CreateMember(member, node, now))],
         };
     }
 
-    private EngineMember CreateMember(ClusterMember member, Node node, TimeSpan now)
+    private EngineMember CreateMember(Member member, Node node, TimeSpan now)
     {
         RaftNode raft = node.Raft;
-        var id = new NodeId(member.Id);
+        NodeId id = member.Id;
         bool isSelf = id == raft.Id;
         PeerProgress? progress = null;
         if (raft.IsLeader)
@@ -218,16 +196,10 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
         long? match = isSelf ? raft.DurableIndex : progress?.Match;
         return new EngineMember
         {
-            Id = member.Id,
-            Address = member.Address,
-            Role = id == raft.Leader ? "leader" : !isHeard ? "unknown" : member.Role == MemberRole.Learner ? "learner" : "follower",
-            Status = member.Role == MemberRole.Voter ? StatusOfVoter(raft, id, progress) : member.Status switch
-            {
-                MemberStatus.ReadOnly => "read_only",
-                MemberStatus.Promotable => "promotable",
-                MemberStatus.Active => "active",
-                _ => throw new InvariantViolationException($"unknown status {member.Status}"),
-            },
+            Id = id.Value,
+            Address = member.Address ?? AddressOf(id),
+            Role = id == raft.Leader ? "leader" : !isHeard ? "unknown" : member.Role == MembershipRole.Learner ? "learner" : "follower",
+            Status = progress is { IsReplaced: true } ? "replaced" : StatusOf(member),
             MatchIndex = match,
             Lag = raft.IsLeader && match is { } known ? raft.Log.LastIndex - known : null,
             Digest = hasDigest ? digest : null,
@@ -235,7 +207,9 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
         };
     }
 
-    /// <summary>A voter of the configuration file may have lost its vote: by another directory, or by a replacement that is not over.</summary>
-    private static string StatusOfVoter(RaftNode raft, NodeId id, PeerProgress? progress) =>
-        progress is { IsReplaced: true } ? "replaced" : raft.Membership.IsVoter(id) ? "active" : "no_vote";
+    private static string StatusOf(in Member member) =>
+        member.Role != MembershipRole.Learner ? "active"
+        : member.Attributes.HasFlag(MemberAttributes.ReadOnly) ? "read_only"
+        : member.Attributes.HasFlag(MemberAttributes.Promotable) ? "promotable"
+        : "no_vote";
 }

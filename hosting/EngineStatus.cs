@@ -96,8 +96,8 @@ public sealed record EngineMember
     public required string Role { get; init; }
 
     /// <summary>
-    /// "active", "promotable" or "read_only". Of a voter also "replaced", when it runs on another directory than the members know, which only the leader
-    /// knows; and "no_vote", when its replacement is not over. Either way <see cref="EmbeddedEngine.ReplaceMemberAsync"/> goes on.
+    /// Of a voter "active". Of a learner "promotable", "read_only", or "no_vote" when it waits for an operator or its replacement is not over. "replaced": it
+    /// runs on another directory than the members know, which only the leader knows (<see cref="EmbeddedEngine.ReplaceMemberAsync"/>).
     /// </summary>
     public required string Status { get; init; }
 

@@ -273,8 +273,8 @@ public sealed class TcpPort : IAsyncDisposable
             $"{Sender(hello)} asks for cluster \"{hello?.ClusterId}\", this node belongs to \"{_identity.ClusterId}\"; compare cluster_id",
         HandshakeStatus.WrongNode =>
             $"{Sender(hello)} asks for node {hello?.Target.Value}, this is node {_identity.Node.Value}; compare the addresses in initial_cluster",
-        HandshakeStatus.UnknownPeer =>
-            $"it says it is node {hello?.Sender.Value}, which is no other member of this cluster; compare initial_cluster",
+        HandshakeStatus.NumberTaken =>
+            $"it says it is node {hello?.Sender.Value}, and another node runs under that number; give the new one a node_id of its own",
         HandshakeStatus.OtherHistory =>
             $"{Sender(hello)} has a log of another history ({hello?.Directory.History}) than this node ({_identity.Directory.History}): one of the two was restored "
             + $"from a backup, or formed anew; stop the one that is wrong, empty its data directory, and say `dengine replace` for it",

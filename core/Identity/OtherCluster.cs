@@ -6,7 +6,8 @@ namespace DEngine.Core.Identity;
 
 /// <summary>
 /// Whether a majority of the nodes that this node's configuration file lists belongs to one other cluster, by its history (Z6). The latest word of each counts,
-/// however old it is: a node that is restarted is still of its cluster. One node is never a majority (M2).
+/// however old it is: a node that is restarted is still of its cluster. One node is never a majority (M2). A file that lists this node alone may
+/// be that of a cluster that has grown since: then any two nodes that take this one for their peer count, unless it was restored to leave them behind.
 /// </summary>
 /// <param name="listed">The nodes that the file lists, this one included.</param>
 internal sealed class OtherCluster(Membership listed)
@@ -30,12 +31,13 @@ internal sealed class OtherCluster(Membership listed)
         }
         else
         {
-            if (!listed.IsMember(from) || (_roots.TryGetValue(from, out ulong before) && before == said.Root)) return false;
+            bool counts = listed.IsMember(from) || (listed.Members.Length == 1 && own.Backup == 0);
+            if (!counts || (_roots.TryGetValue(from, out ulong before) && before == said.Root)) return false;
             _roots[from] = said.Root;
         }
 
         bool wasMajority = IsMajority;
-        IsMajority = _roots.Values.GroupBy(root => root).Any(cluster => cluster.Count() >= Membership.MajorityOf(listed.Members.Length));
+        IsMajority = _roots.Values.GroupBy(root => root).Any(cluster => cluster.Count() >= Math.Max(2, Membership.MajorityOf(listed.Members.Length)));
         return IsMajority != wasMajority;
     }
 }

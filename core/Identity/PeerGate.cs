@@ -38,6 +38,9 @@ internal sealed class PeerGate(TimeSpan silence)
     private readonly Dictionary<NodeId, Heard> _heard = [];
     private readonly Dictionary<NodeId, Refusals> _refused = [];
 
+    /// <summary>How often a peer has said something new of its directory.</summary>
+    public int Changes { get; private set; }
+
     /// <param name="from">The sender's number.</param>
     /// <param name="sender">What it said of its directory.</param>
     /// <param name="own">The receiver's directory.</param>
@@ -66,7 +69,7 @@ internal sealed class PeerGate(TimeSpan silence)
 
         heard.At = now;
         heard.Next = default;
-        if (heard.Stamp != sender) heard.Stamp = sender;
+        if (heard.Stamp != sender) (heard.Stamp, Changes) = (sender, Changes + 1);
         return isAnswer && !known.IsNone && known != sender.Directory ? SenderVerdict.OtherDirectory : SenderVerdict.Admitted;
     }
 

@@ -33,6 +33,9 @@ public enum MemberAttributes : byte
 
     /// <summary>A voter that keeps no payloads, and never leads.</summary>
     Witness = 2,
+
+    /// <summary>A learner that the leader promotes when it has caught up, and removes when it makes no progress.</summary>
+    Promotable = 4,
 }
 
 /// <summary>One member of a configuration.</summary>

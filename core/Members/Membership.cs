@@ -15,6 +15,7 @@ public sealed class Membership : IEquatable<Membership>
     private readonly Member[] _members;
     private readonly NodeId[] _voters;
     private readonly NodeId[] _oldVoters;
+    private readonly NodeId[] _removed;
 
     /// <param name="voters">At least one, all different; any order. Their identities are not known.</param>
     public Membership(params ReadOnlySpan<NodeId> voters)
@@ -27,8 +28,10 @@ public sealed class Membership : IEquatable<Membership>
     /// <param name="history">See <see cref="History"/>.</param>
     /// <param name="level">See <see cref="Level"/>.</param>
     /// <param name="losses">See <see cref="Losses"/>.</param>
+    /// <param name="removed">See <see cref="Removed"/>.</param>
     public Membership(
-        IEnumerable<Member> members, bool isInitial = false, HistoryId history = default, FeatureLevel level = default, AcceptedLosses losses = default)
+        IEnumerable<Member> members, bool isInitial = false, HistoryId history = default, FeatureLevel level = default, AcceptedLosses losses = default,
+        IEnumerable<NodeId>? removed = null)
     {
         ArgumentNullException.ThrowIfNull(members);
         _members = [.. members.OrderBy(member => member.Id)];
@@ -38,6 +41,8 @@ public sealed class Membership : IEquatable<Membership>
             Invariant.Holds(i == 0 || _members[i].Id != _members[i - 1].Id, "no member is listed twice");
         }
 
+        _removed = [.. (removed ?? []).TakeLast(byte.MaxValue)];
+        HasPromotable = _members.Any(member => member.Attributes.HasFlag(MemberAttributes.Promotable));
         IsInitial = isInitial;
         History = history;
         Losses = losses;
@@ -66,6 +71,12 @@ public sealed class Membership : IEquatable<Membership>
     /// <summary>In ascending order of id.</summary>
     public ReadOnlySpan<Member> Members => _members;
 
+    /// <summary>The last 255 nodes that were removed for good, the earliest first. They do not join by themselves again (Z13).</summary>
+    public ReadOnlySpan<NodeId> Removed => _removed;
+
+    /// <summary>A learner waits for its promotion.</summary>
+    internal bool HasPromotable { get; }
+
     /// <summary>Whose majority decides; in ascending order of id. In a joint configuration the new half.</summary>
     public ReadOnlySpan<NodeId> Voters => _voters;
 
@@ -82,6 +93,9 @@ public sealed class Membership : IEquatable<Membership>
     public bool IsVoter(NodeId node) => Named(node).Role != MembershipRole.Learner;
 
     public bool IsMember(NodeId node) => !Named(node).Id.IsNone;
+
+    /// <summary>Whether a node is one of <see cref="Removed"/>, and has left.</summary>
+    public bool WasRemoved(NodeId node) => _removed.Length > 0 && Removed.Contains(node) && !IsMember(node);
 
     /// <summary>Whether the same nodes decide as in another configuration.</summary>
     public bool HasQuorumsOf(Membership other)
@@ -171,17 +185,18 @@ public sealed class Membership : IEquatable<Membership>
     {
         ArgumentNullException.ThrowIfNull(known);
         Member[] members = [.. _members.Select(member => member.Learning(known(member.Id)))];
-        return new Membership(members, history: history, level: IsInitial ? LevelOf(members) : Level, losses: Losses);
+        return new Membership(members, history: history, level: IsInitial ? LevelOf(members) : Level, losses: Losses, removed: _removed);
     }
 
     /// <summary>The same members after a loss that they have accepted.</summary>
-    internal Membership With(HistoryId history, AcceptedLosses losses) => new(_members, history: history, level: Level, losses: losses);
+    internal Membership With(HistoryId history, AcceptedLosses losses) => new(_members, history: history, level: Level, losses: losses, removed: _removed);
 
     /// <summary>Other members of the same cluster: in the same history, at the same feature level.</summary>
-    internal Membership With(IEnumerable<Member> members) => new(members, history: History, level: Level, losses: Losses);
+    internal Membership With(IEnumerable<Member> members, IEnumerable<NodeId>? removed = null) =>
+        new(members, history: History, level: Level, losses: Losses, removed: removed ?? _removed);
 
     /// <summary>The same members; from here on they may write what is of a newer feature level.</summary>
-    internal Membership With(FeatureLevel level) => new(_members, history: History, level: level, losses: Losses);
+    internal Membership With(FeatureLevel level) => new(_members, history: History, level: level, losses: Losses, removed: _removed);
 
     /// <summary>The newest feature level that all of these members know; of one that has not been heard from, only that it knows the first.</summary>
     internal static FeatureLevel LevelOf(ReadOnlySpan<Member> members)
@@ -198,7 +213,7 @@ public sealed class Membership : IEquatable<Membership>
 
     public bool Equals(Membership? other) =>
         other is not null && IsInitial == other.IsInitial && History == other.History && Level == other.Level && Losses == other.Losses
-        && _members.AsSpan().SequenceEqual(other._members);
+        && _members.AsSpan().SequenceEqual(other._members) && Removed.SequenceEqual(other.Removed);
 
     public override bool Equals(object? obj) => Equals(obj as Membership);
 

@@ -16,7 +16,13 @@ public enum MembershipTarget : byte
 }
 
 /// <summary>One node's part in a change; several may change in one, which then goes through a joint configuration (paper §6).</summary>
-public readonly record struct MembershipChange(NodeId Node, MembershipTarget Target);
+/// <param name="Node">Which.</param>
+/// <param name="Target">What it is to become.</param>
+/// <param name="Address">Where it is reached from now on; null: as before.</param>
+/// <param name="Attributes">Of a node that joins.</param>
+/// <param name="StaysOut">A node that is removed does not join by itself again.</param>
+public readonly record struct MembershipChange(
+    NodeId Node, MembershipTarget Target, string? Address = null, MemberAttributes Attributes = default, bool StaysOut = false);
 
 /// <summary>What became of a proposed change.</summary>
 public enum MembershipStatus : byte

@@ -20,20 +20,23 @@ internal static class MembershipChanges
         var members = new SortedDictionary<NodeId, Member>();
         foreach (ref readonly Member member in before.Members) members.Add(member.Id, member);
         var named = new HashSet<NodeId>();
+        List<NodeId> removed = [.. before.Removed];
         int votersChanged = 0;
         foreach (ref readonly MembershipChange change in changes)
         {
             if (change.Node.IsNone || !Enum.IsDefined(change.Target) || !named.Add(change.Node)) return MembershipStatus.Malformed;
             bool isMember = members.TryGetValue(change.Node, out Member member);
             if (!isMember && change.Target != MembershipTarget.Learner) return MembershipStatus.NotMember;
-            if (!isMember) members.Add(change.Node, new Member(change.Node, MembershipRole.Learner));
-            else if (Move(member, change.Target) is { } moved) members[change.Node] = moved;
+            removed.Remove(change.Node);
+            if (change is { Target: MembershipTarget.Removed, StaysOut: true }) removed.Add(change.Node);
+            if (!isMember) members.Add(change.Node, new Member(change.Node, MembershipRole.Learner, Attributes: change.Attributes, Address: change.Address));
+            else if (Move(member, change.Target) is { } moved) members[change.Node] = moved with { Address = change.Address ?? moved.Address };
             else members.Remove(change.Node);
             if (members.TryGetValue(change.Node, out Member after) && after.IsTransitional) votersChanged++;
         }
 
         if (!members.Values.Any(member => member.IsVoter)) return MembershipStatus.NoVoterLeft;
-        var changed = before.With(members.Values);
+        var changed = before.With(members.Values, removed);
         if (votersChanged == 1) changed = changed.Completed();
         if (changed.Members.SequenceEqual(before.Members)) return MembershipStatus.Unchanged;
         next = changed;
@@ -45,7 +48,7 @@ internal static class MembershipChanges
     {
         (true, MembershipTarget.Learner) => member with { Role = MembershipRole.Demoting },
         (true, MembershipTarget.Removed) => member with { Role = MembershipRole.Leaving },
-        (false, MembershipTarget.Voter) => member with { Role = MembershipRole.Joining },
+        (false, MembershipTarget.Voter) => member with { Role = MembershipRole.Joining, Attributes = member.Attributes & MemberAttributes.Witness },
         (false, MembershipTarget.Removed) => null,
         _ => member,
     };

@@ -10,8 +10,8 @@ namespace DEngine.Core.Members;
 /// <summary>
 /// A configuration as bytes, in log entries and in snapshots, little-endian: <c>[u8 version, 3][u16 feature level][u16 members][u64 backup][u64 root]
 /// [u64 branch]</c>, the three of the history (Z6), and for each member, by ascending id, <c>[u32 id][u8 role][u8 attributes][u64 identity][u32 starts]
-/// [u32 nonce][u16 feature level][u16 bytes][address in UTF-8]</c>; then, if any, the accepted losses (<see cref="AcceptedLosses"/>). Version and feature level
-/// stay where they are in every later version.
+/// [u32 nonce][u16 feature level][u16 bytes][address in UTF-8]</c>; then the accepted losses (<see cref="AcceptedLosses"/>), and the removed
+/// nodes as <c>[u8 nodes][u32 id]…</c>; empty lists at the end are left out. Version and feature level stay where they are in every later version.
 /// </summary>
 public static class MembershipFormat
 {
@@ -25,7 +25,7 @@ public static class MembershipFormat
     private const int IncarnationAt = IdentityAt + sizeof(ulong);
     private const int AddressAt = IncarnationAt + (2 * sizeof(uint)) + sizeof(ushort);
     private const int MemberBytes = AddressAt + sizeof(ushort);
-    private const MemberAttributes KnownAttributes = MemberAttributes.ReadOnly | MemberAttributes.Witness;
+    private const MemberAttributes KnownAttributes = MemberAttributes.ReadOnly | MemberAttributes.Witness | MemberAttributes.Promotable;
 
     /// <summary>The configuration's bytes; a new array.</summary>
     public static byte[] Write(Membership membership)
@@ -34,8 +34,9 @@ public static class MembershipFormat
         Invariant.Holds(!membership.IsInitial, "an initial configuration is in no log");
         int addressBytes = 0;
         foreach (ref readonly Member member in membership.Members) addressBytes += Encoding.UTF8.GetByteCount(member.Address ?? "");
-        int lossBytes = membership.Losses.All.IsEmpty ? 0 : membership.Losses.Bytes;
-        byte[] bytes = new byte[HeaderBytes + (membership.Members.Length * MemberBytes) + addressBytes + lossBytes];
+        int removedBytes = membership.Removed.IsEmpty ? 0 : 1 + (membership.Removed.Length * sizeof(uint));
+        int lossBytes = membership.Losses.All.IsEmpty && removedBytes == 0 ? 0 : membership.Losses.Bytes;
+        byte[] bytes = new byte[HeaderBytes + (membership.Members.Length * MemberBytes) + addressBytes + lossBytes + removedBytes];
         bytes[0] = Version;
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(LevelAt), membership.Level.Value);
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(CountAt), checked((ushort)membership.Members.Length));
@@ -44,9 +45,10 @@ public static class MembershipFormat
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(HistoryAt + (2 * sizeof(ulong))), membership.History.Branch);
         Span<byte> rest = bytes.AsSpan(HeaderBytes);
         foreach (ref readonly Member member in membership.Members) rest = rest[Write(rest, member)..];
-        Invariant.Holds(rest.Length == lossBytes, "a configuration is as long as measured");
-        var losses = new BodyWriter(rest);
-        if (lossBytes > 0) membership.Losses.Write(ref losses);
+        Invariant.Holds(rest.Length == lossBytes + removedBytes, "a configuration is as long as measured");
+        var lists = new BodyWriter(rest);
+        if (lossBytes > 0) membership.Losses.Write(ref lists);
+        if (removedBytes > 0) lists.Nodes(membership.Removed);
         return bytes;
     }
 
@@ -74,16 +76,21 @@ public static class MembershipFormat
         var history = new HistoryId(
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[HistoryAt..]), BinaryPrimitives.ReadUInt64LittleEndian(bytes[(HistoryAt + sizeof(ulong))..]),
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[(HistoryAt + (2 * sizeof(ulong)))..]));
-        return TryRead(rest, out AcceptedLosses losses) && hasVoters ? new Membership(members, history: history, level: LevelOf(bytes), losses: losses) : null;
+        return TryRead(rest, out AcceptedLosses losses, out NodeId[] removed) && hasVoters
+            ? new Membership(members, history: history, level: LevelOf(bytes), losses: losses, removed: removed)
+            : null;
     }
 
-    private static bool TryRead(ReadOnlySpan<byte> rest, out AcceptedLosses losses)
+    private static bool TryRead(ReadOnlySpan<byte> rest, out AcceptedLosses losses, out NodeId[] removed)
     {
         losses = default;
+        removed = [];
         if (rest.IsEmpty) return true;
         var body = new BodyReader(rest);
         losses = AcceptedLosses.Read(ref body);
-        return body.End() && !losses.All.IsEmpty;
+        if (body.Remaining == 0) return body.End() && !losses.All.IsEmpty;
+        removed = body.Nodes();
+        return body.End() && removed.Length > 0;
     }
 
     private static int Write(Span<byte> target, in Member member)
@@ -115,6 +122,7 @@ public static class MembershipFormat
             new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(rest[IdentityAt..])), life, (MemberAttributes)rest[AttributesAt],
             address.IsEmpty ? null : Encoding.UTF8.GetString(address));
         rest = rest[(MemberBytes + address.Length)..];
-        return Enum.IsDefined(member.Role) && (member.Attributes & ~KnownAttributes) == 0 && Utf8.IsValid(address);
+        return Enum.IsDefined(member.Role) && (member.Attributes & ~KnownAttributes) == 0 && address.Length <= BodyReader.AddressBytesMax
+            && Utf8.IsValid(address);
     }
 }

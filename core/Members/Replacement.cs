@@ -18,9 +18,26 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
 {
     private TimeSpan? _began;
     private long _firstRound;
+    private Member? _before;
+
+    /// <summary>Where the node is reached; null: where it says.</summary>
+    public string? Address { get; init; }
 
     /// <summary>This request has changed the members.</summary>
     public bool HasBegun { get; private set; }
+
+    /// <summary>
+    /// Makes the node what it was. A learner without attributes may be a voter whose replacement was interrupted: it stays a learner only if the file says so.
+    /// </summary>
+    public static Replacement Of(NodeId node, RaftNode raft)
+    {
+        ArgumentNullException.ThrowIfNull(raft);
+        Member? member = raft.Membership.Find(node);
+        Member? listed = raft.Listed.Find(node);
+        bool staysLearner = member is { Attributes: MemberAttributes.ReadOnly } || listed is { IsVoter: false, Attributes: not MemberAttributes.Promotable };
+        bool hasAddress = member is not null || listed is not null || raft.SaidBy(node).Address is not null;
+        return new Replacement(node, hasAddress, becomesVoter: member is { IsVoter: true } || !staysLearner, mayBeNew: member is not null);
+    }
 
     /// <summary>Takes the next step, if it can be taken now. Call it again until it is done or refused.</summary>
     internal ReplacementStep Advance(RaftNode raft, TimeSpan now)
@@ -48,7 +65,9 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
 
     private ReplacementStep Make(MembershipTarget target, RaftNode raft, TimeSpan now)
     {
-        MembershipStatus status = raft.ChangeMembership([new MembershipChange(node, target)], now);
+        _before ??= raft.Membership.Find(node);
+        string? address = target == MembershipTarget.Learner ? Address ?? raft.SaidBy(node).Address ?? (_before ?? raft.Listed.Find(node))?.Address : null;
+        MembershipStatus status = raft.ChangeMembership([new MembershipChange(node, target, address, _before?.Attributes ?? default)], now);
         switch (status)
         {
             case MembershipStatus.Proposed:

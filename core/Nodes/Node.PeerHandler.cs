@@ -37,6 +37,9 @@ public sealed partial class Node
                 case ReadIndexResponse m: node.OnReadIndexResponse(from, m); break;
                 case ForwardedCommand m: node.Execute(ReplyTarget.ForPeer(from, m.Id), m.Kind, attachment.Bytes.ToArray(), now); break;
                 case ForwardedResult m: node.OnForwardedResult(from, m, attachment.Bytes); break;
+                case OrderRequest m: node._sender.Send(from, node._orderServer.Serve(m, now)); break;
+                case OrderResponse m: node._orderClient.OnResponse(from, m, now); break;
+                case JoinProbe m: node._orderServer.OnProbe(from, m); break;
                 default: Invariant.Broken($"nothing handles a {TMessage.Kind}"); break;
             }
         }

@@ -23,6 +23,7 @@ public sealed partial class Node
     {
         _now = now;
         Effects effects = _raft.Effects;
+        _addresses.Refresh(now);
         if (TellEvents(effects)) EndTerm(now);
         BeginReads(now);
         _raft.FinishPass(now);

@@ -1,5 +1,6 @@
 using DEngine.Core.Log;
 using DEngine.Core.Members;
+using DEngine.Core.Orders;
 using DEngine.Core.Output;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
@@ -10,6 +11,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -46,6 +48,10 @@ public sealed partial class Node
     private readonly MessageSender _sender;
     private readonly MessageDecoder _decoder = new();
     private readonly SessionClient _ownSession;
+    private readonly AddressBook _addresses;
+    private readonly OrderServer _orderServer;
+    private readonly OrderClient _orderClient;
+    private readonly LearnerPromotion _promotion;
     private bool _stopping;
     private TimeSpan _now;
 
@@ -60,18 +66,21 @@ public sealed partial class Node
         _ports = ports;
         _waitingForLeader = new WaitingTable<Forwarded>(random.NextUInt64());
         _remoteReads = new WaitingTable<ReadBatch>(random.NextUInt64());
-
-        // Nothing uses this number. Without it every run of the simulator would be another one, and scenarios name instants of theirs.
-        _ = random.NextUInt64();
+        ulong firstOrderId = random.NextUInt64();
         _ownSession = new SessionClient(start.Options.OwnSession, new OwnSessionPort(this), random.NextUInt64());
         _snapshotPolicy = start.Options.Snapshots;
         _applier = new Applier(start.StateMachine, start.Options.Sessions);
         if (start.Restore is { } restore) _applier.Restore(restore, start.Snapshot.Last);
         _raft = new RaftNode(
             start.Id, start.Restore?.Membership ?? start.Membership, start.Options.Raft, start.HardState, start.Log, random, now, start.Snapshot,
-            start.Options.Snapshots, start.Recovery, start.Directory, start.Membership, start.Committed);
+            start.Options.Snapshots, start.Recovery, start.Directory, start.Listed ?? start.Membership, start.Committed);
         _raft.FollowTime(_applier.Time, now);
-        _sender = new MessageSender(_raft, ports.Network);
+        _addresses = new AddressBook(_raft, ports.Network, guestTime: _options.Raft.ElectionTimeoutMax * 10);
+        _addresses.Refresh(now);
+        _sender = new MessageSender(_raft, ports.Network, _addresses);
+        _orderServer = new OrderServer(_raft, _addresses, _sender, firstOrderId);
+        _orderClient = new OrderClient(_raft, _options.Raft, _addresses, _orderServer, _sender, firstOrderId);
+        _promotion = new LearnerPromotion(_raft, _options.Raft);
         Gate = new ReadGate(ports.Permit ?? new PlainPermit());
         if (_raft.IsRecovering) _pieces = [.. (start.Pieces ?? []).Select(piece => new LogPiece(piece))];
         if (_pieces.Count > 0) _fill = new LogFill(_pieces, start.MayBeFilled ? _pieces[^1] : Furthest(_pieces));
@@ -122,6 +131,7 @@ public sealed partial class Node
             next = Earlier(next, _remoteReads.NextDeadline);
             next = Earlier(next, _raft.NextReadDeadline);
             if (_raft.IsLeader) next = Earlier(next, _nextDigestAt);
+            next = Earlier(next, _orderClient.NextDeadline);
             if (IsFilling) next = Earlier(next, _nextFillAt);
             if (_waitingForApply.TryPeek(out AppliedRead read)) next = Earlier(next, read.Deadline);
             return Earlier(next, _ownSession.NextDeadline);
@@ -165,7 +175,12 @@ public sealed partial class Node
         _ownSession.Tick(now);
         ExpireForwarded(now);
         ExpireReads(now);
+        _orderClient.Tick(now);
+        _promotion.Tick(now);
     }
+
+    /// <summary>Carries an operator's order to the leader. It has its result one election timeout after its deadline at the latest.</summary>
+    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline) => _orderClient.Add(new PendingOrder(order, deadline));
 
     /// <summary>Starts handing leadership to <paramref name="target"/>, or to the best voter when none is named. False when that can't be.</summary>
     public bool TransferLeadership(NodeId target, TimeSpan now) => _raft.TransferLeadership(target, now);
@@ -212,10 +227,12 @@ public sealed partial class Node
 /// The directory that all this was recovered from, in which life; and the history that it is said to belong to where its log does not say so yet.
 /// </param>
 /// <param name="Committed">Up to where the log is known to be committed; 0: what the snapshot covers, and no more is known.</param>
+/// <param name="Listed">What the configuration file lists; null: <paramref name="Membership"/>.</param>
 public readonly record struct NodeStart(
     NodeId Id, Membership Membership, NodeOptions Options, HardState HardState, RaftLog Log, IStateMachine StateMachine,
     SnapshotId Snapshot = default, SnapshotRestore? Restore = null, RecoveryReason Recovery = RecoveryReason.None,
-    IReadOnlyList<IReadOnlyList<Entry>>? Pieces = null, bool MayBeFilled = false, DirectoryStamp Directory = default, long Committed = 0);
+    IReadOnlyList<IReadOnlyList<Entry>>? Pieces = null, bool MayBeFilled = false, DirectoryStamp Directory = default, long Committed = 0,
+    Membership? Listed = null);
 
 /// <summary>The world outside a node.</summary>
 /// <param name="Network">How frames leave.</param>

@@ -1,3 +1,4 @@
+using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
@@ -21,6 +22,12 @@ public interface INetwork
     /// receiver judges by it. Comes before the first frame, and then with each change.
     /// </summary>
     void SetDirectory(in DirectoryStamp stamp)
+    {
+    }
+
+    /// <summary>The peers that frames can be sent to from now on, and where. Comes before the first frame, and then with each change.</summary>
+    /// <param name="routes">Kept; never changed.</param>
+    void SetRoutes(IReadOnlyList<PeerRoute> routes)
     {
     }
 }

@@ -1,3 +1,4 @@
+using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Identity;
@@ -12,7 +13,8 @@ namespace DEngine.Core.Output;
 /// <summary>The one way out of a node: holds each message against the state that it leaves from, writes it, and hands it to the network.</summary>
 /// <param name="raft">The sender's state.</param>
 /// <param name="network">Where frames go.</param>
-internal sealed class MessageSender(RaftNode raft, INetwork network)
+/// <param name="addresses">Keeps the links that frames need; null: the network needs no addresses.</param>
+internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook? addresses = null)
 {
     private readonly FrameBuffer _frame = new();
 
@@ -53,6 +55,7 @@ internal sealed class MessageSender(RaftNode raft, INetwork network)
 
         ref readonly DirectoryStamp stamp = ref raft.Stamp;
         if (stamp != _saidOfDirectory) network.SetDirectory(_saidOfDirectory = stamp);
+        if (!raft.Membership.IsMember(to)) addresses?.Keep(to);
         network.Send(to, _frame.WrittenSpan);
     }
 

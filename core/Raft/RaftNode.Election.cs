@@ -91,7 +91,7 @@ public sealed partial class RaftNode
     private bool IsNeeded => _election.IsNeeded && Counts && IsMember;
 
     /// <summary>Whether a leader was heard from so recently that no other node may be elected.</summary>
-    private bool ProtectsLeader() => Role == Role.Leader || _election.HasRecentLeader(_now);
+    internal bool ProtectsLeader() => Role == Role.Leader || _election.HasRecentLeader(_now);
 
     /// <summary>
     /// Whether the candidate means this voter, and the vote in <paramref name="term"/> is still free, or is already the candidate's. A candidate that is no

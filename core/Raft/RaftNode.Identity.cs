@@ -46,7 +46,10 @@ public sealed partial class RaftNode
             if (_stampOf != Membership)
             {
                 _stampOf = Membership;
-                _stamp = new DirectoryStamp(Identity, Incarnation, History, _past, Membership.Losses, (uint)_options.ElectionTimeoutMin.TotalMilliseconds);
+                string? logged = IsKnownAs(Id, Identity) ? Membership.Named(Id).Address : null;
+                _stamp = new DirectoryStamp(
+                    Identity, Incarnation, History, _past, Membership.Losses, (uint)_options.ElectionTimeoutMin.TotalMilliseconds,
+                    logged ?? Listed.Named(Id).Address);
             }
 
             return ref _stamp;
@@ -67,9 +70,16 @@ public sealed partial class RaftNode
         IsAbandoned ? DirectoryStanding.Abandoned
         : Recovery == RecoveryReason.Superseded ? DirectoryStanding.OlderImage
         : IsExcluded ? _directoryReports.KnownInstead.IsNone ? DirectoryStanding.Removed : DirectoryStanding.Replaced
+        : Membership.WasRemoved(Id) && MembershipIndex <= CommitIndex ? DirectoryStanding.Removed
         : IsOtherThan(Membership.IdentityOf(Id)) ? DirectoryStanding.Replaced
         : IsOfOtherCluster ? DirectoryStanding.OtherCluster
         : DirectoryStanding.Member;
+
+    /// <summary>How often <see cref="SaidBy"/> has changed.</summary>
+    internal int PeerChanges => _gate.Changes;
+
+    /// <summary>What a peer said of its directory with the last frame that was read; default: nothing.</summary>
+    internal ref readonly DirectoryStamp SaidBy(NodeId peer) => ref _gate.StampOf(peer);
 
     /// <summary>A member has said that this directory is none of the members'.</summary>
     private bool IsExcluded => _directoryReports.IsExcluded(Log.Last, Membership.IsMember(Id));
@@ -266,7 +276,7 @@ public sealed partial class RaftNode
     }
 
     /// <summary>A directory that is none of the members' hears so, if that is committed: it would campaign for ever, or wait for nothing.</summary>
-    private void TellIfNoMember(NodeId node, NodeIdentity directory)
+    internal void TellIfNoMember(NodeId node, NodeIdentity directory)
     {
         Membership committed = _memberships.At(CommitIndex);
         if (committed.IsInitial || directory.IsNone) return;

@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Core.Replication;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -17,6 +18,9 @@ public sealed partial class RaftNode
 
     /// <summary>The members, as of the last configuration in this node's log, committed or not.</summary>
     public Membership Membership => _memberships.Current;
+
+    /// <summary>The nodes that this node's configuration file lists, whatever the log says.</summary>
+    public Membership Listed { get; }
 
     /// <summary>Index of that configuration in the log; 0: the node was started with it.</summary>
     public long MembershipIndex => _memberships.CurrentIndex;
@@ -77,10 +81,13 @@ public sealed partial class RaftNode
         return status;
     }
 
+    /// <summary>What this leader knows of another member.</summary>
+    internal PeerProgress? ProgressOf(NodeId member) => _progress.Find(member);
+
     private bool IsAlive(NodeId voter) =>
         voter == Id || (_progress.Find(voter) is { Counts: true } peer && _now - peer.LastContact < _options.ElectionTimeoutMax);
 
-    private MembershipStatus MayChangeMembership()
+    internal MembershipStatus MayChangeMembership()
     {
         if (Role != Role.Leader) return MembershipStatus.NotLeader;
         if (!HasCommittedInTerm) return MembershipStatus.NotReady;
@@ -89,7 +96,7 @@ public sealed partial class RaftNode
     }
 
     /// <summary>A learner that would hold up commitment as a voter has not (thesis §4.2.1, BUGS M15); nor has one whose directory is not known.</summary>
-    private bool HasCaughtUp(NodeId learner) =>
+    internal bool HasCaughtUp(NodeId learner) =>
         _progress.Find(learner) is { } peer && peer.CountedMatch + _options.LearnerLagMax >= Log.LastIndex && peer.CountedMatch > 0
         && Membership.IdentityOf(learner).IsNone == Identity.IsNone;
 

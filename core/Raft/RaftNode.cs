@@ -63,7 +63,8 @@ public sealed partial class RaftNode
         _past = directory.Past;
         _historyAtStart = directory.History;
         _gate = new PeerGate(options.ElectionTimeoutMin);
-        _otherCluster = new OtherCluster(listed ?? membership);
+        Listed = listed ?? membership;
+        _otherCluster = new OtherCluster(Listed);
         _memberships = new MembershipHistory(snapshot.Last.Index, membership);
         HardState = hardState;
         Log = log;
@@ -153,6 +154,7 @@ public sealed partial class RaftNode
         }
 
         if (!_commitment.IsKnown && HasSeenCommitInTerm()) _commitment.OnCommittedInTerm(Term);
+        if (Membership.WasRemoved(Id)) TellStanding();
         _rounds.EndPass();
         CheckInvariants();
         Effects.Validate(this);

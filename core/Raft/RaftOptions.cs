@@ -33,6 +33,9 @@ public sealed record RaftOptions
     /// <summary>How many entries a learner may be behind when it is made a voter; 0 and up.</summary>
     public long LearnerLagMax { get; init; } = 1000;
 
+    /// <summary>A promotable learner that makes no progress for so long is removed, and reported after half of it; above 0.</summary>
+    public TimeSpan StaleLearnerTimeout { get; init; } = TimeSpan.FromMinutes(5);
+
     /// <summary>
     /// A leader whose clock is slow by <see cref="ClockDriftMax"/> must see its lease end before a follower whose clock is fast by as much stops
     /// protecting it (R3). With 1000 ms and 5%: 904 ms.
@@ -54,6 +57,7 @@ public sealed record RaftOptions
         Check(AppendBytesMax > 0, nameof(AppendBytesMax), "must be above 0");
         Check(InflightMessagesMax > 0, nameof(InflightMessagesMax), "must be above 0");
         Check(InflightBytesMax > 0, nameof(InflightBytesMax), "must be above 0");
+        Check(StaleLearnerTimeout > TimeSpan.Zero, nameof(StaleLearnerTimeout), "must be above 0");
         Check(LearnerLagMax >= 0, nameof(LearnerLagMax), "must be 0 or above");
     }
 

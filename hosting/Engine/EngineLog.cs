@@ -87,8 +87,8 @@ internal static partial class EngineLog
         + "it hears of newer members that know the present directory, and logs that. If it does not, its disk was wiped or swapped: put the old directory back; if it is gone, say `dengine replace {Node}`")]
     public static partial void Replaced(ILogger logger, uint node, string known);
 
-    [LoggerMessage(47, LogLevel.Error, "[Node {Node}] This node is not a member: it has been removed, or never was one. It stays out; stop it. "
-        + ReplacementText.NewMachine)]
+    [LoggerMessage(47, LogLevel.Error, "[Node {Node}] This node is not a member: it has been removed, or never was one. It stays out, and leaves its data as it is. "
+        + "Stop it, or add it with `dengine join {Node} --address HOST:PORT`")]
     public static partial void Removed(ILogger logger, uint node);
 
     [LoggerMessage(48, LogLevel.Error, "[Node {Node}] This node's data directory is an older image of itself: there has been a later life of it, whose votes and acknowledgements are "
@@ -115,10 +115,6 @@ internal static partial class EngineLog
     [LoggerMessage(52, LogLevel.Warning, "[Node {Node}] The replacement of node {Peer} is not over: {Reason}. The cluster has {Voters} voters until that node votes. "
         + "Say `dengine replace {Peer}` to go on")]
     public static partial void ReplacementLeft(ILogger logger, uint node, uint peer, string reason, int voters);
-
-    [LoggerMessage(53, LogLevel.Warning, "[Node {Node}] initial_cluster lists the nodes {Listed}, and the members are {Members}: that is what the log says, and the log counts. "
-        + "Correct initial_cluster. A listed node that was a member, and is to be one again, becomes one by `dengine replace N`. " + ReplacementText.NewMachine)]
-    public static partial void OthersListed(ILogger logger, uint node, string listed, string members);
 
     [LoggerMessage(42, LogLevel.Warning, "[Node {Node}] A new cluster of {Members} is formed when every voter has been heard from: start them all, or correct initial_cluster")]
     public static partial void Forming(ILogger logger, uint node, string members);

@@ -15,7 +15,7 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Engine;
 
 /// <summary>Turns what happens in the node and on its connections into log lines and changes of leader.</summary>
-internal sealed class EngineObserver(uint node, ILoggerFactory loggers, LeaderBoard leaders, EngineMetrics metrics, string dataDirectory)
+internal sealed class EngineObserver(uint node, ILoggerFactory loggers, LeaderBoard leaders, EngineMetrics metrics, MembersLog members, string dataDirectory)
     : INodeObserver, ITransportObserver
 {
     private readonly ILogger _roles = loggers.CreateLogger(EngineLog.RolesCategory);
@@ -34,6 +34,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, LeaderBo
     public void OnEvent(NodeEvent happened)
     {
         metrics.OnEvent(happened);
+        members.OnEvent(happened);
         switch (happened)
         {
             case RoleChange change:
@@ -221,7 +222,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, LeaderBo
         {
             HandshakeStatus.WrongCluster => $"it belongs to cluster \"{answer.ClusterId}\"; compare cluster_id and the addresses in initial_cluster",
             HandshakeStatus.WrongNode => $"it is node {answer.Node.Value}; compare the addresses in initial_cluster",
-            HandshakeStatus.UnknownPeer => $"it knows no node {node}; compare its initial_cluster with this node's",
+            HandshakeStatus.NumberTaken => $"another node runs as node {node}; give this one a node_id of its own",
             HandshakeStatus.OtherHistory =>
                 $"its log is of another history ({answer.Directory.History}): one of the two was restored from a backup, or formed anew; stop the one that is wrong, "
                 + "empty its data directory, and say `dengine replace` for it",

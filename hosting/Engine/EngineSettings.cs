@@ -6,7 +6,6 @@ using DEngine.Core.Raft;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Network;
-using DEngine.Network.Peers;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -37,6 +36,8 @@ internal static class EngineSettings
             HeartbeatInterval = TimeSpan.FromMilliseconds(options.Replication.HeartbeatIntervalMs),
             LeaseDuration = TimeSpan.FromMilliseconds(options.ReadConsistency.LeaseDurationMs),
             AppendEntriesMax = options.Replication.AppendEntriesMaxEntries,
+            LearnerLagMax = options.Promotion.LearnerCatchupThreshold,
+            StaleLearnerTimeout = TimeSpan.FromSeconds(options.Promotion.StaleLearnerThresholdSeconds),
         },
         Snapshots = new SnapshotPolicy
         {
@@ -89,26 +90,26 @@ internal static class EngineSettings
     {
         ClusterId = options.Cluster.ClusterId ?? DefaultClusterId,
         Node = new NodeId(options.Cluster.NodeId),
-        Peers = [.. options.Cluster.InitialCluster.Where(member => member.Id != options.Cluster.NodeId).Select(member => new NodeId(member.Id))],
         ClientFrameBytesMax = transport.ClientFrameBytesMax,
         PeerFrameBytesMax = transport.PeerFrameBytesMax,
     };
-
-    public static IEnumerable<PeerAddress> ToPeers(DEngineOptions options)
-    {
-        foreach (ClusterMember member in options.Cluster.InitialCluster)
-        {
-            if (member.Id == options.Cluster.NodeId || !NodeAddress.TryParse(member.Address, out NodeAddress address)) continue;
-            yield return new PeerAddress(new NodeId(member.Id), address.Host, address.Port);
-        }
-    }
 
     /// <summary>What a new directory is told; what the log says goes before it.</summary>
     public static Membership ToInitialMembers(DEngineOptions options) => new(
         options.Cluster.InitialCluster.Select(member => new Member(
             new NodeId(member.Id), member.Role == MemberRole.Voter ? MembershipRole.Voter : MembershipRole.Learner,
-            Attributes: member.Status == MemberStatus.ReadOnly ? MemberAttributes.ReadOnly : MemberAttributes.None, Address: member.Address)),
+            Attributes: ToAttributes(member), Address: ToAddress(member.Address))),
         isInitial: true);
+
+    /// <summary>The one spelling in which addresses are compared; null: this is none.</summary>
+    public static string? ToAddress(string text) => NodeAddress.TryParse(text, out NodeAddress address) ? address.ToString() : null;
+
+    private static MemberAttributes ToAttributes(ClusterMember member) => (member.Role, member.Status) switch
+    {
+        (MemberRole.Learner, MemberStatus.ReadOnly) => MemberAttributes.ReadOnly,
+        (MemberRole.Learner, MemberStatus.Promotable) => MemberAttributes.Promotable,
+        _ => MemberAttributes.None,
+    };
 
     private static ScrubLimits? ToScrub(StorageOptions storage) => storage.ScrubMbPerSecond == 0
         ? null

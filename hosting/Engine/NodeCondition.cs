@@ -70,7 +70,7 @@ internal sealed class NodeCondition(
             + $"directory back; if it is gone, {ToReplace}",
         DirectoryStanding.Abandoned =>
             $"Node {node} holds entries that the cluster has given up in an accepted loss. Keep a copy of its data directory, then {ToReplace}",
-        DirectoryStanding.Removed => $"Node {node} is not a member: it has been removed, or never was one. Ask another node. {ReplacementText.NewMachine}",
+        DirectoryStanding.Removed => $"Node {node} is not a member: it has been removed, or never was one. Ask another node, or add this one with `dengine join {node} --address HOST:PORT`.",
         DirectoryStanding.OtherCluster =>
             $"Node {node} has formed a cluster by itself, and most nodes of its initial_cluster belong to another one. Keep a copy of its data directory, then {ToReplace}",
         _ => throw new InvariantViolationException($"unknown standing {standing}"),

@@ -7,7 +7,7 @@ namespace DEngine.Engine;
 /// <summary>What people are told about the replacement of a member.</summary>
 internal static class ReplacementText
 {
-    public const string NewMachine =
+    private const string NewMachine =
         "To put a new machine in the place of a dead one, start it with the number of the dead one and its own address, and say `dengine replace` for that number.";
 
     public static string NotLeaderAnyMore(uint self, uint node) => $"Node {self} leads no more. Ask again: the next leader goes on with the replacement of node {node}.";
@@ -17,8 +17,8 @@ internal static class ReplacementText
     {
         ReplacementReason.NotLeader => $"Node {self} does not lead; ask the leader.",
         ReplacementReason.IsLeader => $"Node {node} leads: it is the member that the others know.",
-        ReplacementReason.Unknown => $"There is no node {node} in initial_cluster.",
-        ReplacementReason.NeverMember => $"Node {node} never was a member, and this version cannot add one to a running cluster. {NewMachine}",
+        ReplacementReason.Unknown => $"There is no node {node} in initial_cluster, or among the members.",
+        ReplacementReason.NeverMember => $"Node {node} never was a member: `dengine join {node}` adds it. {NewMachine}",
         ReplacementReason.NotReplaced => $"Node {node} votes on the directory that the members know it by: nothing to replace.",
         ReplacementReason.WrongDirectory =>
             $"Node {node} runs on {NameOf(refused.Standing)}. Stop it, keep a copy of that directory if you need it, say `dengine reset` with the node's configuration, start it, and ask again.",

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Protocol.Identity;
@@ -11,28 +12,31 @@ namespace DEngine.Network.Peers;
 /// The way to one peer: a connection that this node dials and only sends on. The loop appends frames to one buffer while the other is being sent, so
 /// a slow or dead peer costs the loop a copy at most. While there is no connection frames are dropped: Raft repeats what matters.
 /// </summary>
-internal sealed class PeerLink : IDisposable
+[SuppressMessage("Design", "CA1001", Justification = "Any thread may call a link that has just ended. Its fields hold no timer and no handle.")]
+internal sealed class PeerLink
 {
     /// <summary>How long the frames under way may take when another greeting is due: a peer that has gone without a word takes none.</summary>
     private static readonly TimeSpan LastFramesTime = TimeSpan.FromMilliseconds(200);
 
-    private readonly PeerAddress _address;
+    private readonly CancellationTokenSource _stopping = new();
     private readonly TransportOptions _options;
     private readonly ITransportObserver _observer;
     private readonly Action<NodeId, DirectoryStamp>? _onGreeting;
     private readonly FrameExchange<RealThreads> _frames;
     private readonly SemaphoreSlim _nudge = new(0, 1);
+    private readonly HashSet<HandshakeStatus> _refusals = [];
     private volatile ClientHello _hello;
     private volatile ServerHello? _answer;
+    private volatile IReadOnlyList<string> _addresses = [];
+    private volatile string _address = "";
     private volatile bool _isAsked;
     private volatile CancellationTokenSource? _sending;
     private bool _wasReported;
-    private HandshakeStatus _refusal;
     private TimeSpan _backoff;
 
-    public PeerLink(PeerAddress address, ClientHello hello, TransportOptions options, ITransportObserver observer, Action<NodeId, DirectoryStamp>? onGreeting)
+    public PeerLink(ClientHello hello, TransportOptions options, ITransportObserver observer, Action<NodeId, DirectoryStamp>? onGreeting)
     {
-        _address = address;
+        Peer = hello.Target;
         _hello = hello;
         _options = options;
         _observer = observer;
@@ -40,7 +44,9 @@ internal sealed class PeerLink : IDisposable
         _frames = new FrameExchange<RealThreads>(options.PeerPendingBytesMax, options.PeerPendingFramesMax);
     }
 
-    public NodeId Peer => _address.Id;
+    public NodeId Peer { get; }
+
+    public string FirstAddress => _addresses[0];
 
     /// <summary>Frames that were dropped because too many were waiting. Any thread.</summary>
     public long DroppedFrames => _frames.Dropped;
@@ -56,6 +62,19 @@ internal sealed class PeerLink : IDisposable
         // In this order: the sender, when it sees that another greeting is due, finds the new one.
         _hello = _hello with { Directory = stamp };
         Renew();
+        Nudge();
+    }
+
+    /// <summary>What the peer said of its directory when the present connection was made; default: there is none. Any thread.</summary>
+    public DirectoryStamp ConnectedTo => IsConnected && _answer is { } answer ? answer.Directory : default;
+
+    /// <summary>Where the peer is looked for, in this order. A connection stays unless its address is gone, or another one now comes first.</summary>
+    public void SetAddresses(IReadOnlyList<string> addresses)
+    {
+        IReadOnlyList<string> before = _addresses;
+        if (addresses.SequenceEqual(before)) return;
+        _addresses = addresses;
+        if (!addresses.Contains(_address) || (addresses[0] != _address && addresses[0] != before[0])) Renew();
         Nudge();
     }
 
@@ -97,22 +116,23 @@ internal sealed class PeerLink : IDisposable
         {
             if (_nudge.CurrentCount == 0) _nudge.Release();
         }
-        catch (Exception error) when (error is SemaphoreFullException or ObjectDisposedException)
+        catch (SemaphoreFullException)
         {
-            // Another call was faster, or there is nothing to dial any more.
+            // Another call was faster.
         }
     }
 
-    /// <summary>After <see cref="RunAsync"/> has ended.</summary>
-    public void Dispose() => _nudge.Dispose();
+    /// <summary>Has <see cref="RunAsync"/> end. Does not wait, and runs nothing of it on this thread.</summary>
+    public void Stop() => _ = _stopping.CancelAsync();
 
-    /// <summary>Dials, sends, and dials again until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    /// <summary>Dials, sends, and dials again until stopped.</summary>
+    public async Task RunAsync()
     {
+        CancellationToken cancellation = _stopping.Token;
         _backoff = _options.RedialMin;
         while (!cancellation.IsCancellationRequested)
         {
-            if (await TryRunConnectionAsync(cancellation).ConfigureAwait(false)) _backoff = _options.RedialMin;
+            if (await TryAddressesAsync(cancellation).ConfigureAwait(false)) _backoff = _options.RedialMin;
             if (cancellation.IsCancellationRequested) return;
             try
             {
@@ -128,14 +148,26 @@ internal sealed class PeerLink : IDisposable
         }
     }
 
+    /// <summary>True when the peer had accepted a connection at one of its addresses.</summary>
+    private async Task<bool> TryAddressesAsync(CancellationToken cancellation)
+    {
+        foreach (string text in _addresses)
+        {
+            _address = text;
+            if (NodeAddress.TryParse(text, out NodeAddress address) && await TryRunConnectionAsync(address, cancellation).ConfigureAwait(false)) return true;
+        }
+
+        return false;
+    }
+
     /// <summary>One connection, from dialling to its end; true when the peer had accepted it.</summary>
-    private async Task<bool> TryRunConnectionAsync(CancellationToken cancellation)
+    private async Task<bool> TryRunConnectionAsync(NodeAddress address, CancellationToken cancellation)
     {
         bool accepted = false;
         int greeting = _frames.Greeting;
         try
         {
-            (Socket socket, ServerHello answer) = await TcpSockets.ConnectAsync(_address.Host, _address.Port, _hello, _options, cancellation)
+            (Socket socket, ServerHello answer) = await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellation)
                 .ConfigureAwait(false);
             using (socket)
             {
@@ -170,9 +202,9 @@ internal sealed class PeerLink : IDisposable
         using var sending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         _sending = sending;
         if (!_frames.TryOpen(greeting)) return;
-        _observer.OnPeerConnected(Peer, _address.ToString());
+        _observer.OnPeerConnected(Peer, _address);
         _wasReported = false;
-        _refusal = HandshakeStatus.Ok;
+        _refusals.Clear();
         using CancellationTokenRegistration stop = cancellation.Register(static state => ((PeerLink)state!)._frames.Wake(), this);
         Task closed = WatchCloseAsync(socket);
         try
@@ -213,13 +245,11 @@ internal sealed class PeerLink : IDisposable
     {
         if (!wasConnected && (_wasReported || _backoff < _options.RedialMax)) return;
         _wasReported = true;
-        _observer.OnPeerLost(Peer, _address.ToString(), reason);
+        _observer.OnPeerLost(Peer, _address, reason);
     }
 
     private void ReportRefusal(ServerHello answer)
     {
-        if (_refusal == answer.Status) return;
-        _refusal = answer.Status;
-        _observer.OnPeerRefuses(Peer, _address.ToString(), answer);
+        if (_refusals.Add(answer.Status)) _observer.OnPeerRefuses(Peer, _address, answer);
     }
 }

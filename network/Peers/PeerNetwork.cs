@@ -1,3 +1,4 @@
+using DEngine.Core.Members;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Greeting;
@@ -6,47 +7,53 @@ using DEngine.Threads;
 
 namespace DEngine.Network.Peers;
 
-/// <summary>Where a peer listens.</summary>
-/// <param name="Id">The peer.</param>
-/// <param name="Host">A name or an address; resolved at every attempt to connect.</param>
-/// <param name="Port">Its port.</param>
-public readonly record struct PeerAddress(NodeId Id, string Host, int Port)
+/// <summary>The ways to all peers. The node says which there are (<see cref="SetRoutes"/>).</summary>
+/// <param name="own">What this node says of itself.</param>
+/// <param name="options">Limits.</param>
+/// <param name="observer">Told what happens to connections.</param>
+/// <param name="onFatal">A link has ended by an unexpected exception: the node must not go on without it.</param>
+/// <param name="onGreeting">Told what a peer says of its directory in each answer to a greeting, also where it refuses this node. Any thread.</param>
+public sealed class PeerNetwork(
+    HandshakeIdentity own, TransportOptions options, ITransportObserver observer, Action<Exception> onFatal, Action<NodeId, DirectoryStamp>? onGreeting = null)
+    : INodeNetwork, IAsyncDisposable
 {
-    /// <summary>As it is written in files.</summary>
-    public override string ToString() => Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
-}
+    private readonly List<Task> _running = [];
+    private volatile PeerLink[] _links = [];
+    private DirectoryStamp _directory = own.Directory;
+    private bool _isStarted;
+    private long _droppedBefore;
 
-/// <summary>The ways to all peers.</summary>
-public sealed class PeerNetwork : INodeNetwork, IAsyncDisposable
-{
-    private readonly PeerLink[] _links;
-    private readonly Action<Exception> _onFatal;
-    private readonly CancellationTokenSource _stopping = new();
-    private Task[] _running = [];
+    /// <summary>Frames that were dropped because too many were waiting. Any thread.</summary>
+    public long DroppedFrames => Volatile.Read(ref _droppedBefore) + _links.Sum(link => link.DroppedFrames);
 
-    /// <param name="own">What this node says of itself.</param>
-    /// <param name="peers">The others.</param>
-    /// <param name="options">Limits.</param>
-    /// <param name="observer">Told what happens to connections.</param>
-    /// <param name="onFatal">A link has ended by an unexpected exception: the node must not go on without it.</param>
-    /// <param name="onGreeting">Told what a peer says of its directory in each answer to a greeting, also where it refuses this node. Any thread.</param>
-    public PeerNetwork(
-        HandshakeIdentity own, IEnumerable<PeerAddress> peers, TransportOptions options, ITransportObserver observer, Action<Exception> onFatal,
-        Action<NodeId, DirectoryStamp>? onGreeting = null)
-    {
-        ArgumentNullException.ThrowIfNull(own);
-        _onFatal = onFatal;
-        _links = [.. peers.Select(peer => new PeerLink(peer, HelloTo(own, peer.Id), options, observer, onGreeting))];
-    }
-
-    /// <summary>What this node says of its directory from now on: every peer is told at once, in a new greeting. Any thread.</summary>
+    /// <summary>What this node says of its directory from now on: every peer is told at once, in a new greeting. Loop thread, or before it starts.</summary>
     public void SetDirectory(in DirectoryStamp stamp)
     {
+        _directory = stamp;
         foreach (PeerLink link in _links) link.SetDirectory(stamp);
     }
 
-    /// <summary>Starts dialling. Once.</summary>
-    public void Start() => _running = [.. _links.Select(link => VitalTask.RunAsync(() => link.RunAsync(_stopping.Token), _onFatal))];
+    /// <inheritdoc/>
+    public void SetRoutes(IReadOnlyList<PeerRoute> routes)
+    {
+        PeerLink[] before = _links;
+        _links = [.. routes.Select(LinkFor)];
+        foreach (PeerLink gone in before.Except(_links))
+        {
+            Interlocked.Add(ref _droppedBefore, gone.DroppedFrames);
+            gone.Stop();
+        }
+
+        _running.RemoveAll(task => task.IsCompleted);
+        if (_isStarted) _running.AddRange(_links.Except(before).Select(RunAsync));
+    }
+
+    /// <summary>Starts dialling. Once, before the loop starts.</summary>
+    public void Start()
+    {
+        _isStarted = true;
+        _running.AddRange(_links.Select(RunAsync));
+    }
 
     /// <inheritdoc/>
     public void Send(NodeId target, ReadOnlySpan<byte> frame) => Find(target)?.Append(frame);
@@ -60,8 +67,11 @@ public sealed class PeerNetwork : INodeNetwork, IAsyncDisposable
     /// <summary>The peer has connected to this node and said what its directory is, so it can be connected to. Any thread.</summary>
     public void OnPeerSeen(NodeId peer, DirectoryStamp said) => Find(peer)?.OnSeen(said);
 
-    /// <summary>Frames for a peer that were dropped because too many were waiting. Any thread.</summary>
-    public long DroppedFrames(NodeId peer) => Find(peer)?.DroppedFrames ?? 0;
+    /// <summary>Where a peer is looked for first; null: nowhere. Any thread.</summary>
+    public string? AddressOf(NodeId peer) => Find(peer)?.FirstAddress;
+
+    /// <inheritdoc cref="HandshakeIdentity.ConnectedAs"/>
+    public DirectoryStamp ConnectedAs(NodeId peer) => Find(peer)?.ConnectedTo ?? default;
 
     /// <inheritdoc/>
     public bool IsConnected(NodeId peer) => Find(peer)?.IsConnected ?? false;
@@ -69,16 +79,23 @@ public sealed class PeerNetwork : INodeNetwork, IAsyncDisposable
     /// <inheritdoc/>
     public Incarnation AnsweringAt(NodeId peer) => Find(peer)?.Answering ?? Incarnation.None;
 
-    /// <summary>Closes all connections.</summary>
+    /// <summary>Closes all connections. After the loop has ended.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        SetRoutes([]);
         await Task.WhenAll(_running).ConfigureAwait(false);
-        foreach (PeerLink link in _links) link.Dispose();
-        _stopping.Dispose();
     }
 
-    private static ClientHello HelloTo(HandshakeIdentity own, NodeId peer) => new()
+    private PeerLink LinkFor(PeerRoute route)
+    {
+        PeerLink link = Find(route.Peer) ?? new PeerLink(HelloTo(route.Peer), options, observer, onGreeting);
+        link.SetAddresses(route.Addresses);
+        return link;
+    }
+
+    private Task RunAsync(PeerLink link) => VitalTask.RunAsync(link.RunAsync, onFatal);
+
+    private ClientHello HelloTo(NodeId peer) => new()
     {
         VersionMin = own.VersionMin,
         VersionMax = own.VersionMax,
@@ -87,7 +104,7 @@ public sealed class PeerNetwork : INodeNetwork, IAsyncDisposable
         Sender = own.Node,
         Target = peer,
         FrameBytesMax = own.PeerFrameBytesMax,
-        Directory = own.Directory,
+        Directory = _directory,
     };
 
     private PeerLink? Find(NodeId peer)

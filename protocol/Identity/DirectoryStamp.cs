@@ -9,8 +9,13 @@ namespace DEngine.Protocol.Identity;
 /// <param name="ProtectsMs">
 /// For so many milliseconds after it has heard from a leader the node votes for no other one, as long as this life lasts (R3); 0: not known.
 /// </param>
+/// <param name="Address">
+/// Where the node is reached, as <c>host:port</c>: what its log says of this directory, else what its file says. So a copy of a member's directory never draws
+/// the member's messages to itself (Z11). Null: not said.
+/// </param>
 public readonly record struct DirectoryStamp(
-    NodeIdentity Directory, Incarnation Incarnation, HistoryId History, PastLives Past = default, AcceptedLosses Losses = default, uint ProtectsMs = 0)
+    NodeIdentity Directory, Incarnation Incarnation, HistoryId History, PastLives Past = default, AcceptedLosses Losses = default, uint ProtectsMs = 0,
+    string? Address = null)
 {
     /// <summary>
     /// Whether the directory is in the known life, or in a later one. If not, the directory is an older image of the known one, or the stamp was made before

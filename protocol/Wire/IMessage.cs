@@ -10,6 +10,9 @@ public interface IMessage<TSelf>
     /// <summary>By which its frames are known.</summary>
     static abstract MessageKind Kind { get; }
 
+    /// <summary>How many bytes its fields may take beyond those that every message may: for addresses and lists.</summary>
+    static virtual int ExtraBytesMax => 0;
+
     /// <summary>Reads and checks it. What it returns counts only if the reader has not failed.</summary>
     static abstract TSelf Read(ref BodyReader body);
 

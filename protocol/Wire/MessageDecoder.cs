@@ -59,6 +59,9 @@ public sealed partial class MessageDecoder
             MessageKind.ForwardedResult => Read<ForwardedResult, THandler>(ref body, ref handler),
             MessageKind.FillRequest => Read<FillRequest, THandler>(ref body, ref handler),
             MessageKind.FillAnswer => Read<FillAnswer, THandler>(ref body, ref handler),
+            MessageKind.OrderRequest => Read<OrderRequest, THandler>(ref body, ref handler),
+            MessageKind.OrderResponse => Read<OrderResponse, THandler>(ref body, ref handler),
+            MessageKind.JoinProbe => Read<JoinProbe, THandler>(ref body, ref handler),
             _ => Refuse(kind),
         };
     }

@@ -18,7 +18,7 @@ public static class MessageEncoder
     public static void Write<TMessage>(FrameBuffer buffer, in TMessage message, in Attachment attachment = default)
         where TMessage : struct, IMessage<TMessage>
     {
-        var body = new BodyWriter(buffer.Begin(TMessage.Kind, FieldBytesMax));
+        var body = new BodyWriter(buffer.Begin(TMessage.Kind, FieldBytesMax + TMessage.ExtraBytesMax));
         message.Write(ref body);
         buffer.Shorten(body.Remaining);
         if (!attachment.Bytes.IsEmpty) attachment.Bytes.CopyTo(buffer.Extend(attachment.Bytes.Length));

@@ -72,6 +72,15 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.FillAnswer"/> with its entries, between peers.</summary>
     FillAnswer = 37,
 
+    /// <summary><see cref="Messages.OrderRequest"/>, between peers.</summary>
+    OrderRequest = 38,
+
+    /// <summary><see cref="Messages.OrderResponse"/>, between peers.</summary>
+    OrderResponse = 39,
+
+    /// <summary><see cref="Messages.JoinProbe"/>, between peers.</summary>
+    JoinProbe = 40,
+
     /// <summary><see cref="Messages.ClientCommand"/> with its payload, client to node.</summary>
     ClientCommand = 64,
 

@@ -51,14 +51,4 @@ public sealed partial class NodeLoop : IStopView
         await Task.Run(_snapshots.Stop).ConfigureAwait(false);
         _released.TrySetResult();
     }
-
-    /// <summary>Starts handing leadership to another voter. Any thread.</summary>
-    /// <param name="target">The voter; none for the one that is furthest along among those that can be reached.</param>
-    /// <returns>False when this node does not lead, a transfer is under way, or there is no such voter.</returns>
-    /// <exception cref="ObjectDisposedException">The loop has ended.</exception>
-    public Task<bool> TransferLeadershipAsync(NodeId target) => CallAsync((node, now) =>
-    {
-        NodeId successor = target.IsNone ? StopSequence.BestSuccessor(node, this) : target;
-        return !successor.IsNone && node.TransferLeadership(successor, now);
-    });
 }

@@ -49,6 +49,13 @@ public sealed class NodeNumber
     /// <summary>Reads that wait.</summary>
     public static readonly NodeNumber PendingReads = new("pending_reads", "Reads that wait", static node => node.PendingReads);
 
+    /// <summary>Voters of the membership in effect.</summary>
+    public static readonly NodeNumber Voters = new("voters", "Members that vote", static node => node.Raft.Membership.Voters.Length);
+
+    /// <summary>Its other members.</summary>
+    public static readonly NodeNumber Learners = new(
+        "learners", "Members without a vote", static node => node.Raft.Membership.Members.Length - node.Raft.Membership.Voters.Length);
+
     private readonly Func<Node, long> _read;
 
     private NodeNumber(string name, string help, Func<Node, long> read, string? unit = null, string? metric = null)

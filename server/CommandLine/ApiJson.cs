@@ -13,6 +13,10 @@ internal sealed record SwapRequest(string Key, [property: JsonIgnore(Condition =
 
 internal sealed record TransferRequest(uint? NodeId);
 
+internal sealed record JoinRequest(uint NodeId, string? Address);
+
+internal sealed record MembersRequest(uint[] NodeIds, uint[]? Remove = null);
+
 internal sealed record AcceptLossRequest(uint[] GiveUp);
 
 [JsonSourceGenerationOptions(
@@ -31,5 +35,7 @@ internal sealed record AcceptLossRequest(uint[] GiveUp);
 [JsonSerializable(typeof(KeyRequest))]
 [JsonSerializable(typeof(SwapRequest))]
 [JsonSerializable(typeof(TransferRequest))]
+[JsonSerializable(typeof(JoinRequest))]
+[JsonSerializable(typeof(MembersRequest))]
 [JsonSerializable(typeof(AcceptLossRequest))]
 internal sealed partial class ApiJson : JsonSerializerContext;

@@ -184,7 +184,7 @@ internal sealed class ClusterClient : IDisposable
     /// do. An order that goes on where it was may be under way as well.</summary>
     private static bool IsWorthRepeating(ClusterReply reply, string path, bool goesOn, ref NodeAddress? hint, ref string failure)
     {
-        bool isNotLeader = reply.Status == HttpStatusCode.Conflict && path is ("/transfer" or "/replace" or "/upgrade");
+        bool isNotLeader = reply.Status == HttpStatusCode.Conflict && path is ("/replace" or "/upgrade");
         bool isUnderWay = reply.Status == HttpStatusCode.GatewayTimeout && goesOn;
         if (!isNotLeader && !isUnderWay && reply.Status is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests))
             return false;

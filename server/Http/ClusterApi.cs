@@ -21,21 +21,29 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
         uint? target = body.Has(RequestFields.NodeId) ? body.NodeId : null;
-        (EmbeddedEngine engine, EngineStatus status) = await RequireLeaderAsync(context, "hand over leadership").ConfigureAwait(false);
-        if (target is { } id && status.Members.All(m => m.Id != id))
-            throw new ApiException(ApiError.Conflict($"node {id} is not a member; there are: {string.Join(", ", status.Members.Select(m => m.Id))}"));
-
-        try
-        {
-            await engine.TransferLeadershipAsync(target, context.RequestAborted).ConfigureAwait(false);
-        }
-        catch (InvalidRequestException e)
-        {
-            throw new ApiException(ApiError.Conflict(e.Message));
-        }
-
+        EmbeddedEngine engine = node.Require();
+        await engine.TransferLeadershipAsync(target, context.RequestAborted).ConfigureAwait(false);
         EngineStatus after = await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, after, static (json, status) => WriteLeader(json, status)).ConfigureAwait(false);
+    }
+
+    public async Task JoinAsync(HttpContext context)
+    {
+        RequestBody body = await RequestReader.ReadAsync(
+            context, RequestFields.NodeId, RequestFields.NodeId | RequestFields.Address, limits, limits.BodyBytesMax).ConfigureAwait(false);
+        await WriteChangedAsync(context, node.Require().JoinMemberAsync(body.NodeId, body.Address, context.RequestAborted)).ConfigureAwait(false);
+    }
+
+    public async Task PromoteAsync(HttpContext context)
+    {
+        RequestBody body = await ReadNodesAsync(context, RequestFields.Remove).ConfigureAwait(false);
+        await WriteChangedAsync(context, node.Require().ChangeMembersAsync(body.NodeIds, body.Remove, context.RequestAborted)).ConfigureAwait(false);
+    }
+
+    public async Task RemoveAsync(HttpContext context)
+    {
+        RequestBody body = await ReadNodesAsync(context, RequestFields.None).ConfigureAwait(false);
+        await WriteChangedAsync(context, node.Require().ChangeMembersAsync([], body.NodeIds, context.RequestAborted)).ConfigureAwait(false);
     }
 
     /// <summary>An operator's order: a voter whose directory was wiped is replaced by the node that is there now under its number.</summary>
@@ -43,16 +51,8 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.NodeId, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        (EmbeddedEngine engine, _) = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
-        try
-        {
-            await engine.ReplaceMemberAsync(body.NodeId, context.RequestAborted).ConfigureAwait(false);
-        }
-        catch (InvalidRequestException e)
-        {
-            throw new ApiException(ApiError.Conflict(e.Message));
-        }
-
+        EmbeddedEngine engine = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
+        await engine.ReplaceMemberAsync(body.NodeId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
     }
 
@@ -60,16 +60,9 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     public async Task UpgradeAsync(HttpContext context)
     {
         _ = await RequestReader.ReadAsync(context, RequestFields.None, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        (EmbeddedEngine engine, _) = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
-        try
-        {
-            string level = await engine.UpgradeAsync(context.RequestAborted).ConfigureAwait(false);
-            await ApiResponse.WriteAsync(context, level, static (json, level) => json.WriteString("feature_level"u8, level)).ConfigureAwait(false);
-        }
-        catch (InvalidRequestException e)
-        {
-            throw new ApiException(ApiError.Conflict(e.Message));
-        }
+        EmbeddedEngine engine = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
+        string level = await engine.UpgradeAsync(context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, level, static (json, level) => json.WriteString("feature_level"u8, level)).ConfigureAwait(false);
     }
 
     /// <summary>An operator's order: this node goes on although acknowledged writes may be lost.</summary>
@@ -77,22 +70,15 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.GiveUp, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        try
+        LossAcceptance accepted = await node.Require().AcceptLossAsync(body.GiveUp, context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, accepted, static (json, accepted) =>
         {
-            LossAcceptance accepted = await node.Require().AcceptLossAsync(body.GiveUp, context.RequestAborted).ConfigureAwait(false);
-            await ApiResponse.WriteAsync(context, accepted, static (json, accepted) =>
-            {
-                json.WriteNumber("node_id"u8, accepted.NodeId);
-                json.WriteNumber("last_index"u8, accepted.LastIndex);
-                json.WriteNumber("longest_node_id"u8, accepted.LongestNodeId);
-                json.WriteNumber("longest_index"u8, accepted.LongestIndex);
-                json.WriteString("message"u8, accepted.Message);
-            }).ConfigureAwait(false);
-        }
-        catch (InvalidRequestException e)
-        {
-            throw new ApiException(ApiError.Conflict(e.Message));
-        }
+            json.WriteNumber("node_id"u8, accepted.NodeId);
+            json.WriteNumber("last_index"u8, accepted.LastIndex);
+            json.WriteNumber("longest_node_id"u8, accepted.LongestNodeId);
+            json.WriteNumber("longest_index"u8, accepted.LongestIndex);
+            json.WriteString("message"u8, accepted.Message);
+        }).ConfigureAwait(false);
     }
 
     public static Task NotInThisVersion(HttpContext context, string what) =>
@@ -130,6 +116,22 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             throw new ApiException(ApiError.NotReady($"this node is a {status.Role}, not a {role}") with { Leader = LeaderOf(status) });
         await ThrowUnlessReadyAsync(engine, context).ConfigureAwait(false);
         await WriteRoleAsync(context, status).ConfigureAwait(false);
+    }
+
+    private async Task<RequestBody> ReadNodesAsync(HttpContext context, RequestFields more)
+    {
+        RequestBody body = await RequestReader.ReadAsync(
+            context, RequestFields.None, RequestFields.NodeId | RequestFields.NodeIds | more, limits, limits.BodyBytesMax).ConfigureAwait(false);
+        if (body.Has(RequestFields.NodeId) == body.NodeIds.Count > 0)
+            throw new ApiException(ApiError.InvalidRequest("name one node by node_id, or several by node_ids"));
+        if (body.Has(RequestFields.NodeId)) body.NodeIds = [body.NodeId];
+        return body;
+    }
+
+    private static async Task WriteChangedAsync(HttpContext context, Task<bool> order)
+    {
+        bool changed = await order.ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, changed, static (json, changed) => json.WriteBoolean("changed"u8, changed)).ConfigureAwait(false);
     }
 
     private static async Task ThrowUnlessReadyAsync(EmbeddedEngine engine, HttpContext context)
@@ -197,12 +199,12 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     /// The engine of this node, which leads: only a leader can do <paramref name="what"/>. While there is none, nothing is wrong with the request: it is worth
     /// repeating.
     /// </summary>
-    private async Task<(EmbeddedEngine Engine, EngineStatus Status)> RequireLeaderAsync(HttpContext context, string what)
+    private async Task<EmbeddedEngine> RequireLeaderAsync(HttpContext context, string what)
     {
         EmbeddedEngine engine = node.Require();
         EngineStatus status = await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         if (status.Role == LeaderRole)
-            return (engine, status);
+            return engine;
         throw new ApiException(LeaderOf(status) is { } leader
             ? ApiError.Conflict($"only the leader can {what}, and this node is not it; ask the leader", leader)
             : ApiError.NoLeader($"only the leader can {what}, and there is none at the moment; try again"));

@@ -13,6 +13,8 @@ internal enum RequestFields
     NodeId = 32,
     Address = 64,
     GiveUp = 128,
+    NodeIds = 256,
+    Remove = 512,
 }
 
 /// <summary>What a body said. Only the fields that were <see cref="Given"/> mean anything.</summary>
@@ -28,6 +30,13 @@ internal sealed class RequestBody
     public ReadOnlyMemory<byte>? Expected { get; set; }
 
     public uint NodeId { get; set; }
+
+    public string? Address { get; set; }
+
+    public IReadOnlyList<uint> NodeIds { get; set; } = [];
+
+    /// <summary>Nodes that leave in the same change.</summary>
+    public IReadOnlyList<uint> Remove { get; set; } = [];
 
     /// <summary>Numbers of nodes.</summary>
     public IReadOnlyList<uint> GiveUp { get; set; } = [];

@@ -22,6 +22,8 @@ internal static class RequestReader
         (RequestFields.NodeId, "node_id"),
         (RequestFields.Address, "address"),
         (RequestFields.GiveUp, "give_up"),
+        (RequestFields.NodeIds, "node_ids"),
+        (RequestFields.Remove, "remove"),
     ];
 
     /// <exception cref="ApiException">The body is not what the request needs; nothing was done.</exception>
@@ -139,7 +141,14 @@ internal static class RequestReader
             case RequestFields.TtlSecs:
                 throw Invalid("ttl_secs: keys that expire are not in this version; leave it out and delete the key yourself");
             case RequestFields.Address:
-                _ = Text(ref reader, field);
+                body.Address = System.Text.Encoding.UTF8.GetString(Text(ref reader, field));
+                if (!NodeAddress.TryParse(body.Address, out _)) throw Invalid("address is HOST:PORT, such as 10.0.0.4:9081");
+                break;
+            case RequestFields.NodeIds:
+                body.NodeIds = NodeNumbers(ref reader, field);
+                break;
+            case RequestFields.Remove:
+                body.Remove = NodeNumbers(ref reader, field);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(field), field, "no such field");

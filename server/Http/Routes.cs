@@ -18,15 +18,15 @@ internal static class Routes
         routes.Add("/cas", Post(keys.SwapAsync));
         routes.Add("/scan", Get(keys.ScanAsync));
         routes.Add("/cluster", Get(cluster.ClusterAsync));
-        routes.Add("/transfer", Post(cluster.TransferAsync));
+        routes.Add("/transfer", Order(cluster.TransferAsync));
         routes.Add("/snapshot", Get(new SnapshotApi(node).SnapshotAsync));
-        routes.Add("/accept-loss", Post(cluster.AcceptLossAsync));
-        routes.Add("/replace", Post(cluster.ReplaceAsync));
-        routes.Add("/upgrade", Post(cluster.UpgradeAsync));
+        routes.Add("/accept-loss", Order(cluster.AcceptLossAsync));
+        routes.Add("/replace", Order(cluster.ReplaceAsync));
+        routes.Add("/upgrade", Order(cluster.UpgradeAsync));
         routes.Add("/watch", Get(context => ClusterApi.NotInThisVersion(context, "watching keys is")));
-        routes.Add("/join", Post(context => ClusterApi.NotInThisVersion(context, "membership changes are")));
-        routes.Add("/promote", Post(context => ClusterApi.NotInThisVersion(context, "membership changes are")));
-        routes.Add("/remove", Post(context => ClusterApi.NotInThisVersion(context, "membership changes are")));
+        routes.Add("/join", Order(cluster.JoinAsync));
+        routes.Add("/promote", Order(cluster.PromoteAsync));
+        routes.Add("/remove", Order(cluster.RemoveAsync));
         return routes;
     }
 
@@ -43,6 +43,19 @@ internal static class Routes
     private static HttpRoute Get(Func<HttpContext, Task> handler) => new(HttpMethods.Get, handler);
 
     private static HttpRoute Post(Func<HttpContext, Task> handler) => new(HttpMethods.Post, handler);
+
+    /// <summary>An operator's order. What the engine refuses is well-formed, and conflicts with the state of the cluster.</summary>
+    private static HttpRoute Order(Func<HttpContext, Task> handler) => Post(async context =>
+    {
+        try
+        {
+            await handler(context).ConfigureAwait(false);
+        }
+        catch (InvalidRequestException refused)
+        {
+            throw new ApiException(ApiError.Conflict(refused.Message));
+        }
+    });
 
     private static Task MetricsAsync(HttpContext context, MetricsCollector metrics)
     {

@@ -66,8 +66,12 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
         }
     }
 
-    private int LastCommittedMembership() => _memberships.FindLastIndex(
-        known => known.Position.Index == 0 || (known.Position.Index <= _committed.Count && CommittedAt(known.Position.Index) == known.Position));
+    /// <summary>The configurations that have been committed, in order.</summary>
+    public IEnumerable<Membership> CommittedMemberships => _memberships.Where(known => IsCommitted(known.Position)).Select(known => known.Membership);
+
+    private bool IsCommitted(LogPosition position) => position.Index == 0 || (position.Index <= _committed.Count && CommittedAt(position.Index) == position);
+
+    private int LastCommittedMembership() => _memberships.FindLastIndex(known => IsCommitted(known.Position));
 
     /// <summary>The last configuration that a log holds, in its entries or before them; null: none.</summary>
     public (LogPosition Position, Membership Membership)? MembershipIn(RaftLog log)

@@ -18,6 +18,7 @@ internal sealed class MembershipStepDraw(RunPlan plan, SimulatedWorld world)
     {
         if (DrawReplaced(ref random) is { } replaced) return replaced;
         int any = (int)random.Next(world.Nodes.Length);
+        if (plan.HasAddresses && random.Chance(0.9)) return DrawOrder(any, ref random);
         return Draw(random.Chance(0.8) ? world.LeaderOr(any) : any, ref random);
     }
 
@@ -55,6 +56,22 @@ internal sealed class MembershipStepDraw(RunPlan plan, SimulatedWorld world)
             default:
                 return null;
         }
+    }
+
+    /// <summary>Mostly what a sensible operator orders; else anything about any node, which the leader must refuse or find done.</summary>
+    private OrderStep DrawOrder(int asked, ref DeterministicRandom random)
+    {
+        TimeSpan patience = random.Between(plan.Node.Raft.HeartbeatInterval, plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.3) ? 1 : 10));
+        if (random.Chance(0.7) && Draw(world.LeaderOr(asked), ref random) is { Changes: var changes })
+        {
+            if (!world.Members.IsMember(world.IdOf(changes[0].Node))) return new OrderStep(asked, OrderVerb.Join, [new(changes[0].Node, default)], patience);
+            MemberChange[] ordered = [.. changes.Select(c => c.Target == MembershipTarget.Voter ? c : c with { Target = MembershipTarget.Removed })];
+            return new OrderStep(asked, OrderVerb.Change, ordered, patience);
+        }
+
+        var verb = (OrderVerb)random.Next(4);
+        var about = new MemberChange((int)random.Next(world.Nodes.Length), verb == OrderVerb.Change ? MembershipTarget.Voter : default);
+        return new OrderStep(asked, verb, verb == OrderVerb.Transfer && random.Chance(0.3) ? [] : [about], patience);
     }
 
     /// <summary>A node whose disk was wiped, if there is one; now and then one that needs no replacement. Some operators soon give up.</summary>

@@ -137,4 +137,7 @@ internal enum Concern
 
     /// <summary>When a node has a connection to a peer; by node, peer and the peer's life.</summary>
     PeerDial,
+
+    /// <summary>Whether nodes have addresses and join by themselves; and, by node, what their files say.</summary>
+    Joining,
 }

@@ -17,6 +17,9 @@ public sealed record RunPlan
     /// <summary>So many nodes, the last ones, are no members at first; below <see cref="NodeCount"/>.</summary>
     public int Spares { get; init; }
 
+    /// <summary>Nodes reach each other by address only, the spares ask to join by themselves, and operators give their orders at any node.</summary>
+    public bool HasAddresses { get; init; }
+
     /// <summary>All directories are new: a cluster is yet to be formed. Else it has been, and nothing has happened in it since.</summary>
     public bool IsForming { get; init; }
 

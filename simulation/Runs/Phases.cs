@@ -84,6 +84,7 @@ internal static class Phases
         // A snapshot that is on its way may be overtaken by the log before it is there; then another one has to follow (seed 4375). Where leaders take their
         // disks for hanging, each election begins a transfer anew, and brings an entry that may call for the next snapshot (seed 1444).
         TimeSpan quiet = ((plan.Node.Raft.ElectionTimeoutMax * 20) + BacklogTime(world, plan) + TransferTime(world, plan)) * (DisksMayHang(plan) ? 4 : 1);
+        if (plan.HasAddresses && OrderJudge.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
             return $"LIVE not at rest within {quiet.TotalSeconds:F3} s of quiet: {Describe(world)}";
 
@@ -123,6 +124,7 @@ internal static class Phases
         if (refused.Length > 0) return refused;
         string unreplaced = ReplacementJudge.FindUnreplaced(world, quiet * 3);
         if (unreplaced.Length > 0) return unreplaced;
+        if (plan.HasAddresses && OrderJudge.FindUndone(world, plan, quiet * 3) is { Length: > 0 } undone) return undone;
         CompareDigests(world);
         JudgeCounters(world);
         return JudgeHistory(world.History);

@@ -50,7 +50,7 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
         {
             if (world.LeaderOr(-1) is not (>= 0 and var position)) return;
             leader = world.Nodes[position];
-            request.Turn(leader, node.Id);
+            request.Turn(leader, node.Id, world.Addresses.Of(node.Position));
         }
 
         if (leader.PausedUntil > world.Queue.Now || leader.HasLeftLoop) return;
@@ -81,11 +81,11 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
 
         public ReplacementStep Outcome { get; set; }
 
-        public void Turn(SimulatedNode leader, NodeId node)
+        public void Turn(SimulatedNode leader, NodeId node, string? address)
         {
             Leader = leader;
             Life = leader.Life;
-            Replacement = new Replacement(node, isListed: true, mayBeNew: true);
+            Replacement = new Replacement(node, isListed: true, mayBeNew: true) { Address = address };
         }
     }
 }

@@ -79,6 +79,7 @@ internal sealed partial class SimulatedWorld
         home.Checker.Check(node.Position, running);
         home.Accounts.Check(node.Position, running);
         if (isPass) home.Memberships.OnPass(node.Position, running);
+        Orders.Look(node);
         Divergence.Look(node);
         Limits.Look(running);
         home.Rounds.Look(node.Position, running);

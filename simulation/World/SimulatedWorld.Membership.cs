@@ -1,9 +1,11 @@
 using DEngine.Core.Members;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World.Network;
 using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World;
@@ -48,7 +50,11 @@ internal sealed partial class SimulatedWorld
     /// <summary>
     /// What a node is started with: what every new directory is told; but where the cluster has been formed before the run, what its log would say.
     /// </summary>
-    private Membership StartOf(SimulatedNode node) => _plan.IsForming || node.WasWiped || node.IsEstranged || !_formed.IsMember(node.Id) ? _told : _formed;
+    private Membership StartOf(SimulatedNode node) =>
+        _plan.IsForming || node.WasWiped || node.IsEstranged || !_formed.IsMember(node.Id) ? FileOf(node) ?? _told : _formed;
+
+    /// <summary>What a node's configuration file lists; null: the run has no addresses, and all are told the same.</summary>
+    public Membership? FileOf(SimulatedNode node) => _plan.HasAddresses ? Addresses.FileOf(node.Position, _told) : null;
 
     /// <summary>Which directory a node has when its disk has been replaced so many times.</summary>
     public NodeIdentity IdentityOf(int position, int wipes) => new(1 + (_draws.Of(Concern.Identity, position, wipes).NextUInt64() >> 1));
@@ -150,7 +156,29 @@ internal sealed partial class SimulatedWorld
     private void ChangeMembership(SimulatedNode node, MembershipStep step)
     {
         if (node.PausedUntil > Queue.Now) return;
-        ChangeMembership(node, [.. step.Changes.Select(change => new MembershipChange(_nodes[change.Node].Id, change.Target))]);
+        ChangeMembership(node, [.. step.Changes.Select(change => new MembershipChange(_nodes[change.Node].Id, change.Target, Addresses.Of(change.Node)))]);
+    }
+
+    /// <summary>The order of a step, with numbers and addresses in place of positions.</summary>
+    private MemberOrder OrderOf(OrderStep step)
+    {
+        IEnumerable<NodeId> Becoming(MembershipTarget target) => step.Changes.Where(change => change.Target == target).Select(change => IdOf(change.Node));
+        return step.Verb switch
+        {
+            OrderVerb.Join => MemberOrder.Join(IdOf(step.Changes[0].Node), Addresses.Of(step.Changes[0].Node)),
+            OrderVerb.Misjoin => MemberOrder.Join(IdOf(step.Changes[0].Node), SimulatedAddresses.Nowhere),
+            OrderVerb.Transfer => step.Changes.Count == 0 ? MemberOrder.StepDown(NodeId.None) : MemberOrder.Transfer(IdOf(step.Changes[0].Node)),
+            OrderVerb.Change => MemberOrder.Change(Becoming(MembershipTarget.Voter), Becoming(MembershipTarget.Removed)),
+            _ => throw new InvalidOperationException($"unknown verb {step.Verb}"),
+        };
+    }
+
+    /// <summary>An operator stops a node, and starts it with its directory at another address.</summary>
+    public void Move(SimulatedNode node)
+    {
+        node.Crash(Unsynced.Stays);
+        Addresses.Move(node.Position);
+        Queue.After(TimeSpan.Zero, new SimulationEvent(EventKind.Restart, node.Position));
     }
 
     /// <summary>An operator asks a node that runs.</summary>

@@ -60,6 +60,9 @@ internal sealed partial class SimulatedWorld
         return found;
     }
 
+    /// <summary>A clock has jumped, or has left its pace.</summary>
+    public bool HasClockFault { get; private set; }
+
     /// <summary>Does something to the world, now; between events only.</summary>
     public void Perform(Step step)
     {
@@ -159,10 +162,12 @@ internal sealed partial class SimulatedWorld
                 Network.Echo(echo);
                 return true;
             case ClockJumpStep jump:
+                HasClockFault = true;
                 node.Clock.Jump(Queue.Now, jump.By);
                 node.OnClockChanged();
                 return true;
             case ClockRateStep rate:
+                HasClockFault = true;
                 SetClockRate(node, rate.Rate);
                 Queue.After(rate.Duration, new SimulationEvent(EventKind.ClockHeals, Number: node.Position));
                 return true;
@@ -208,6 +213,9 @@ internal sealed partial class SimulatedWorld
                 return false;
             case MembershipStep members:
                 ChangeMembership(node, members);
+                return true;
+            case OrderStep order:
+                if (node.PausedUntil <= Queue.Now) node.SubmitOrder(OrderOf(order), order.Patience);
                 return true;
             case SlowStep slow:
                 node.SlowDown(slow.Factor, Queue.Now + slow.Duration);

@@ -49,11 +49,16 @@ internal sealed partial class SimulatedWorld
         Network = new SimulatedNetwork(plan, Queue, _nemesis);
         Wires = new SimulatedWires(this, plan, breaks: script is null);
         Dials = new PeerDials(this, plan);
+        Addresses = new SimulatedAddresses(plan);
+        Orders = new OrderChecker(this, plan);
         var states = new CommittedStates(plan.Node.Sessions);
         Commands = new CommandBooks(states);
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
         Member[] members =
-            [.. ids.SkipLast(plan.Spares).Select((id, i) => new Member(id, MembershipRole.Voter, IdentityOf(i, 0), new Incarnation(1, NonceOf(i, 0))))];
+        [
+            .. ids.SkipLast(plan.Spares)
+                .Select((id, i) => new Member(id, MembershipRole.Voter, IdentityOf(i, 0), new Incarnation(1, NonceOf(i, 0)), Address: Addresses.Of(i))),
+        ];
         _formed = new Membership(members, history: FormedHistory());
         _told = new Membership(members.Select(member => member with { Identity = default, Incarnation = default }), isInitial: true);
         Checker = new SafetyChecker(plan.NodeCount, states, Commands, plan.IsForming ? null : _formed);
@@ -85,6 +90,10 @@ internal sealed partial class SimulatedWorld
     public SimulatedWires Wires { get; }
 
     public PeerDials Dials { get; }
+
+    public SimulatedAddresses Addresses { get; }
+
+    public OrderChecker Orders { get; }
 
     public SafetyChecker Checker { get; }
 

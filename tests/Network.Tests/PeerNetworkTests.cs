@@ -114,7 +114,7 @@ public sealed class PeerNetworkTests
         var observer = new Observer();
         await using PeerNetwork network = Network(listener, observer, new TransportOptions { RedialMax = TimeSpan.FromMilliseconds(50) });
         (await AcceptAsync(listener, HandshakeStatus.WrongCluster, "other")).Dispose();
-        (await AcceptAsync(listener, HandshakeStatus.UnknownPeer)).Dispose();
+        (await AcceptAsync(listener, HandshakeStatus.NumberTaken)).Dispose();
         using Socket accepted = await AcceptAsync(listener, HandshakeStatus.Ok);
         await Patience.UntilAsync(() => network.IsConnected(Peer));
         Assert.Equal(2, observer.Greetings.Count);

@@ -8,7 +8,6 @@ namespace DEngine.Configuration.Schema;
 /// </summary>
 internal static class ConfigurationSchema
 {
-    private const string NoMembership = "membership changes are not in it";
     private const string NoWatch = "watches are not in it";
     private const string NoTls = "TLS is not in it";
 
@@ -25,7 +24,7 @@ internal static class ConfigurationSchema
         new ConfigurationField<ClusterMember, MemberRole>("role", Roles, m => m.Role, (m, v) => m.Role = v,
             "Learner or voter; follower, candidate and leader all mean voter."),
         new ConfigurationField<ClusterMember, MemberStatus>("status", Statuses, m => m.Status, (m, v) => m.Status = v,
-            "For a learner: promotable, or never promoted (read-only); voters are active."),
+            "For a learner: promoted by itself (promotable), never (read-only), or by an operator (active)."),
     ];
 
     /// <summary>Inside the table form of <c>raft.persistence.flush_policy</c>.</summary>
@@ -71,7 +70,7 @@ internal static class ConfigurationSchema
     [
         Integer("raft.learner_catchup_threshold", 0, 1_000_000, "entries",
             o => o.Promotion.LearnerCatchupThreshold, (o, v) => o.Promotion.LearnerCatchupThreshold = v,
-            "The largest lag at which a learner is promoted.", NoMembership),
+            "The largest lag at which a learner is promoted."),
         Integer(FieldPaths.ElectionTimeoutMin, 10, 60_000, "ms",
             o => o.Election.ElectionTimeoutMinMs, (o, v) => o.Election.ElectionTimeoutMinMs = v,
             "The shortest time without a leader before a node starts an election; each time is random."),
@@ -153,7 +152,7 @@ internal static class ConfigurationSchema
             "Pending reads beyond which new ones are refused as overloaded."),
         Integer("raft.membership.promotion.stale_learner_threshold", 1, 86_400, "s",
             o => o.Promotion.StaleLearnerThresholdSeconds, (o, v) => o.Promotion.StaleLearnerThresholdSeconds = v,
-            "Time without progress after which a learner is reported as stale.", NoMembership),
+            "Time without progress after which a promotable learner is removed; it is reported after half of it."),
         Integer("raft.watch.event_queue_size", 1, 1_000_000, "events",
             o => o.Watch.EventQueueSize, (o, v) => o.Watch.EventQueueSize = v, "Events that may wait for delivery.", NoWatch),
         Integer("raft.watch.watcher_buffer_size", 1, 1_000_000, "events",

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using System.Text;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -17,6 +18,9 @@ public ref struct BodyReader
     /// or entries, it takes nine years.
     /// </summary>
     internal const long NumberMax = 1L << 48;
+
+    /// <summary>The longest host name, a colon and a port.</summary>
+    internal const int AddressBytesMax = 253 + 1 + 5;
 
     private readonly long _termMax;
     private readonly TimeSpan _timeMax;
@@ -151,6 +155,24 @@ public ref struct BodyReader
         Require(position == LogPosition.Origin || (position.Term is >= 1 and <= NumberMax && position.Index is >= 1 and <= NumberMax));
         return position;
     }
+
+    /// <summary>Printable ASCII, since it is shown to people; null: none.</summary>
+    internal string? Address()
+    {
+        ReadOnlySpan<byte> bytes = Bytes(UInt16());
+        Require(bytes.Length <= AddressBytesMax && !bytes.ContainsAnyExceptInRange((byte)'!', (byte)'~'));
+        return Failed || bytes.IsEmpty ? null : Encoding.ASCII.GetString(bytes);
+    }
+
+    /// <summary><c>[u8 nodes]</c>, and a number for each.</summary>
+    internal NodeId[] Nodes()
+    {
+        var nodes = new NodeId[Byte()];
+        for (int i = 0; i < nodes.Length; i++) nodes[i] = new NodeId(UInt32());
+        Require(!nodes.Contains(NodeId.None));
+        return nodes;
+    }
+
     internal SnapshotId Snapshot()
     {
         var snapshot = new SnapshotId(Position(), Int64(min: 1), UInt32());

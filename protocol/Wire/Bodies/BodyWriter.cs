@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -75,6 +76,18 @@ public ref struct BodyWriter
     {
         value.CopyTo(_rest);
         return ref Skip(value.Length);
+    }
+
+    /// <summary><c>[u16 bytes][host:port in ASCII]</c>; no bytes: none.</summary>
+    [UnscopedRef]
+    internal ref BodyWriter Address(string? address) => ref UInt16((ushort)(address ?? "").Length).Bytes(Encoding.ASCII.GetBytes(address ?? ""));
+
+    [UnscopedRef]
+    internal ref BodyWriter Nodes(scoped ReadOnlySpan<NodeId> nodes)
+    {
+        Byte(checked((byte)nodes.Length));
+        foreach (NodeId node in nodes) UInt32(node.Value);
+        return ref this;
     }
 
     /// <summary>The last field: how many entries are attached. They follow the position.</summary>

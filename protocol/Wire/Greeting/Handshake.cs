@@ -40,7 +40,7 @@ public static class Handshake
     public const byte FirstByte = 0xDE;
 
     /// <summary>Largest whole hello of any version.</summary>
-    public const int HelloBytesMax = 1024;
+    public const int HelloBytesMax = 2048;
 
     /// <summary>Longest cluster id, in bytes of UTF-8.</summary>
     public const int ClusterIdBytesMax = 255;
@@ -168,6 +168,7 @@ public static class Handshake
         fields.Bytes(past);
         stamp.Losses.Write(ref fields);
         fields.UInt32(stamp.ProtectsMs);
+        if (stamp.Address is not null) fields.Address(stamp.Address);
     }
 
     private static int End(Span<byte> destination, BodyWriter fields)
@@ -208,7 +209,7 @@ public static class Handshake
 
     private static DirectoryStamp Directory(ref BodyReader fields) => new(
         fields.Identity(), fields.Incarnation(), new HistoryId(fields.UInt64(), fields.UInt64(), fields.UInt64()),
-        PastLives.Read(fields.Bytes(PastLives.Bytes)), AcceptedLosses.Read(ref fields), fields.UInt32());
+        PastLives.Read(fields.Bytes(PastLives.Bytes)), AcceptedLosses.Read(ref fields), fields.UInt32(), fields.Remaining > 0 ? fields.Address() : null);
 
     private static HelloStatus Refuse(out int length)
     {

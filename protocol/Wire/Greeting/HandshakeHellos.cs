@@ -29,8 +29,8 @@ public enum HandshakeStatus : byte
     /// <summary>This is not the node that was asked for; the answer names the node.</summary>
     WrongNode = 3,
 
-    /// <summary>This node knows no such peer: a node that was removed, or an address book that is out of date.</summary>
-    UnknownPeer = 4,
+    /// <summary>The sender's number is this node's, or that of another one that runs.</summary>
+    NumberTaken = 4,
 
     /// <summary>The node is stopping. Try another, or later.</summary>
     Stopping = 5,

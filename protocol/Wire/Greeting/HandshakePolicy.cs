@@ -13,8 +13,8 @@ public sealed record HandshakeIdentity
     /// <summary>The node.</summary>
     public required NodeId Node { get; init; }
 
-    /// <summary>Nodes that may connect as peers; null lets any node of the cluster in.</summary>
-    public IReadOnlyCollection<NodeId>? Peers { get; init; }
+    /// <summary>What the process that this node is connected to under a number says of its directory; default: there is no connection. Any thread.</summary>
+    public Func<NodeId, DirectoryStamp> ConnectedAs { get; init; } = static _ => default;
 
     /// <summary>Oldest version of the wire format that it can speak, 1 and up.</summary>
     public ushort VersionMin { get; init; } = Handshake.WireVersion;
@@ -76,8 +76,12 @@ public static class HandshakePolicy
         bool anyCluster = !peer && hello.ClusterId.Length == 0;
         if (!anyCluster && !string.Equals(hello.ClusterId, own.ClusterId, StringComparison.Ordinal)) return HandshakeStatus.WrongCluster;
         if (!hello.Target.IsNone && hello.Target != own.Node) return HandshakeStatus.WrongNode;
-        if (peer && (hello.Sender == own.Node || own.Peers?.Contains(hello.Sender) == false)) return HandshakeStatus.UnknownPeer;
+        if (peer && (hello.Sender == own.Node || IsTaken(hello.Directory, own.ConnectedAs(hello.Sender)))) return HandshakeStatus.NumberTaken;
         if (peer && !own.Directory.History.IsRelatedTo(hello.Directory.History)) return HandshakeStatus.OtherHistory;
         return own.Stopping ? HandshakeStatus.Stopping : HandshakeStatus.Ok;
     }
+
+    /// <summary>A new directory has the number of a node that runs at another address. No frame could tell it so: those go to that node.</summary>
+    private static bool IsTaken(in DirectoryStamp sender, in DirectoryStamp connected) =>
+        sender.History.IsNone && connected.History.IsFormed && connected.Directory != sender.Directory && connected.Address != sender.Address;
 }

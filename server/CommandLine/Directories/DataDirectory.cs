@@ -14,7 +14,13 @@ internal static class DataDirectory
 
     /// <summary>Where a configuration says that it is.</summary>
     /// <exception cref="CommandFailedException">The configuration cannot be used, or says that nothing is stored; mistakes have been written.</exception>
-    public static string Of(string config, Terminal terminal)
+    public static string Of(string config, Terminal terminal) => Of(ClusterOf(config, terminal));
+
+    public static string Of(ClusterOptions cluster) => Path.Combine(cluster.DbRootDir, cluster.NodeId.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>What a configuration says of the node and its cluster.</summary>
+    /// <inheritdoc cref="Of(string, Terminal)"/>
+    public static ClusterOptions ClusterOf(string config, Terminal terminal)
     {
         (ConfigurationResult? result, IReadOnlyList<string> mistakes) = StartSettings.Load(config, []);
         foreach (string mistake in mistakes)
@@ -23,7 +29,7 @@ internal static class DataDirectory
             throw new CommandFailedException(ExitCode.WrongUse, $"{config} cannot be used: nothing was done");
         if (options.Storage.Log == LogStorageKind.Memory)
             throw new CommandFailedException(ExitCode.WrongUse, $"{config} says storage.log = \"memory\": such a node keeps nothing on disk");
-        return Path.Combine(options.Cluster.DbRootDir, options.Cluster.NodeId.ToString(CultureInfo.InvariantCulture));
+        return options.Cluster;
     }
 
     /// <summary>Whether a node makes files or directories of such a name there.</summary>

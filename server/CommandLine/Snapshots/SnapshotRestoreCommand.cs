@@ -64,7 +64,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
     }
 
     /// <summary>As a node takes a leader's snapshot in: every byte is checked on its way, and the name comes when all of it is durable.</summary>
-    private static void Restore(string file, string directory, SnapshotId snapshot)
+    internal static void Restore(string file, string directory, SnapshotId snapshot)
     {
         using RealDisk disk = new(directory);
         try

@@ -21,7 +21,7 @@ internal static class StepMeeting
         PauseStep => NodeFault.Pause,
         SlowStep => NodeFault.Slow,
         WrongEffectStep => NodeFault.GoesWrong,
-        MembershipStep => NodeFault.Members,
+        MembershipStep or OrderStep => NodeFault.Members,
         WipeStep => NodeFault.Wiped,
         PartLossStep => NodeFault.PartLost,
         RollbackStep => NodeFault.RolledBack,

@@ -11,7 +11,19 @@ internal static class MembershipDraw
     /// <summary>Share of the other runs in which members change although that was not drawn at first: of those that lose little by it.</summary>
     private const double Besides = 0.6;
 
+    /// <summary>Share of the runs with spares in which these join by themselves.</summary>
+    private const double Joining = 0.5;
+
     public static RunPlan Draw(RunPlan plan)
+    {
+        plan = DrawChanges(plan);
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Joining, -1);
+        if (plan.Spares == 0 || !random.Chance(Joining)) return plan;
+        TimeSpan stale = plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.5) ? random.Between(3, 20) : 1000);
+        return plan with { HasAddresses = true, Node = plan.Node with { Raft = plan.Node.Raft with { StaleLearnerTimeout = stale } } };
+    }
+
+    private static RunPlan DrawChanges(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Membership);
         DeterministicRandom more = new Draws(plan.Seed).Of(Concern.Reconfiguration);

@@ -27,6 +27,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("nodes", p => $"{p.NodeCount}", ReadNodes),
         Count("spares", p => p.Spares, (p, n) => p with { Spares = n }, 0, 8),
         new("forming", p => p.IsForming ? "yes" : "no", (p, w) => p with { IsForming = YesNo(w) }),
+        new("addresses", p => p.HasAddresses ? "yes" : "no", (p, w) => p with { HasAddresses = YesNo(w) }),
+        Time("stale-learner", p => p.Node.Raft.StaleLearnerTimeout, (p, t) => WithRaft(p, p.Node.Raft with { StaleLearnerTimeout = t })),
         Count("learner-lag", p => (int)p.Node.Raft.LearnerLagMax, (p, n) => WithRaft(p, p.Node.Raft with { LearnerLagMax = n }), 0),
         new("clients", p => $"{p.Workload.ClientCount}", (p, w) => WithLoad(p, p.Workload with { ClientCount = (int)w.Number("number of clients", 0, 64) })),
         new("keys", p => $"{p.Workload.KeyCount}", (p, w) => WithLoad(p, p.Workload with { KeyCount = (int)w.Number("number of keys", 1, 1000) })),

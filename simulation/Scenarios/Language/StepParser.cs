@@ -18,7 +18,7 @@ internal sealed class StepParser(RunPlan plan)
         string first = words.Peek;
         if (first is not ("crash" or "stop" or "restart" or "disk" or "pause" or "resume" or "slow" or "clock" or "transfer" or "propose" or "snapshot" or "corrupt" or "cut" or "isolate"
             or "deafen" or "echo" or "silence" or "clog" or "heal" or "members" or "replace" or "wipe" or "reset" or "hang" or "drop" or "hold" or "copy" or "pass" or "release"
-            or "thread" or "reads" or "image" or "rollback" or "misplace" or "swap" or "estrange" or "forge" or "accept-loss")) return null;
+            or "thread" or "reads" or "image" or "rollback" or "misplace" or "swap" or "estrange" or "forge" or "accept-loss" or "order")) return null;
         words.Next("a word");
         Step step = first switch
         {
@@ -39,6 +39,7 @@ internal sealed class StepParser(RunPlan plan)
             "heal" => new HealStep(),
             "reset" or "hang" => new WireStep(words.Client(plan, words.Next("a client")), first == "reset"),
             "members" => ReadMembers(words),
+            "order" => ReadOrder(words),
             "replace" => new ReplaceStep(words.Node(plan), words.For()),
             "wipe" => new WipeStep(words.Node(plan), words.For()),
             "image" => new ImageStep(words.Node(plan)),
@@ -239,6 +240,23 @@ internal sealed class StepParser(RunPlan plan)
     }
 
     /// <summary>The node that is asked, and then pairs: a node, and what becomes of it.</summary>
+    private OrderStep ReadOrder(Words words)
+    {
+        int asked = words.Node(plan);
+        OrderVerb verb = words.Skip("join") ? OrderVerb.Join : words.Skip("misjoin") ? OrderVerb.Misjoin : words.Skip("transfer") ? OrderVerb.Transfer : OrderVerb.Change;
+        var changes = new List<MemberChange>();
+        if (verb is OrderVerb.Join or OrderVerb.Misjoin || (verb == OrderVerb.Transfer && words.Skip("to"))) changes.Add(new(words.Node(plan), default));
+        while (verb == OrderVerb.Change && words.Peek is "promote" or "remove")
+        {
+            MembershipTarget target = words.Next("a verb") == "promote" ? MembershipTarget.Voter : MembershipTarget.Removed;
+            changes.Add(new MemberChange(words.Node(plan), target));
+        }
+
+        if (verb == OrderVerb.Change && (changes.Count == 0 || changes.DistinctBy(change => change.Node).Count() < changes.Count))
+            throw words.Wrong("an order is join, misjoin, transfer, or promote and remove with each node once");
+        return new OrderStep(asked, verb, changes, words.For());
+    }
+
     private MembershipStep ReadMembers(Words words)
     {
         int asked = words.Node(plan);

@@ -46,7 +46,8 @@ internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
     }
 
     private bool IsOpen(SimulatedNode node, SimulatedNode peer) =>
-        peer.ShowsLife(world.Queue.Now) && world.Network.IsOpen(node.Position, peer.Position) && world.Network.IsOpen(peer.Position, node.Position);
+        peer.ShowsLife(world.Queue.Now) && world.Network.IsOpen(node.Position, peer.Position) && world.Network.IsOpen(peer.Position, node.Position)
+        && world.Addresses.Reaches(node.Position, peer.Position);
 
     /// <param name="Life">Of the process that has answered, from 1; 0: there is no connection.</param>
     /// <param name="Answer">What it said of its directory.</param>

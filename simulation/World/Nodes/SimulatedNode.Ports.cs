@@ -2,6 +2,7 @@ using System.Text;
 using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
+using DEngine.Core.Orders;
 using DEngine.Core.Output;
 using DEngine.Core.Persistence;
 using DEngine.Core.Recovery;
@@ -10,6 +11,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -85,6 +87,14 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         Running.ChangeMembership(changes, Now);
         OnInput();
+    }
+
+    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan patience)
+    {
+        PendingOrder pending = Running.SubmitOrder(order, Now + patience);
+        _world.Orders.OnGiven(this, order, pending);
+        OnInput();
+        return pending;
     }
 
     /// <summary>The loop takes the next step of a replacement.</summary>
@@ -191,11 +201,13 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     void INetwork.SetDirectory(in DirectoryStamp stamp) => _sendsFrom = new SenderDirectory(stamp, _truth.Past);
 
+    void INetwork.SetRoutes(IReadOnlyList<PeerRoute> routes) => _world.Addresses.SetRoutes(Position, routes);
+
     void INetwork.Send(NodeId target, ReadOnlySpan<byte> frame)
     {
         CountEffect(PassEffect.Message);
         Home.Promises.OnSend(Running, Position, target, frame, Now);
-        _world.Network.Send(Position, (int)target.Value - 1, _sendsFrom!, frame);
+        if (_world.Addresses.Reaches(Position, (int)target.Value - 1)) _world.Network.Send(Position, (int)target.Value - 1, _sendsFrom!, frame);
         _world.Passes.OnFrame(Position);
         if (MomentOf((MessageKind)frame[FrameFormat.HeaderBytes]) is { } moment) _world.OnMoment(this, moment);
         Reach(PassPoint.Send);
@@ -255,6 +267,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 break;
             case MembershipEvent { Stage: MembershipStage.Replaced }:
                 _world.FaultWatcher?.OnFoundReplaced(_world.Queue.Now, this);
+                break;
+            case ChangeProposed proposed:
+                if (!IsEstranged) _world.Orders.OnProposed(this, proposed);
+                Home.Memberships.OnAsked(Position, [.. proposed.Changes]);
                 break;
             case RefusedWord refused:
                 _world.OnRefused(this, refused);

@@ -171,7 +171,7 @@ internal sealed partial class SimulatedNode
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
         _worker.Start(new WatchedLog(log));
-        NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), _store, life.Stamp);
+        NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), _store, life.Stamp) with { Listed = _world.FileOf(this) };
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
         BeginPasses();
         _hasRun = true;

@@ -27,7 +27,6 @@ public sealed class HandshakeTests
     {
         ClusterId = "orders",
         Node = new NodeId(1),
-        Peers = [new NodeId(1), new NodeId(2), new NodeId(3)],
         VersionMin = 1,
         VersionMax = 2,
         Directory = new DirectoryStamp(new NodeIdentity(0x1111), new Incarnation(7, 0x77), new HistoryId(4, 5, 9)),
@@ -62,8 +61,8 @@ public sealed class HandshakeTests
         { "another cluster", PeerHello with { ClusterId = "Orders" }, HandshakeStatus.WrongCluster },
         { "a peer without a cluster", PeerHello with { ClusterId = "" }, HandshakeStatus.WrongCluster },
         { "another node meant", PeerHello with { Target = new NodeId(3) }, HandshakeStatus.WrongNode },
-        { "a node that is not (or no longer) in the cluster", PeerHello with { Sender = new NodeId(9) }, HandshakeStatus.UnknownPeer },
-        { "a node that bears our own id", PeerHello with { Sender = new NodeId(1) }, HandshakeStatus.UnknownPeer },
+        { "a node that is not (or no longer) in the cluster", PeerHello with { Sender = new NodeId(9) }, HandshakeStatus.Ok },
+        { "a node that bears our own id", PeerHello with { Sender = new NodeId(1) }, HandshakeStatus.NumberTaken },
         { "a peer without an id", PeerHello with { Sender = NodeId.None }, HandshakeStatus.BadHello },
         { "a range upside down", PeerHello with { VersionMin = 4 }, HandshakeStatus.BadHello },
         { "a version that never was", PeerHello with { VersionMin = 0 }, HandshakeStatus.BadHello },
@@ -112,7 +111,7 @@ public sealed class HandshakeTests
     {
         HandshakeIdentity open = Own with { Peers = null };
         Assert.Equal(HandshakeStatus.Ok, HandshakePolicy.Answer(PeerHello with { Sender = new NodeId(9) }, open).Status);
-        Assert.Equal(HandshakeStatus.UnknownPeer, HandshakePolicy.Answer(PeerHello with { Sender = new NodeId(1) }, open).Status);
+        Assert.Equal(HandshakeStatus.NumberTaken, HandshakePolicy.Answer(PeerHello with { Sender = new NodeId(1) }, open).Status);
     }
 
     [Fact]

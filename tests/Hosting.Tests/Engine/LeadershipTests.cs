@@ -74,7 +74,7 @@ public sealed class LeadershipTests
         Assert.Equal(target, await cluster.LeaderAsync());
         while (!seen.Any(change => change.Leader?.NodeId == target.NodeId)) await Task.Delay(5, patience.Token);
 
-        await Assert.ThrowsAsync<InvalidRequestException>(() => leader.TransferLeadershipAsync(target.NodeId));
+        Assert.False(await leader.TransferLeadershipAsync(target.NodeId), "it leads already");
         await Assert.ThrowsAsync<InvalidRequestException>(() => target.TransferLeadershipAsync(9));
     }
 

@@ -1,0 +1,73 @@
+using DEngine.Core.Members;
+using DEngine.Core.Raft;
+using DEngine.Core.Replication;
+
+namespace DEngine.Core.Orders;
+
+/// <summary>
+/// What a leader does about promotable learners without an order (thesis §4.2.1): it promotes all that have caught up, in one change, and removes one that has
+/// long made no progress (Z13). Each leader begins to count that time anew.
+/// </summary>
+internal sealed class LearnerPromotion(RaftNode raft, RaftOptions options)
+{
+    private readonly List<Learner> _learners = [];
+    private readonly List<MembershipChange> _changes = [];
+
+    /// <summary>Once in each pass.</summary>
+    public void Tick(TimeSpan now)
+    {
+        if (raft.IsLeader && raft.Membership.HasPromotable) Decide(now);
+        else if (_learners.Count > 0) _learners.Clear();
+    }
+
+    private void Decide(TimeSpan now)
+    {
+        _changes.Clear();
+        _learners.RemoveAll(learner => raft.ProgressOf(learner.Peer.Id) != learner.Peer);
+        foreach (PeerProgress peer in raft.Peers)
+        {
+            if (raft.Membership.Named(peer.Id).Attributes.HasFlag(MemberAttributes.Promotable)) Watch(peer, now);
+        }
+
+        Membership before = raft.Membership;
+        if (_changes.Count > 0 && raft.ChangeMembership([.. _changes], now) == MembershipStatus.Proposed)
+            raft.Effects.Events.Add(new ChangeProposed([.. _changes], Order: null, before));
+    }
+
+    private void Watch(PeerProgress peer, TimeSpan now)
+    {
+        if (_learners.Find(learner => learner.Peer == peer) is not { } learner) _learners.Add(learner = new Learner(peer));
+        long lag = raft.Log.LastIndex - peer.CountedMatch;
+        long received = peer.Transfer?.Confirmed ?? 0;
+        bool isReady = raft.HasCaughtUp(peer.Id) && peer.CountedMatch >= raft.MembershipIndex && now - peer.LastContact <= options.HeartbeatInterval;
+        if (isReady || lag < learner.LeastLag || received > learner.Received) (learner.ProgressAt, learner.LeastLag, learner.IsReported) = (now, lag, false);
+        learner.Received = received;
+        if (isReady)
+        {
+            _changes.Add(new MembershipChange(peer.Id, MembershipTarget.Voter));
+        }
+        else if (now - learner.ProgressAt >= options.StaleLearnerTimeout)
+        {
+            _changes.Add(new MembershipChange(peer.Id, MembershipTarget.Removed, StaysOut: true));
+        }
+        else if (now - learner.ProgressAt >= options.StaleLearnerTimeout / 2 && !learner.IsReported)
+        {
+            learner.IsReported = true;
+            raft.Effects.Events.Add(new LearnerStalls(peer.Id, lag));
+        }
+    }
+
+    private sealed class Learner(PeerProgress peer)
+    {
+        public PeerProgress Peer => peer;
+
+        public long LeastLag { get; set; } = long.MaxValue;
+
+        /// <summary>Bytes of the snapshot that is on its way.</summary>
+        public long Received { get; set; }
+
+        public TimeSpan ProgressAt { get; set; }
+
+        public bool IsReported { get; set; }
+    }
+}

@@ -1,0 +1,114 @@
+using DEngine.Core.Members;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Orders;
+
+/// <summary>
+/// Carries orders from this node to the leader, and to the next leader, until they end. Each has one request under way at a time. A node that its file lists
+/// as a learner gives itself the order to join, whenever it has no vote and hears no leader.
+/// </summary>
+internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBook addresses, OrderServer server, MessageSender sender, ulong firstId)
+{
+    private const int OrdersMax = 16;
+
+    /// <summary>How long one attempt to join lasts, in longest election timeouts.</summary>
+    private const int JoinTimeouts = 4;
+
+    private readonly List<PendingOrder> _orders = [];
+    private readonly MemberOrder? _ownOrder =
+        raft.Listed.Find(raft.Id) is { Role: MembershipRole.Learner, Address: { } address } ? MemberOrder.JoinSelf(raft.Id, address) : null;
+
+    private PendingOrder? _joining;
+    private TimeSpan _nextJoinAt;
+    private ulong _nextId = firstId;
+    private uint _turn;
+
+    /// <summary>When <see cref="Tick"/> next has something to do; null: not before an election timeout.</summary>
+    public TimeSpan? NextDeadline => _orders.Count > 0 ? _orders.Min(static order => order.NextAt) : WantsToJoin ? _nextJoinAt : null;
+
+    private bool WantsToJoin => _ownOrder is not null && _joining is null && !raft.ProtectsLeader() && !raft.Membership.IsVoter(raft.Id);
+
+    public PendingOrder Add(PendingOrder order)
+    {
+        Invariant.Holds(order.Order.IsWellFormed, "an order is checked where it is given");
+        if (_orders.Count < OrdersMax) _orders.Add(order);
+        else order.Result = new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false);
+        return order;
+    }
+
+    public void Tick(TimeSpan now)
+    {
+        if (WantsToJoin && now >= _nextJoinAt) _orders.Add(_joining = new PendingOrder(_ownOrder!, now + (options.ElectionTimeoutMax * JoinTimeouts)));
+        for (int i = _orders.Count - 1; i >= 0; i--)
+        {
+            if (now >= _orders[i].NextAt) Advance(_orders[i], now);
+        }
+    }
+
+    public void OnResponse(NodeId from, OrderResponse response, TimeSpan now)
+    {
+        if (_orders.Find(order => order.RequestId == response.Id && order.Target == from) is not { } order) return;
+        OrderAnswer answer = response.Answer;
+
+        // An answer without a look at the token says nothing of another copy of the request.
+        order.MayHaveActed |= order.Token != 0 && answer.Status is OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
+        (order.RequestId, order.Token, order.Answer, order.NextAt) = (null, response.Token, answer, now + (options.HeartbeatInterval / 2));
+        if (answer.IsFinal)
+        {
+            End(order, now);
+        }
+        else if (answer.Status == OrderStatus.NoLeader)
+        {
+            order.Target = answer.Node;
+            if (!answer.Node.IsNone) addresses.Keep(answer.Node, answer.Address);
+        }
+        else if (order.Order is { Kind: OrderKind.StepDown, Node.IsNone: true })
+        {
+            order.Order = MemberOrder.StepDown(from);
+        }
+    }
+
+    private void Advance(PendingOrder order, TimeSpan now)
+    {
+        if (order.RequestId is not null)
+        {
+            order.MayHaveActed |= order.Token != 0;
+            (order.RequestId, order.Token, order.Target) = (null, 0, NodeId.None);
+        }
+
+        if (now >= order.Deadline)
+        {
+            End(order, now);
+            return;
+        }
+
+        if (order.Target.IsNone) order.Target = raft.ProtectsLeader() && !raft.Leader.IsNone ? raft.Leader : NextToAsk();
+        var request = new OrderRequest(_nextId++, order.Token, order.Order);
+        (order.RequestId, order.NextAt) = (request.Id, now + options.ElectionTimeoutMin);
+        if (order.Target == raft.Id) OnResponse(raft.Id, server.Serve(request, now), now);
+        else sender.Send(order.Target, request);
+    }
+
+    /// <summary>Each node of log and file in turn: any of them may know the leader.</summary>
+    private NodeId NextToAsk()
+    {
+        Member[] known = [.. raft.Membership.Members, .. raft.Listed.Members];
+        NodeId[] nodes = [.. known.Select(member => member.Id).Distinct().Order()];
+        return nodes[_turn++ % nodes.Length];
+    }
+
+    private void End(PendingOrder order, TimeSpan now)
+    {
+        order.Result = new OrderResult(order.Answer, order.MayHaveActed);
+        _orders.Remove(order);
+        if (order != _joining) return;
+        _joining = null;
+        _nextJoinAt = order.Answer.IsFinal ? now + (options.ElectionTimeoutMax * JoinTimeouts) : now + options.HeartbeatInterval;
+        bool hasFailed = order.Answer.IsFinal ? order.Answer.Status != OrderStatus.Done : raft.Membership.IsInitial && !raft.ProtectsLeader();
+        if (hasFailed) raft.Effects.Events.Add(new JoinFailed(order.Order, order.Answer));
+    }
+}

@@ -1,0 +1,80 @@
+using DEngine.Core.Members;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Orders;
+
+/// <summary>
+/// Answers requests for orders. A leader decides only when a quorum has confirmed it after the order came, as for a read. Each answer carries a token for the
+/// next request, which is good once, and only while term and members stay the same: a late or doubled request undoes nothing (Z12).
+/// </summary>
+internal sealed class OrderServer(RaftNode raft, AddressBook addresses, MessageSender sender, ulong firstToken)
+{
+    private const int OrdersMax = 256;
+
+    private readonly List<ServedOrder> _orders = [];
+    private ulong _lastToken = firstToken >> 1;
+
+    public OrderResponse Serve(OrderRequest request, TimeSpan now)
+    {
+        if (!raft.IsLeader)
+        {
+            NodeId leader = raft.ProtectsLeader() ? raft.Leader : NodeId.None;
+            return new OrderResponse(request.Id, 0, new OrderAnswer(OrderStatus.NoLeader, leader, addresses.AddressOf(leader)));
+        }
+
+        OrderAnswer answer;
+        if (_orders.Find(order => order.Token == request.Token && order.Term == raft.Term) is { } served)
+        {
+            _orders.Remove(served);
+            answer = Decide(served, request.Order, now);
+        }
+        else
+        {
+            served = new ServedOrder(raft, ++_lastToken);
+            answer = new OrderAnswer(request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired);
+        }
+
+        if (answer.IsFinal) return new OrderResponse(request.Id, 0, answer);
+        if (_orders.Count == OrdersMax) _orders.RemoveAt(0);
+        (served.Token, served.MembershipIndex) = (++_lastToken, raft.MembershipIndex);
+        _orders.Add(served);
+        return new OrderResponse(request.Id, served.Token, answer);
+    }
+
+    public void OnProbe(NodeId from, JoinProbe probe)
+    {
+        if (probe.Address is not null) _orders.Find(order => order.ProbeId == probe.Id)?.OnReached(probe, raft.SaidBy(from).Directory);
+        else if (OwnProbe(probe.Id) is { Address: not null } own) sender.Send(from, own);
+    }
+
+    private JoinProbe OwnProbe(ulong id)
+    {
+        Member own = raft.Listed.Named(raft.Id);
+        return new JoinProbe(id, own.Address, own.Attributes == MemberAttributes.ReadOnly, own.IsVoter || own.Attributes == MemberAttributes.Promotable);
+    }
+
+    private OrderAnswer Decide(ServedOrder served, MemberOrder order, TimeSpan now)
+    {
+        if (raft.ConfirmedRound < served.Round) return new OrderAnswer(OrderStatus.Confirming);
+        if (raft.MayChangeMembership() != MembershipStatus.Proposed) return new OrderAnswer(OrderStatus.Busy);
+        if (served.MembershipIndex != raft.MembershipIndex) return new OrderAnswer(OrderStatus.Busy);
+        if (order.Node == raft.Id) served.OnReached(OwnProbe(served.ProbeId), raft.Identity);
+        OrderAnswer answer = served.Decide(order, now);
+        if (answer.Status == OrderStatus.NotHeard && order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id)
+        {
+            addresses.Keep(order.Node, order.Address);
+            sender.Send(order.Node, new JoinProbe(served.ProbeId));
+        }
+        else if (order.Kind == OrderKind.JoinSelf && answer.Status > OrderStatus.Done && order.Node != raft.Id)
+        {
+            raft.Effects.Events.Add(new JoinFailed(order, answer));
+            if (answer.Status == OrderStatus.WasRemoved) raft.TellIfNoMember(order.Node, raft.SaidBy(order.Node).Directory);
+        }
+
+        return answer;
+    }
+}

@@ -1,0 +1,124 @@
+using DEngine.Core.Members;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Orders;
+
+/// <summary>An order at the leader: whether it is done, is refused, must wait, or which step is taken for it.</summary>
+/// <param name="raft">Leads.</param>
+/// <param name="probeId">For the <see cref="JoinProbe"/> of this order.</param>
+internal sealed class ServedOrder(RaftNode raft, ulong probeId)
+{
+    private JoinProbe _reached;
+    private NodeIdentity _reachedDirectory;
+
+    public long Term { get; } = raft.Term;
+
+    /// <summary>The first confirmation round that starts after the order came. A node that answers it is alive.</summary>
+    public long Round { get; } = raft.Round + 1;
+
+    public ulong ProbeId => probeId;
+
+    /// <summary>What the next request must bring.</summary>
+    public ulong Token { get; set; }
+
+    /// <summary>Of the members when the token was given.</summary>
+    public long MembershipIndex { get; set; }
+
+    private OrderAnswer Done => new(OrderStatus.Done, raft.Id);
+
+    public void OnReached(in JoinProbe probe, NodeIdentity directory) => (_reached, _reachedDirectory) = (probe, directory);
+
+    /// <summary>The leader is confirmed, its members are committed, and nothing else is under way.</summary>
+    public OrderAnswer Decide(MemberOrder order, TimeSpan now) => order.Kind switch
+    {
+        OrderKind.Join or OrderKind.JoinSelf => Join(order, now),
+        OrderKind.Change => Change(order, now),
+        OrderKind.Transfer => Transfer(order.Node, now),
+        OrderKind.StepDown => order.Node == raft.Id ? StepDown(now) : Done,
+        _ => throw new InvariantViolationException($"unknown order {order.Kind}"),
+    };
+
+    private OrderAnswer Join(MemberOrder order, TimeSpan now)
+    {
+        NodeId node = order.Node;
+        Member? known = raft.Membership.Find(node);
+        if (known is { Address: var present } && (order.Address ?? present) == present) return Done;
+        var taken = new OrderAnswer(OrderStatus.NumberTaken, node, known?.Address);
+        if (order.Kind == OrderKind.JoinSelf && known is not null) return taken;
+        if (order.Kind == OrderKind.JoinSelf && raft.Membership.WasRemoved(node)) return new OrderAnswer(OrderStatus.WasRemoved, node);
+        string? address = order.Address ?? _reached.Address;
+        foreach (ref readonly Member other in raft.Membership.Members)
+        {
+            if (address is not null && other.Address == address) return new OrderAnswer(OrderStatus.AddressTaken, other.Id, address);
+        }
+
+        if (_reached.Address is null) return new OrderAnswer(OrderStatus.NotHeard, node, address);
+        if (known is { } member)
+        {
+            if (_reached.Address != address || _reachedDirectory != member.Identity) return taken;
+            return Propose(order, [new MembershipChange(node, member.IsVoter ? MembershipTarget.Voter : MembershipTarget.Learner, address)], now);
+        }
+
+        if (_reached.Address != address) return new OrderAnswer(OrderStatus.OtherAddress, node, _reached.Address);
+        MemberAttributes attributes = _reached.IsReadOnly ? MemberAttributes.ReadOnly : _reached.IsPromotable ? MemberAttributes.Promotable : default;
+        return Propose(order, [new MembershipChange(node, MembershipTarget.Learner, address, attributes)], now);
+    }
+
+    private OrderAnswer Change(MemberOrder order, TimeSpan now)
+    {
+        List<MembershipChange> changes = [];
+        foreach (NodeId node in order.Removed)
+        {
+            if (raft.Membership.IsMember(node)) changes.Add(new MembershipChange(node, MembershipTarget.Removed, StaysOut: true));
+            else if (!raft.Membership.WasRemoved(node)) return new OrderAnswer(OrderStatus.NotMember, node);
+        }
+
+        foreach (NodeId node in order.Promoted)
+        {
+            if (raft.Membership.Find(node) is not { } member) return new OrderAnswer(OrderStatus.NotMember, node);
+            if (member.IsVoter) continue;
+            if (member.Attributes.HasFlag(MemberAttributes.ReadOnly)) return new OrderAnswer(OrderStatus.ReadOnly, node);
+            if (!IsHeard(node)) return new OrderAnswer(OrderStatus.NotHeard, node);
+            if (!raft.HasCaughtUp(node)) return new OrderAnswer(OrderStatus.NotCaughtUp, node);
+            changes.Add(new MembershipChange(node, MembershipTarget.Voter));
+        }
+
+        if (changes.Count == 0) return Done;
+        if (MembershipChanges.Apply(raft.Membership, [.. changes], out Membership next) == MembershipStatus.NoVoterLeft)
+            return new OrderAnswer(OrderStatus.LastVoter);
+        if (!next.IsQuorum(IsHeard)) return new OrderAnswer(OrderStatus.NoQuorum);
+
+        // The next leader goes on with the order. If no voter stays, this one leads through the change and hands over then.
+        bool handsOver = order.Removed.Contains(raft.Id) && HandOver(voter => !order.Removed.Contains(voter), now);
+        return handsOver ? new OrderAnswer(OrderStatus.Begun) : Propose(order, [.. changes], now);
+    }
+
+    private OrderAnswer Transfer(NodeId node, TimeSpan now)
+    {
+        if (node == raft.Id) return Done;
+        if (!raft.Membership.IsVoter(node)) return new OrderAnswer(raft.Membership.IsMember(node) ? OrderStatus.NotVoter : OrderStatus.NotMember, node);
+        return new OrderAnswer(HandOver(voter => voter == node, now) ? OrderStatus.Begun : OrderStatus.NotHeard, node);
+    }
+
+    private OrderAnswer StepDown(TimeSpan now) =>
+        new(raft.IsAlone ? OrderStatus.LastVoter : HandOver(static _ => true, now) ? OrderStatus.Begun : OrderStatus.Busy);
+
+    private bool HandOver(Func<NodeId, bool> mayLead, TimeSpan now) =>
+        raft.FindSuccessor(voter => mayLead(voter) && IsHeard(voter)) is { IsNone: false } successor && raft.TransferLeadership(successor, now);
+
+    private bool IsHeard(NodeId member) => member == raft.Id || (raft.ProgressOf(member) is { Counts: true } peer && peer.ConfirmedRound >= Round);
+
+    private OrderAnswer Propose(MemberOrder order, MembershipChange[] changes, TimeSpan now)
+    {
+        Membership before = raft.Membership;
+        MembershipStatus status = raft.ChangeMembership(changes, now);
+        if (status == MembershipStatus.WouldStop) return new OrderAnswer(OrderStatus.NoQuorum);
+        Invariant.Holds(status == MembershipStatus.Proposed, "an order is checked before it is proposed", status, order);
+        raft.Effects.Events.Add(new ChangeProposed(changes, order, before));
+        return new OrderAnswer(OrderStatus.Begun);
+    }
+}

@@ -1,0 +1,116 @@
+using DEngine.Core.Members;
+using DEngine.Core.Orders;
+using DEngine.Core.Output;
+using DEngine.Network;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Primitives;
+using DEngine.Threads;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Engine;
+
+/// <summary>The log lines about nodes that join, are promoted, move and leave.</summary>
+/// <param name="self">This node.</param>
+/// <param name="directory">That it runs on.</param>
+/// <param name="listed">What its file says.</param>
+/// <param name="recovered">What its log says at the start; null: nothing.</param>
+/// <param name="loggers">Where the lines go.</param>
+internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Membership listed, Membership? recovered, ILoggerFactory loggers)
+{
+    private readonly ILogger _roles = loggers.CreateLogger(EngineLog.RolesCategory);
+    private readonly ILogger _engine = loggers.CreateLogger(EngineLog.EngineCategory);
+    private readonly MonotonicClock _clock = new();
+    private readonly Throttle<(NodeId, OrderStatus)> _failures = new(TimeSpan.FromMinutes(1));
+    private bool _isLearner = !(recovered ?? listed).IsVoter(self);
+    private bool _isToldOfGrowth;
+    private long _term;
+    private volatile string? _whyNotJoined;
+
+    /// <summary>Why this node's last attempt to join has failed; null: none has. Any thread.</summary>
+    public string? WhyNotJoined => _whyNotJoined;
+
+    /// <summary>At the start: says where the file is out of date in a way that matters.</summary>
+    public void CompareWithFile(Membership members)
+    {
+        WarnIfGrown(members);
+        uint[] absent = [.. listed.Members.ToArray().Select(member => member.Id).Where(id => id != self && !members.IsMember(id)).Select(id => id.Value)];
+        if (absent.Length > 0) OthersListed(_engine, self.Value, string.Join(", ", absent), members.ToString());
+        if (members.Find(self)?.Address is { } logged && listed.Find(self)?.Address is { } own && logged != own) Moved(_engine, self.Value, own, logged);
+    }
+
+    /// <summary>Loop thread.</summary>
+    public void OnEvent(NodeEvent happened)
+    {
+        switch (happened)
+        {
+            case RoleChange change:
+                _term = change.Term;
+                if (!change.Leader.IsNone) _whyNotJoined = null;
+                break;
+            case MembershipEvent { Stage: MembershipStage.InEffect, Membership: var members }:
+                OnMembers(members);
+                break;
+            case ChangeProposed proposed:
+                foreach (MembershipChange change in proposed.Changes) Proposed(_roles, self.Value, Describe(change, proposed));
+                break;
+            case LearnerStalls stalls:
+                Stalls(_engine, self.Value, stalls.Learner.Value, stalls.Lag);
+                break;
+            case JoinFailed { Order: var order, Answer: var answer }:
+                string reason = OrderText.Of(order, answer);
+                if (order.Node == self) _whyNotJoined = reason;
+                if (_failures.IsDue((order.Node, answer.Status), _clock.Now, out _)) NotJoined(_engine, self.Value, order.Node.Value, order.Address, reason);
+                break;
+        }
+    }
+
+    private void OnMembers(Membership members)
+    {
+        WarnIfGrown(members);
+        if (!members.IsVoter(self)) _isLearner = true;
+        if (!_isLearner || !members.IsVoter(self) || members.IdentityOf(self) != directory) return;
+        _isLearner = false;
+        EngineLog.RoleChanged(_roles, self.Value, "Learner", "Follower", _term);
+        Promoted(_roles, self.Value);
+    }
+
+    private void WarnIfGrown(Membership members)
+    {
+        if (_isToldOfGrowth || !listed.IsAlone(self) || members.IsAlone(self)) return;
+        _isToldOfGrowth = true;
+        Grown(_engine, self.Value);
+    }
+
+    private static string Describe(in MembershipChange change, ChangeProposed proposed) => change switch
+    {
+        { Target: MembershipTarget.Removed } when proposed.Order is null => $"Removing learner {change.Node.Value}: it has made no progress for stale_learner_threshold",
+        { Target: MembershipTarget.Removed } => $"Removing node {change.Node.Value}",
+        { Address: null } => $"Promoting node {change.Node.Value}, which has caught up",
+        _ when proposed.Before.IsMember(change.Node) => $"Moving node {change.Node.Value} to {change.Address}",
+        _ => $"Adding node {change.Node.Value} at {change.Address} as a learner",
+    };
+
+    [LoggerMessage(80, LogLevel.Information, "🎊 NODE {Node} PROMOTED TO VOTER!")]
+    private static partial void Promoted(ILogger logger, uint node);
+
+    [LoggerMessage(81, LogLevel.Information, "[Node {Node}] {Change}")]
+    private static partial void Proposed(ILogger logger, uint node, string change);
+
+    [LoggerMessage(82, LogLevel.Warning, "[Node {Node}] Learner {Peer} makes no progress, and lacks {Lag} entries. It is removed after stale_learner_threshold: see that it runs, and read its log")]
+    private static partial void Stalls(ILogger logger, uint node, uint peer, long lag);
+
+    [LoggerMessage(83, LogLevel.Warning, "[Node {Node}] Node {Peer} at {Address} has not joined. {Reason}")]
+    private static partial void NotJoined(ILogger logger, uint node, uint peer, string? address, string reason);
+
+    [LoggerMessage(84, LogLevel.Warning, "[Node {Node}] initial_cluster gives this node the address {Own}, and the members know it at {Logged}. If it has moved, say `dengine join {Node} --address {Own}`")]
+    private static partial void Moved(ILogger logger, uint node, string own, string logged);
+
+    [LoggerMessage(85, LogLevel.Warning, "[Node {Node}] The cluster has grown. List the other voters in this node's initial_cluster (no restart is needed): "
+        + "as the file is, the node would form a new cluster if it lost its data directory")]
+    private static partial void Grown(ILogger logger, uint node);
+
+    [LoggerMessage(53, LogLevel.Warning, "[Node {Node}] initial_cluster lists nodes that are not members: {Absent}. The log counts, and its members are {Members}. "
+        + "Correct initial_cluster, or add a node with `dengine join N`")]
+    private static partial void OthersListed(ILogger logger, uint node, string absent, string members);
+}

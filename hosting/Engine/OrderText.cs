@@ -1,0 +1,40 @@
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Engine;
+
+/// <summary>What people are told about an order that is not done: why, and what to do.</summary>
+internal static class OrderText
+{
+    private const string Recover = "If a majority of the voters is lost for good, see `dengine recover`.";
+
+    public static string Of(MemberOrder order, in OrderAnswer answer)
+    {
+        uint node = answer.Node.Value;
+        return answer.Status switch
+        {
+            OrderStatus.NoLeader when order.Kind == OrderKind.JoinSelf =>
+                $"No leader has answered. See that a member in this node's initial_cluster runs, that the cluster has a leader, and that its nodes can reach {order.Address}.",
+            OrderStatus.NoLeader or OrderStatus.Confirming or OrderStatus.Expired => $"No leader with a majority has answered: start the voters that are down. {Recover}",
+            OrderStatus.Begun => "The leader has begun with it.",
+            OrderStatus.Busy => "A change of the members or of the leader is under way.",
+            OrderStatus.NotHeard when answer.Address is { } address =>
+                $"Node {node} does not answer the leader at {address}: start it there, with the same cluster_id, on an empty data directory or one of this cluster.",
+            OrderStatus.NotHeard when order.Kind == OrderKind.Join => $"Node {node} does not answer the leader: start it, and give its address.",
+            OrderStatus.NotHeard => $"Node {node} does not answer the leader, or does not count: start it, and see `dengine cluster`.",
+            OrderStatus.NotCaughtUp => $"Node {node} has not caught up; `dengine cluster` shows its lag.",
+            OrderStatus.NoQuorum => $"Of the voters that would remain, no majority answers: start or remove those that are down first. {Recover}",
+            OrderStatus.NotMember => $"Node {node} is not a member; `dengine cluster` lists them.",
+            OrderStatus.NotVoter => $"Node {node} is a learner, and cannot lead: promote it first.",
+            OrderStatus.ReadOnly => $"Node {node} is a read-only learner. To have it vote, remove it, start it with status = 0, and say `dengine join {node}`.",
+            OrderStatus.LastVoter => "No other voter is left: add and promote one first.",
+            OrderStatus.NumberTaken =>
+                $"Node {node} is a member already, at {answer.Address}. Give a new node a node_id of its own. If the member has moved with its data, start it at its new address and say "
+                + $"`dengine join {node} --address HOST:PORT`; if it has lost its data, say `dengine replace {node}`.",
+            OrderStatus.AddressTaken => $"{answer.Address} is the address of node {node}. Use another one, or remove that node first.",
+            OrderStatus.OtherAddress => $"The initial_cluster of node {node} gives it the address {answer.Address}, not {order.Address}: correct one of the two.",
+            OrderStatus.WasRemoved => $"Node {node} has been removed, and stays out until an operator says `dengine join {node}`.",
+            _ => throw new InvariantViolationException($"{answer.Status} is no reason"),
+        };
+    }
+}

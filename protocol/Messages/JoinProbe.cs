@@ -1,0 +1,24 @@
+using DEngine.Protocol.Wire;
+using DEngine.Protocol.Wire.Bodies;
+
+namespace DEngine.Protocol.Messages;
+
+/// <summary>A leader tries the way to a node before it enters the node's address into the log. The node sends it back with what its file says.</summary>
+/// <param name="Id">Chosen by the leader, one for each order.</param>
+/// <param name="Address">The node's own; null in the leader's question.</param>
+/// <param name="IsReadOnly">The node is never to vote.</param>
+/// <param name="IsPromotable">The node is to vote when it has caught up.</param>
+public readonly record struct JoinProbe(ulong Id, string? Address = null, bool IsReadOnly = false, bool IsPromotable = false) : IPeerMessage<JoinProbe>
+{
+    public static MessageKind Kind => MessageKind.JoinProbe;
+
+    public static int ExtraBytesMax => BodyReader.AddressBytesMax;
+
+    public TermRule SentIn => TermRule.Any;
+
+    public static JoinProbe Read(ref BodyReader body) => new(body.UInt64(), body.Address(), body.Boolean(), body.Boolean());
+
+    public void Write(ref BodyWriter body) => body.UInt64(Id).Address(Address).Boolean(IsReadOnly).Boolean(IsPromotable);
+
+    public string Describe() => Address is null ? "asks" : $"answers from {Address}";
+}

@@ -1,0 +1,49 @@
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+using DEngine.Protocol.Wire.Bodies;
+
+namespace DEngine.Protocol.Messages;
+
+/// <summary>A node asks the leader to take the next step of an order.</summary>
+/// <param name="Id">Chosen by the sender, never reused by it, random at its start.</param>
+/// <param name="Token">Of the leader's last answer; 0: there is none. A leader acts only on a token of its own, and once (Z12).</param>
+/// <param name="Order">What is asked for.</param>
+public readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Order) : IPeerMessage<OrderRequest>
+{
+    public static MessageKind Kind => MessageKind.OrderRequest;
+
+    public static int ExtraBytesMax => MemberOrder.BytesMax;
+
+    public TermRule SentIn => TermRule.Any;
+
+    public static OrderRequest Read(ref BodyReader body) => new(body.UInt64(), body.UInt64(), MemberOrder.Read(ref body));
+
+    public void Write(ref BodyWriter body)
+    {
+        body.UInt64(Id).UInt64(Token);
+        Order.Write(ref body);
+    }
+
+    public string Describe() => $"{Order}";
+}
+
+/// <summary>Answer to <see cref="OrderRequest"/>.</summary>
+/// <param name="Id">Id of the request.</param>
+/// <param name="Token">For the next request; 0: the responder does not lead, or the answer is final.</param>
+/// <param name="Answer">How far the order is.</param>
+public readonly record struct OrderResponse(ulong Id, ulong Token, OrderAnswer Answer) : IPeerMessage<OrderResponse>
+{
+    public static MessageKind Kind => MessageKind.OrderResponse;
+
+    public static int ExtraBytesMax => BodyReader.AddressBytesMax;
+
+    public TermRule SentIn => TermRule.Any;
+
+    public static OrderResponse Read(ref BodyReader body) =>
+        new(body.UInt64(), body.UInt64(), new OrderAnswer(body.Enum<OrderStatus>(), new NodeId(body.UInt32()), body.Address()));
+
+    public void Write(ref BodyWriter body) => body.UInt64(Id).UInt64(Token).Byte((byte)Answer.Status).UInt32(Answer.Node.Value).Address(Answer.Address);
+
+    public string Describe() => Answer.Node.IsNone ? $"{Answer.Status}" : $"{Answer.Status} {Answer.Node}";
+}

@@ -1,0 +1,25 @@
+using System.CommandLine;
+using System.Text.Json;
+
+namespace DEngine.Server.CommandLine.Cluster;
+
+internal sealed class PromoteCommand(Terminal terminal) : ClusterCommand(terminal)
+{
+    private readonly Argument<uint[]> _nodes = new("NODE") { Description = "The learners", Arity = ArgumentArity.OneOrMore };
+    private readonly Option<uint[]> _remove = new("--remove") { Description = "A member that leaves in the same change; may be repeated", HelpName = "NODE" };
+
+    protected override Command Define() => new("promote", "Make learners that have caught up voters, in one change") { _nodes, _remove };
+
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation)
+    {
+        var request = new MembersRequest(parsed.GetValue(_nodes)!, parsed.GetValue(_remove));
+        return cluster.PostUntilDoneAsync("/promote", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.MembersRequest), cancellation);
+    }
+
+    protected override int Show(ParseResult parsed, byte[] body)
+    {
+        foreach (uint node in parsed.GetValue(_nodes)!) Terminal.Out.WriteLine($"node {node} is a voter");
+        foreach (uint node in parsed.GetValue(_remove) ?? []) Terminal.Out.WriteLine($"node {node} is removed, and can be stopped");
+        return ExitCode.Done;
+    }
+}

@@ -1,0 +1,23 @@
+using System.CommandLine;
+using System.Text.Json;
+
+namespace DEngine.Server.CommandLine.Cluster;
+
+internal sealed class RemoveCommand(Terminal terminal) : ClusterCommand(terminal)
+{
+    private readonly Argument<uint[]> _nodes = new("NODE") { Description = "The members", Arity = ArgumentArity.OneOrMore };
+
+    protected override Command Define() => new("remove", "Remove members, in one change; a leader hands over first") { _nodes };
+
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation)
+    {
+        var request = new MembersRequest(parsed.GetValue(_nodes)!);
+        return cluster.PostUntilDoneAsync("/remove", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.MembersRequest), cancellation);
+    }
+
+    protected override int Show(ParseResult parsed, byte[] body)
+    {
+        foreach (uint node in parsed.GetValue(_nodes)!) Terminal.Out.WriteLine($"node {node} is removed, and can be stopped");
+        return ExitCode.Done;
+    }
+}

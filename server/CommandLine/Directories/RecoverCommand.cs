@@ -1,0 +1,87 @@
+using System.CommandLine;
+using DEngine.Configuration;
+using DEngine.Engine;
+using DEngine.Server.CommandLine.Snapshots;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Snapshots;
+
+namespace DEngine.Server.CommandLine.Directories;
+
+/// <summary>
+/// <c>recover</c>: a stopped node becomes a cluster of one with all that its directory holds. It is a backup and a restore, so the cluster has a new history,
+/// and refuses the nodes of the old one.
+/// </summary>
+internal sealed class RecoverCommand(Terminal terminal)
+{
+    private readonly Option<string> _config = new("--config") { Description = "The node's configuration, with this node alone in initial_cluster", HelpName = "FILE", Required = true };
+    private readonly Option<bool> _yes = new("--yes") { Description = "Writes that only the other nodes have are given up, and that is wanted" };
+
+    public Command Build()
+    {
+        Command command = new("recover", "When a majority is lost for good: make a stopped node a new cluster of one, with its data") { _config, _yes };
+        command.SetAction(parsed => Run(parsed.GetValue(_config)!, parsed.GetValue(_yes)));
+        return command;
+    }
+
+    private int Run(string config, bool isMeant)
+    {
+        try
+        {
+            ClusterOptions cluster = DataDirectory.ClusterOf(config, terminal);
+            if (cluster.InitialCluster.Count > 1)
+                return terminal.Fail(ExitCode.WrongUse, $"the new cluster begins with node {cluster.NodeId} alone: list only it in initial_cluster of {config}, as a voter. Nothing was done");
+            if (!isMeant)
+                return terminal.Fail(ExitCode.WrongUse, "recover gives up every write that this node lacks. Stop all nodes, choose the one with the longest log, and say --yes for that one only");
+            return Recover(DataDirectory.Of(cluster));
+        }
+        catch (CommandFailedException refused)
+        {
+            return terminal.Fail(refused.ExitCode, refused.Message);
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            return terminal.Fail(ExitCode.WrongUse, failed.Message);
+        }
+    }
+
+    private int Recover(string directory)
+    {
+        string kept = directory + ".before-recover";
+        if (Path.Exists(kept))
+            return terminal.Fail(ExitCode.WrongUse, $"{kept} is the directory from before an earlier recover. Move it away; or, if {directory} is missing, back there. Nothing was done");
+        string work = Directory.CreateDirectory($"{directory}.recover-{Path.GetRandomFileName()}").FullName;
+        try
+        {
+            (string backup, string restored) = (Path.Combine(work, "backup"), Path.Combine(work, "restored"));
+            SnapshotVerifier saved = Save(directory, backup, out string missing);
+            SnapshotRestoreCommand.Restore(backup, restored, saved.Id);
+            Directory.Move(directory, kept);
+            Directory.Move(restored, directory);
+
+            // Opening a data directory syncs its parents, and with them both names.
+            new RealDisk(directory).Dispose();
+            terminal.Out.WriteLine(
+                $"{directory} begins a new cluster with everything up to entry {saved.Last.Index}; the old directory is kept as {kept}. Start the node. "
+                + "The others join it as learners, on empty directories");
+            return missing.Length == 0 ? ExitCode.Done : terminal.Fail(ExitCode.No, $"This may not be all that the node had acknowledged: {missing}");
+        }
+        finally
+        {
+            Directory.Delete(work, recursive: true);
+        }
+    }
+
+    private static SnapshotVerifier Save(string directory, string backup, out string missing)
+    {
+        using BackupFile file = new(backup, false);
+        SnapshotVerifier verifier = new();
+        missing = StoppedDirectory.Read(directory, DataDirectory.IsOfNode, backup, bytes =>
+        {
+            verifier.Add(bytes.Span);
+            file.Write(bytes.Span);
+        });
+        verifier.Complete();
+        file.Complete();
+        return verifier;
+    }
+}

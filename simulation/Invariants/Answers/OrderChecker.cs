@@ -1,0 +1,110 @@
+using DEngine.Core.Members;
+using DEngine.Core.Orders;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Invariants.Answers;
+
+/// <summary>
+/// Judges what operators are told, and by what right a leader changes the members. An order that is done was true of committed members while it lasted; one
+/// that is over has no effect later, unless its outcome was unknown; one that has changed nothing never does (Z12). A removed node stays out (Z13).
+/// </summary>
+internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
+{
+    private readonly List<Given> _open = [];
+    private readonly List<MemberOrder> _uncertain = [];
+    private readonly Dictionary<NodeId, TimeSpan> _firstAddedAt = [];
+
+    /// <summary>A process that was given an order still runs, and has not ended it.</summary>
+    public bool IsAnyPending => _open.Exists(given => given.Node.Life == given.Life);
+
+    public void OnGiven(SimulatedNode node, MemberOrder order, PendingOrder pending) =>
+        _open.Add(new Given(node, order, pending, world.Checker.CommittedMemberships.Count(), node.IsEstranged));
+
+    /// <summary>After each event at a node.</summary>
+    public void Look(SimulatedNode node)
+    {
+        for (int i = _open.Count - 1; i >= 0; i--)
+        {
+            Given given = _open[i];
+            if (node.IsLeader) given.Leaders.Add(node.Id);
+            if (given.Pending.Result is not { } result) continue;
+            _open.RemoveAt(i);
+            if (!given.IsEstranged) Judge(given, result);
+        }
+    }
+
+    public void OnProposed(SimulatedNode leader, ChangeProposed proposed)
+    {
+        if (proposed.Order is { Kind: not OrderKind.JoinSelf } order && !_uncertain.Contains(order))
+        {
+            List<Given> givers = _open.FindAll(given => given.Order == order);
+            if (givers.Count == 0) throw new ViolationException($"ORD {leader.Id} carries out {order}, which is over");
+            if (givers.Count == 1) givers[0].HasActed = true;
+        }
+
+        foreach (MembershipChange change in proposed.Changes)
+        {
+            if (FindWrong(change, proposed) is { } wrong) throw new ViolationException($"ORD {leader.Id} makes {change.Node} {change.Target}, {wrong}");
+            _firstAddedAt.TryAdd(change.Node, world.Queue.Now);
+        }
+    }
+
+    private string? FindWrong(in MembershipChange change, ChangeProposed proposed)
+    {
+        int position = (int)change.Node.Value - 1;
+        MemberAttributes wanted = world.Addresses.OwnEntryOf(position) is { IsVoter: false } own ? own.Attributes : MemberAttributes.Promotable;
+        Member? before = proposed.Before.Find(change.Node);
+        if (change.Address is { } address && address != world.Addresses.Of(position)) return $"at {address}, where it is not";
+        if (before is null && change.Attributes != wanted) return $"as {change.Attributes}; its file says {wanted}";
+        if (before is { Attributes: MemberAttributes.ReadOnly } && change.Target == MembershipTarget.Voter) return "though it is read-only";
+        if (proposed.Order is { Kind: OrderKind.JoinSelf } && proposed.Before.Removed.Contains(change.Node)) return "though it was removed";
+        if (change is { Target: MembershipTarget.Removed, StaysOut: false }) return "and lets it come back";
+        if (proposed.Order is not null) return null;
+        if (wanted != MemberAttributes.Promotable || before is not { IsVoter: false }) return "without an order";
+
+        // Where clocks jump or race, a leader may take any time for long.
+        TimeSpan since = world.Queue.Now - _firstAddedAt.GetValueOrDefault(change.Node);
+        bool isHasty = since < plan.Node.Raft.StaleLearnerTimeout / 2 && !world.HasClockFault;
+        return change.Target == MembershipTarget.Removed && isHasty ? $"as stale, {since.TotalSeconds:F3} s after it has joined" : null;
+    }
+
+    private void Judge(Given given, OrderResult result)
+    {
+        string said = $"ORD {given.Node.Id} says of {given.Order}: {result.Answer.Status}";
+        if (given.HasActed && !result.MayHaveActed) throw new ViolationException($"{said}, and that it has changed nothing; a leader has carried it out");
+        if (result.MayHaveActed && result.Answer.Status != OrderStatus.Done) _uncertain.Add(given.Order);
+        if (!result.Answer.IsFinal) return;
+        Membership[] meanwhile = [.. world.Checker.CommittedMemberships.Skip(given.CommittedBefore - 1)];
+        if (!meanwhile.Any(members => IsTrue(given, result.Answer, members)))
+            throw new ViolationException($"{said} {result.Answer.Node}; the members were {string.Join<Membership>(", ", meanwhile)}");
+    }
+
+    private static bool IsTrue(Given given, in OrderAnswer answer, Membership members) => (answer.Status, given.Order) switch
+    {
+        (OrderStatus.Done, { Kind: OrderKind.Join } join) => members.Find(join.Node) is { } member && member.Address == (join.Address ?? member.Address),
+        (OrderStatus.Done, { Kind: OrderKind.Change } change) =>
+            !members.IsJoint && change.Promoted.ToArray().All(members.IsVoter) && !change.Removed.ToArray().Any(members.IsMember),
+        (OrderStatus.Done, { Kind: OrderKind.Transfer } transfer) => given.Leaders.Contains(transfer.Node),
+        (OrderStatus.Done, _) => given.Leaders.Count > 1,
+        (OrderStatus.NotMember, _) => !members.IsMember(answer.Node),
+        (OrderStatus.NotVoter or OrderStatus.ReadOnly, _) => members.IsMember(answer.Node) && !members.IsVoter(answer.Node),
+        (OrderStatus.NumberTaken or OrderStatus.AddressTaken, _) => members.Find(answer.Node)?.Address == answer.Address,
+        (OrderStatus.LastVoter, var order) => members.Voters.ToArray().Except(order.Removed.ToArray()).Count() == (order.Kind == OrderKind.Change ? 0 : 1),
+        (OrderStatus.OtherAddress, var order) => order.Address != answer.Address,
+        _ => false,
+    };
+
+    private sealed record Given(SimulatedNode Node, MemberOrder Order, PendingOrder Pending, int CommittedBefore, bool IsEstranged)
+    {
+        /// <summary>The nodes that have led since it was given.</summary>
+        public HashSet<NodeId> Leaders { get; } = [];
+
+        public int Life { get; } = Node.Life;
+
+        public bool HasActed { get; set; }
+    }
+}

@@ -1,0 +1,56 @@
+using DEngine.Core.Identity;
+using DEngine.Core.Members;
+using DEngine.Core.Orders;
+using DEngine.Protocol.Members;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Runs;
+
+/// <summary>Once the faults are over, nodes that may join do, and orders are done. No other check would notice a leader that only waits.</summary>
+internal static class OrderJudge
+{
+    /// <returns>What does not come to an end; empty: all orders have ended, and each spare is what its file asks for, or has been removed.</returns>
+    public static string FindUnsettled(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    {
+        SimulatedNode[] nodes = world.Nodes.ToArray();
+        bool CanJoin(SimulatedNode node) => IsWell(world, node) && nodes.SkipLast(plan.Spares).Any(world.TakesPart)
+            && !world.Members.IsMember(node.Id) && !world.Members.WasRemoved(node.Id) && node.Node is { Raft.Membership.IsInitial: true };
+        bool AwaitsVote(SimulatedNode node) => world.Members.Find(node.Id) is { Attributes: MemberAttributes.Promotable }
+            && (world.TakesPart(node) || plan.Node.Raft.StaleLearnerTimeout * 2 < patience);
+        bool IsSettled() => !world.Orders.IsAnyPending && !nodes.TakeLast(plan.Spares).Any(CanJoin) && !nodes.Any(AwaitsVote);
+        return world.RunUntil(world.Queue.Now + patience, IsSettled) ? "" : $"LIVE an order, a join or a promotion does not end: {Phases.Describe(world)}";
+    }
+
+    /// <summary>In a cluster of three sound voters or more, a follower moves to another address, and the leader is removed and added again.</summary>
+    /// <returns>What is not done; empty: all is, or the cluster is too small.</returns>
+    public static string FindUndone(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    {
+        bool Until(Func<bool> isSo) => world.RunUntil(world.Queue.Now + patience, isSo);
+        string Undone(string what) => $"LIVE {what}, at peace: {Phases.Describe(world)}";
+        bool IsDone(SimulatedNode at, MemberOrder order)
+        {
+            PendingOrder pending = at.SubmitOrder(order, patience);
+            return Until(() => pending.Result is not null) && pending.Result!.Value.Answer.Status == OrderStatus.Done;
+        }
+
+        if (!Until(() => world.LeaderOr(-1) >= 0 && world.Members.Equals(world.Checker.CommittedMembership))) return Undone("the members are not committed");
+        SimulatedNode leader = world.Nodes[world.LeaderOr(-1)];
+        SimulatedNode[] voters = [.. world.Nodes.ToArray().Where(node => world.Members.IsVoter(node.Id))];
+        if (voters.Length < 3 || !voters.All(node => world.TakesPart(node) && IsWell(world, node))) return "";
+        SimulatedNode follower = voters.Last(node => node != leader);
+        world.Move(follower);
+        if (!IsDone(leader, MemberOrder.Join(follower.Id, world.Addresses.Of(follower.Position)))) return Undone($"{follower.Id} does not get its new address");
+        if (!IsDone(follower, MemberOrder.Change([], [leader.Id]))) return Undone($"{leader.Id} is not removed");
+        if (!Until(() => leader.Node!.Raft.Standing == DirectoryStanding.Removed)) return Undone($"{leader.Id} does not learn that it is removed");
+        world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 12));
+        if (!IsDone(follower, MemberOrder.Join(leader.Id, world.Addresses.Of(leader.Position)))) return Undone($"{leader.Id} is not added again");
+        return Until(() => leader.Node!.Raft.IsMember || world.Members.WasRemoved(leader.Id)) ? "" : Undone($"{leader.Id} does not learn that it is a member");
+    }
+
+    /// <summary>It runs, on a directory of its own, and its file has its address.</summary>
+    private static bool IsWell(SimulatedWorld world, SimulatedNode node) =>
+        node is { Aftermath: Aftermath.Whole, HasOwnDirectory: true, Node: not null }
+        && world.Addresses.OwnEntryOf(node.Position).Address == world.Addresses.Of(node.Position);
+}

@@ -1,0 +1,46 @@
+using DEngine.Core.Members;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
+
+namespace DEngine.Simulation.World.Network;
+
+/// <summary>Where each node really is, what its file says, and where it looks for its peers. A frame arrives only where its sender looks.</summary>
+internal sealed class SimulatedAddresses(RunPlan plan)
+{
+    /// <summary>No node is there.</summary>
+    public const string Nowhere = "nowhere:1";
+
+    private readonly string[] _addresses = [.. Enumerable.Range(1, plan.NodeCount).Select(node => $"n{node}:1")];
+    private readonly IReadOnlyList<PeerRoute>[] _routes = new IReadOnlyList<PeerRoute>[plan.NodeCount];
+
+    /// <summary>Null: the run has no addresses.</summary>
+    public string? Of(int position) => plan.HasAddresses ? _addresses[position] : null;
+
+    /// <summary>The node listens elsewhere from now on, and its own file says so.</summary>
+    public void Move(int position) => _addresses[position] += "0";
+
+    public void SetRoutes(int position, IReadOnlyList<PeerRoute> routes) => _routes[position] = routes;
+
+    public bool Reaches(int from, int to) => !plan.HasAddresses || HasRoute(from, to);
+
+    /// <summary>What a node's file says of the node itself. Most spares want a vote; some give an address that is not theirs.</summary>
+    public Member OwnEntryOf(int position)
+    {
+        var own = new Member(new NodeId((uint)position + 1), MembershipRole.Learner, Address: Of(position));
+        if (position < plan.NodeCount - plan.Spares) return own with { Role = MembershipRole.Voter };
+        return new Draws(plan.Seed).Of(Concern.Joining, position).Next(10) switch
+        {
+            0 => own with { Attributes = MemberAttributes.ReadOnly },
+            1 or 2 => own,
+            3 => own with { Attributes = MemberAttributes.Promotable, Address = Nowhere },
+            _ => own with { Attributes = MemberAttributes.Promotable },
+        };
+    }
+
+    /// <summary>A node's file: the nodes that have formed the cluster, where they were then, and itself.</summary>
+    public Membership FileOf(int position, Membership founders) =>
+        new([.. founders.Members.ToArray().Where(member => member.Id.Value != position + 1), OwnEntryOf(position)], isInitial: true);
+
+    private bool HasRoute(int from, int to) => _routes[from].Any(route => route.Peer.Value == to + 1 && route.Addresses.Contains(_addresses[to]));
+}
