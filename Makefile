@@ -23,7 +23,7 @@ export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := build
 .PHONY: build packages test tidy api format bench bench-snapshot bench-restart sweep bit-flips corpus mutants rounds clean help
-.PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 clean-log-db perf-cluster
+.PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
 
@@ -93,14 +93,17 @@ bench-restart: build ## how long nodes take to serve again with 1,000,000 entrie
 
 start-cluster: build ## three nodes in the foreground; Ctrl+C stops all three; STORAGE=faster
 start-node1 start-node2 start-node3: build ## one node in the foreground
+join-node4 join-node5: build ## one more node in the foreground, which joins as a learner
+promote: build ## nodes 4 and 5 become voters
 clean-log-db: ## removes the example's logs and data
 
 # What this version does not have says so there.
-start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 perf-cluster clean-log-db:
+start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote perf-cluster clean-log-db:
 	@$(MAKE) --no-print-directory -C $(EXAMPLE) $@
 
 clean: ## removes what was built, and the example's logs and data
 	@if [ -f $(EXAMPLE)/Makefile ]; then $(MAKE) --no-print-directory -C $(EXAMPLE) clean-log-db; fi
+	@$(MAKE) --no-print-directory -C examples/single-node-expansion clean-log-db
 	rm -rf dist artifacts
 	find . -type d \( -name bin -o -name obj -o -name TestResults \) -not -path './.git/*' -prune -exec rm -rf {} +
 

@@ -1,8 +1,13 @@
+using DEngine.Core.Nodes;
+using DEngine.Runtime.EventLoop;
+
 namespace DEngine;
 
 public sealed partial class EmbeddedEngine
 {
     private static readonly TimeSpan DirectoryCheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RescuePause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RescuePatience = TimeSpan.FromSeconds(20);
 
     private readonly CancellationTokenSource _stopsWatching = new();
     private Task _watching = Task.CompletedTask;
@@ -20,6 +25,7 @@ public sealed partial class EmbeddedEngine
             {
                 if (_storage.FindFault() is not { } fault)
                 {
+                    if (await EndsForLostFileAsync().ConfigureAwait(false)) return;
                     EndOldPromises();
                     continue;
                 }
@@ -32,8 +38,42 @@ public sealed partial class EmbeddedEngine
         }
         catch (OperationCanceledException)
         {
-            // The node stops.
+            // The node stops, and must not take a loss of the last second for a clean end.
+            if (_storage.FindFault() is null) await EndsForLostFileAsync().ConfigureAwait(false);
         }
+    }
+
+    /// <summary>The same program may have done it on every node, so that memory has the last copy: it goes into a snapshot before the node ends.</summary>
+    private async Task<bool> EndsForLostFileAsync()
+    {
+        if (_storage.FindLostFile() is not { } file) return false;
+        try
+        {
+            long applied = await _loop.CallAsync(static (node, now) =>
+            {
+                node.BeginStopping(now);
+                return node.AppliedIndex;
+            }).ConfigureAwait(false);
+            TimeSpan deadline = _clock.Now + RescuePatience;
+            while (_clock.Now < deadline && await _loop.CallAsync((node, _) => IsSaving(node, applied)).ConfigureAwait(false))
+                await Task.Delay(RescuePause).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The loop has ended already.
+        }
+
+        OnFatal(new IOException(
+            $"Another program has deleted, renamed or replaced {file} in {DataDirectory}: what this node has written since is not in that directory. Its newest snapshot ends at entry "
+            + $"{_loop.Counters[NodeNumber.SnapshotIndex]}. Keep that program away from the directory. If the other nodes are sound, reset this one and say 'dengine replace {NodeId}'; if not, see 'dengine recover'."));
+        return true;
+    }
+
+    private static bool IsSaving(Node node, long index)
+    {
+        if (node.Raft.Snapshot.Last.Index >= index) return false;
+        node.SaveSnapshot();
+        return true;
     }
 
     private void EndOldPromises()

@@ -59,6 +59,9 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <summary>Whether this node leads, as far as it knows. False as soon as it stops or fails.</summary>
     public bool IsLeader => Leader?.NodeId == NodeId;
 
+    /// <summary>As <see cref="EngineStatus.Standing"/>, without waiting. Unless it is "member", an eventual read may show data of any age, or none.</summary>
+    public string Standing => NameOf(_loop.Counters.Standing);
+
     /// <summary>Numbers about this node.</summary>
     public EngineMetrics Metrics { get; }
 
@@ -151,16 +154,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
             LeaderId = raft.Leader.IsNone ? null : raft.Leader.Value,
             FeatureLevel = raft.Membership.Level.ToString(),
             Digest = node.Digest,
-            Standing = raft.Standing switch
-            {
-                DirectoryStanding.Member => EngineStatus.MemberStanding,
-                DirectoryStanding.Replaced => "replaced",
-                DirectoryStanding.OlderImage => "older_image",
-                DirectoryStanding.Abandoned => "abandoned",
-                DirectoryStanding.Removed => "removed",
-                DirectoryStanding.OtherCluster => "other_cluster",
-                _ => throw new InvariantViolationException($"unknown standing {raft.Standing}"),
-            },
+            Standing = NameOf(raft.Standing),
             Recovering = raft.Recovery switch
             {
                 RecoveryReason.None or RecoveryReason.Superseded => null,
@@ -199,13 +193,24 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
             Id = id.Value,
             Address = member.Address ?? AddressOf(id),
             Role = id == raft.Leader ? "leader" : !isHeard ? "unknown" : member.Role == MembershipRole.Learner ? "learner" : "follower",
-            Status = progress is { IsReplaced: true } ? "replaced" : StatusOf(member),
+            Status = progress is { IsReplaced: true } ? "replaced" : raft.Membership.IsInitial && !member.IsVoter ? "not_joined" : StatusOf(member),
             MatchIndex = match,
             Lag = raft.IsLeader && match is { } known ? raft.Log.LastIndex - known : null,
             Digest = hasDigest ? digest : null,
             DigestIndex = hasDigest ? digestIndex : null,
         };
     }
+
+    private static string NameOf(DirectoryStanding standing) => standing switch
+    {
+        DirectoryStanding.Member => EngineStatus.MemberStanding,
+        DirectoryStanding.Replaced => "replaced",
+        DirectoryStanding.OlderImage => "older_image",
+        DirectoryStanding.Abandoned => "abandoned",
+        DirectoryStanding.Removed => "removed",
+        DirectoryStanding.OtherCluster => "other_cluster",
+        _ => throw new InvariantViolationException($"unknown standing {standing}"),
+    };
 
     private static string StatusOf(in Member member) =>
         member.Role != MembershipRole.Learner ? "active"

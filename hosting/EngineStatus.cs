@@ -98,6 +98,7 @@ public sealed record EngineMember
     /// <summary>
     /// Of a voter "active". Of a learner "promotable", "read_only", or "no_vote" when it waits for an operator or its replacement is not over. "replaced": it
     /// runs on another directory than the members know, which only the leader knows (<see cref="EmbeddedEngine.ReplaceMemberAsync"/>).
+    /// "not_joined": this node has no log yet, and shows a learner of its file.
     /// </summary>
     public required string Status { get; init; }
 

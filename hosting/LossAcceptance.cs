@@ -23,9 +23,9 @@ public sealed record LossAcceptance
         ? $"Node {NodeId} goes on with its log, which ends at entry {LastIndex}. No longer one is known.{Behind}"
         : $"Node {NodeId} waits for node {LongestNodeId}, which has the longest log that is known: it ends at entry {LongestIndex}, and that of node {NodeId} at {LastIndex}. "
             + $"Start node {LongestNodeId} if it is down; if it is recovering too, give it the same order; if it lacks nothing, it leads by itself. Only if its log is gone for good, repeat this order with `--give-up {LongestNodeId}` "
-            + "when it has been silent for some seconds.";
+            + "when it has been silent for some seconds." + Behind;
 
-    private string Behind => ReadableIndex > LastIndex
+    private string Behind => ReadableIndex > LongestIndex
         ? $" Behind the damage its disk has entries up to {ReadableIndex}, which no node could join to a log; they are given up. If they matter, copy its data directory now."
         : "";
 }

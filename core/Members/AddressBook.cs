@@ -47,14 +47,24 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
         if (Remember(peer, hint)) Publish();
     }
 
+    /// <summary>Tries an address that a peer gives as its own before all others, for some time.</summary>
+    /// <returns>Whether the peer is connected there by now.</returns>
+    public bool Try(NodeId peer, string address)
+    {
+        if (Remember(peer, address, isFirst: true)) Publish();
+        return network.ConnectedAt(peer) == address;
+    }
+
     /// <returns>Whether the routes change.</returns>
-    private bool Remember(NodeId peer, string? hint)
+    private bool Remember(NodeId peer, string? hint, bool isFirst = false)
     {
         int at = _guests.FindIndex(guest => guest.Peer == peer);
-        string? before = at < 0 ? null : _guests[at].Hint;
+        Guest before = at < 0 ? default : _guests[at];
+        hint ??= before.Hint;
+        isFirst |= before.IsFirst && hint == before.Hint;
         if (at >= 0 || _guests.Count == GuestsMax) _guests.RemoveAt(Math.Max(at, 0));
-        _guests.Add(new Guest(peer, hint ?? before, _now + guestTime));
-        return at < 0 || (hint ?? before) != before;
+        _guests.Add(new Guest(peer, hint, isFirst, _now + guestTime));
+        return at < 0 || hint != before.Hint || isFirst != before.IsFirst;
     }
 
     private void Publish()
@@ -74,10 +84,10 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
 
     private PeerRoute RouteTo(NodeId peer)
     {
-        string? hint = _guests.Find(guest => guest.Peer == peer).Hint;
-        string?[] addresses = [raft.Membership.Named(peer).Address, hint, raft.SaidBy(peer).Address, raft.Listed.Named(peer).Address];
+        (_, string? hint, bool isFirst, _) = _guests.Find(guest => guest.Peer == peer);
+        string?[] addresses = [isFirst ? hint : null, raft.Membership.Named(peer).Address, hint, raft.SaidBy(peer).Address, raft.Listed.Named(peer).Address];
         return new PeerRoute(peer, [.. addresses.OfType<string>().Distinct()]);
     }
 
-    private readonly record struct Guest(NodeId Peer, string? Hint, TimeSpan Until);
+    private readonly record struct Guest(NodeId Peer, string? Hint, bool IsFirst, TimeSpan Until);
 }

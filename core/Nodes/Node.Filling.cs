@@ -12,7 +12,7 @@ namespace DEngine.Core.Nodes;
 /// A gap that damage has left in the log is filled by peers, with a leader or without one (Y5). Until then the node is recovering like any that lacks
 /// something; if a leader is quicker, what is behind the gap is forgotten, because the leader's entries take its place.
 /// <para>Where more may be missing than the gap, filling it does not end the recovery. But the log goes further then, should its end be gone everywhere and an
-/// operator accept that.</para>
+/// operator accept that. So earlier gaps are asked for too, in case no node can fill the last one.</para>
 /// </summary>
 public sealed partial class Node
 {
@@ -20,11 +20,15 @@ public sealed partial class Node
     private const long FillBytesMax = 1 << 20;
 
     private readonly List<Entry> _fillEntries = [];
+    private readonly List<LogFill> _earlierFills = [];
 
     /// <summary>What this node can read behind its first gap, for others; as long as it lacks something itself.</summary>
     private IReadOnlyList<LogPiece> _pieces = [];
     private readonly bool _mayBeFilled;
     private LogFill? _fill;
+
+    /// <summary>The furthest entries that follow on the log and are not in it. They wait for an accepted loss: written, they would end the filling.</summary>
+    private List<Entry>? _joined;
     private TimeSpan _nextFillAt;
 
     /// <summary>A gap in the log may be filled by peers.</summary>
@@ -33,27 +37,34 @@ public sealed partial class Node
     /// <summary>The last entry that can be read behind a gap; 0: there is none.</summary>
     public long ReadableIndex => _pieces.Count > 0 ? _pieces.Max(piece => piece.Last.Index) : 0;
 
-    private static LogPiece Furthest(IReadOnlyList<LogPiece> pieces) => pieces.MaxBy(piece => piece.Last)!;
+    private void BeginFilling()
+    {
+        if (_pieces.Count == 0) return;
+        LogPiece end = _mayBeFilled ? _pieces[^1] : _pieces.MaxBy(piece => piece.Last)!;
+        _fill = new LogFill(_pieces, end);
+        _earlierFills.AddRange(_pieces.Where(piece => piece != end && piece.Last > _raft.Log.Last).Select(piece => new LogFill(_pieces, piece)));
+    }
 
     /// <summary>Asks all peers, again and again: one that has the missing entries may come back later, and any message may be lost.</summary>
     private void AskForFill(TimeSpan now)
     {
-        if (!_raft.IsRecovering) _pieces = [];
+        if (!_raft.IsRecovering) (_pieces, _joined) = ([], null);
+        if (_fill is null) _earlierFills.Clear();
         if (_fill is null || now < _nextFillAt) return;
         _nextFillAt = now + _options.Raft.ElectionTimeoutMin;
         foreach (PeerProgress peer in _raft.Peers) AskForFill(peer.Id, _fill);
+        foreach (LogFill earlier in _earlierFills)
+        {
+            foreach (PeerProgress peer in _raft.Peers) AskForFill(peer.Id, earlier);
+        }
     }
 
-    private void AskForFill(NodeId peer, LogFill fill)
-    {
-        _sender.Send(peer, fill.Ask(_raft.Log));
-    }
+    private void AskForFill(NodeId peer, LogFill fill) => _sender.Send(peer, fill.Ask(_raft.Log));
 
     /// <summary>What a leader gives takes the place of what is behind the gap; so does whatever else changes the log.</summary>
     private void StopFillingIfReplaced(PersistBatch batch)
     {
-        if (_fill is null) return;
-        if (!_raft.IsRecovering || batch.EntryCount > 0 || batch.TruncateFrom is not null) _fill = null;
+        if (!_raft.IsRecovering || batch.EntryCount > 0 || batch.TruncateFrom is not null) (_fill, _joined) = (null, null);
     }
 
     private void OnFillRequest(NodeId from, in FillRequest request)
@@ -67,6 +78,7 @@ public sealed partial class Node
     {
         StopFillingIfReplaced(_raft.Effects.Persist);
         if (_fill is not { } fill || _raft.RefusesMembers(from, entries)) return;
+        TakeForEarlierGaps(from, answer, entries);
         switch (fill.Take(answer, entries, _raft.Log))
         {
             case FillProgress.None:
@@ -76,7 +88,7 @@ public sealed partial class Node
                 break;
             case FillProgress.Complete:
                 if (_mayBeFilled) _raft.TryFill(fill.Fills(_raft.Log), fill.Behind, now);
-                else _raft.TryExtend([.. fill.Fills(_raft.Log), .. fill.Behind], now);
+                else _raft.TryExtend(_joined = [.. fill.Fills(_raft.Log), .. fill.Behind], now);
                 _fill = null;
                 break;
             case FillProgress.Impossible:
@@ -85,6 +97,19 @@ public sealed partial class Node
             default:
                 Invariant.Broken("unknown progress of a fill");
                 break;
+        }
+    }
+
+    private void TakeForEarlierGaps(NodeId from, in FillAnswer answer, ReadOnlySpan<Entry> entries)
+    {
+        for (int i = _earlierFills.Count - 1; i >= 0; i--)
+        {
+            LogFill fill = _earlierFills[i];
+            FillProgress progress = fill.Take(answer, entries, _raft.Log);
+            if (progress == FillProgress.Some) AskForFill(from, fill);
+            if (progress is FillProgress.None or FillProgress.Some) continue;
+            _earlierFills.RemoveAt(i);
+            if (progress == FillProgress.Complete && !(_joined?[^1].Position >= fill.Behind[^1].Position)) _joined = [.. fill.Fills(_raft.Log), .. fill.Behind];
         }
     }
 }

@@ -83,8 +83,8 @@ public sealed partial class Node
         _promotion = new LearnerPromotion(_raft, _options.Raft);
         Gate = new ReadGate(ports.Permit ?? new PlainPermit());
         if (_raft.IsRecovering) _pieces = [.. (start.Pieces ?? []).Select(piece => new LogPiece(piece))];
-        if (_pieces.Count > 0) _fill = new LogFill(_pieces, start.MayBeFilled ? _pieces[^1] : Furthest(_pieces));
         _mayBeFilled = start.MayBeFilled;
+        BeginFilling();
         _nextFillAt = now;
 
         // Before anything is served: the node had shown it (R8).
@@ -196,7 +196,12 @@ public sealed partial class Node
     }
 
     /// <summary>An operator accepts that acknowledged writes may be lost: see <see cref="RaftNode.AcceptLoss(TimeSpan, ReadOnlySpan{NodeId})"/>.</summary>
-    public LossAnswer AcceptLoss(TimeSpan now, params ReadOnlySpan<NodeId> givenUp) => _raft.AcceptLoss(now, givenUp);
+    public LossAnswer AcceptLoss(TimeSpan now, params ReadOnlySpan<NodeId> givenUp)
+    {
+        StopFillingIfReplaced(_raft.Effects.Persist);
+        if (_joined is { } joined && _raft.WouldAcceptLoss(givenUp)) _raft.TryExtend(joined, now);
+        return _raft.AcceptLoss(now, givenUp);
+    }
 
     /// <summary>
     /// Refuses new work and answers what waits; the protocol goes on, so that a transfer can finish. Not undone.

@@ -30,6 +30,9 @@ public interface INetwork
     void SetRoutes(IReadOnlyList<PeerRoute> routes)
     {
     }
+
+    /// <summary>The address of its route at which a peer has taken the present connection; null: there is none.</summary>
+    string? ConnectedAt(NodeId peer) => null;
 }
 
 /// <summary>Where a node leaves answers. Called on the loop; must not block and must not call back into the node.</summary>

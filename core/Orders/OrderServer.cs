@@ -34,7 +34,7 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, MessageS
         }
         else
         {
-            served = new ServedOrder(raft, ++_lastToken);
+            served = new ServedOrder(raft, addresses, ++_lastToken);
             answer = new OrderAnswer(request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired);
         }
 

@@ -9,8 +9,9 @@ namespace DEngine.Core.Orders;
 
 /// <summary>An order at the leader: whether it is done, is refused, must wait, or which step is taken for it.</summary>
 /// <param name="raft">Leads.</param>
+/// <param name="addresses">Its links.</param>
 /// <param name="probeId">For the <see cref="JoinProbe"/> of this order.</param>
-internal sealed class ServedOrder(RaftNode raft, ulong probeId)
+internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong probeId)
 {
     private JoinProbe _reached;
     private NodeIdentity _reachedDirectory;
@@ -57,13 +58,13 @@ internal sealed class ServedOrder(RaftNode raft, ulong probeId)
         }
 
         if (_reached.Address is null) return new OrderAnswer(OrderStatus.NotHeard, node, address);
-        if (known is { } member)
-        {
-            if (_reached.Address != address || _reachedDirectory != member.Identity) return taken;
-            return Propose(order, [new MembershipChange(node, member.IsVoter ? MembershipTarget.Voter : MembershipTarget.Learner, address)], now);
-        }
-
+        if (known is not null && (_reached.Address != address || _reachedDirectory != known.Value.Identity)) return taken;
         if (_reached.Address != address) return new OrderAnswer(OrderStatus.OtherAddress, node, _reached.Address);
+
+        // The answer may have come over another address. A leader cannot try its own: the next one does.
+        if (node == raft.Id && !raft.IsAlone) return StepDown(now);
+        if (node != raft.Id && !addresses.Try(node, address)) return new OrderAnswer(OrderStatus.NotHeard, node, address);
+        if (known is { IsVoter: var isVoter }) return Propose(order, [new(node, isVoter ? MembershipTarget.Voter : MembershipTarget.Learner, address)], now);
         MemberAttributes attributes = _reached.IsReadOnly ? MemberAttributes.ReadOnly : _reached.IsPromotable ? MemberAttributes.Promotable : default;
         return Propose(order, [new MembershipChange(node, MembershipTarget.Learner, address, attributes)], now);
     }

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using DEngine.Core.Recovery;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Raft;
 
@@ -59,9 +60,20 @@ public sealed partial class RaftNode
     {
         AdvanceTo(now);
         if (Recovery != RecoveryReason.Damaged || _recovery.IsLossAccepted || !Leader.IsNone) return;
+
+        // A piece of an older term may be one that a leader has replaced since, by what is committed. A restart forgets that it has.
+        if (entries[^1].Position <= Log.Last) return;
         long first = entries[0].Index;
         int missing = entries.FindIndex(entry => !Log.Contains(entry.Position));
         if (missing < 0 || first < Log.FirstIndex || first > Log.LastIndex + 1 || entries[missing].Index <= Math.Max(CommitIndex, AgreedIndex)) return;
         AppendMissing(CollectionsMarshal.AsSpan(entries));
+    }
+
+    /// <summary>Whether an operator's order to accept the loss would be followed now.</summary>
+    internal bool WouldAcceptLoss(ReadOnlySpan<NodeId> givenUp)
+    {
+        if (!IsRecovering) return false;
+        ReportToItself();
+        return _reports.FindGivenUp(Membership, givenUp).Node.IsNone;
     }
 }

@@ -71,8 +71,9 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
         entries.Clear();
         previous = default;
         LogPosition anchor = request.Anchor;
-        bool isInLog = anchor.Index > log.Base.Index && log.Contains(anchor);
-        LogPiece? piece = isInLog ? null : pieces.FirstOrDefault(piece => piece.Contains(anchor));
+        LogPosition sameTerm = Before(anchor);
+        bool isInLog = anchor.Index > log.Base.Index && (log.Contains(anchor) || log.Contains(sameTerm));
+        LogPiece? piece = isInLog ? null : PieceBefore(anchor, pieces) ?? pieces.FirstOrDefault(piece => piece.Contains(anchor));
         if (!isInLog && piece is null) return false;
         long first = Math.Max(request.From, piece?.First.Index ?? log.FirstIndex);
         long bytes = 0;
@@ -97,7 +98,7 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
     /// <returns>True: what comes next is in the log.</returns>
     private bool JoinPieces(RaftLog log)
     {
-        while (pieces.FirstOrDefault(piece => piece.Contains(_end.First) && piece.First.Index < _end.First.Index) is { } piece)
+        while (PieceBefore(_end.First, pieces) is { } piece)
         {
             for (long index = _end.First.Index - 1; index >= piece.First.Index; index--)
             {
@@ -106,8 +107,17 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
             }
         }
 
-        return false;
+        return log.Contains(Before(_end.First));
     }
+
+    /// <summary>
+    /// The position before an entry, in the entry's term. A term has one log, its leader's: if an entry is there on any node, it precedes this one.
+    /// </summary>
+    private static LogPosition Before(LogPosition entry) => new(entry.Term, entry.Index - 1);
+
+    /// <summary>A piece with the entry that precedes this one; null: there is none.</summary>
+    private static LogPiece? PieceBefore(LogPosition entry, IReadOnlyList<LogPiece> pieces) =>
+        pieces.FirstOrDefault(piece => (piece.Contains(entry) && piece.First.Index < entry.Index) || piece.Contains(Before(entry)));
 }
 
 /// <summary>What an answer has brought.</summary>

@@ -9,7 +9,7 @@ STORAGE_SETTINGS := $(if $(STORAGE),DENGINE__STORAGE__LOG=$(STORAGE) DENGINE__ST
 STORAGE_SETTINGS += $(if $(filter faster,$(STORAGE)),DENGINE__RAFT__PERSISTENCE__STRATEGY=DiskFirst)
 
 .DEFAULT_GOAL := help
-.PHONY: build start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 perf-cluster clean clean-log-db help
+.PHONY: build start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote perf-cluster clean clean-log-db help
 
 build: ## builds what is missing
 	@test -x $(DENGINE) || echo "building dist/dengine; the first time takes a minute or two"
@@ -21,10 +21,11 @@ start-cluster: build ## three nodes in the foreground; Ctrl+C stops all three
 start-node1 start-node2 start-node3: start-node%: build ## one node in the foreground
 	@$(STORAGE_SETTINGS) exec $(DENGINE) start CONFIG_PATH=config/n$*
 
-join-node4 join-node5: join-node%: ## (not in this version)
-	@echo "Node $* cannot join: changing the members of a running cluster comes with a later version." >&2
-	@echo "A cluster of five is made by listing five nodes in initial_cluster before its first start." >&2
-	@exit 2
+join-node4 join-node5: join-node%: build ## one more node in the foreground, which joins as a learner
+	@$(STORAGE_SETTINGS) exec $(DENGINE) start CONFIG_PATH=config/n$*
+
+promote: build ## nodes 4 and 5 become voters, in one change
+	@$(DENGINE) promote 4 5
 
 perf-cluster: ## (not in this version)
 	@echo "There is no profiling run in this version; 'make bench' at the root measures, and the nodes' /metrics show where time goes." >&2
@@ -37,4 +38,4 @@ clean-log-db: ## removes logs and data
 	rm -rf logs db
 
 help: ## this list
-	@awk -F ':.*## ' '/^[a-z0-9 -]+:.*## / { sub(/: start-node%| join-node%/, "", $$1); printf "  make %-42s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z0-9 -]+:.*## / { sub(/: (start|join)-node%/, "", $$1); printf "  make %-42s %s\n", $$1, $$2 }' Makefile

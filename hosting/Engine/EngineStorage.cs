@@ -58,6 +58,9 @@ internal sealed class EngineStorage : IDisposable
     /// <summary>What has become of the data directory under the running node; null: nothing. Any thread; blocks.</summary>
     public string? FindFault() => (_disk as RealDisk)?.FindFault();
 
+    /// <summary>A file of the log that another program has taken away; null: none. The scrub replaces a lost snapshot. Any thread; blocks.</summary>
+    public string? FindLostFile() => (_disk as RealDisk)?.FindLostFile(static name => !name.StartsWith("snapshot-", StringComparison.Ordinal));
+
     /// <summary>What had been written before.</summary>
     public NodeRecovery Recovery { get; private set; } = null!;
 

@@ -32,7 +32,7 @@ internal sealed class NodeCondition(
     /// <summary>Why a loss is not accepted as it was ordered.</summary>
     public static string WhyNotGivenUp(uint holder, long last) => last == 0
         ? $"Nothing was given up: node {holder} has not been heard from since this node started, and may have a longer log. If it is down, start it; if it runs, try again in "
-            + $"a moment. Only if its log is gone for good, or not wanted, add `--give-up {holder}` to the order."
+            + $"a moment. Only if its log is gone for good, as when it runs on an empty directory, add `--give-up {holder}` to the order."
         : $"Nothing was given up: node {holder} has the longest log that is known, which ends at entry {last}, and this order would give it up. If it is a voter, start it. "
         + $"If it is a learner, save its data first (docs/recovery.md). Only if that log is gone for good, or not wanted, add `--give-up {holder}` to the order.";
 

@@ -20,21 +20,23 @@ namespace DEngine.Engine;
 /// </summary>
 internal static class StoppedDirectory
 {
+    private const string HardStateName = "hard-state";
+
     /// <summary>Reads the newest snapshot and the whole log behind it. The last entries may not have been committed: no other node is left to say so.</summary>
     /// <param name="directory">The node's: db_root_dir and its id.</param>
     /// <param name="isOfNode">Whether a node makes files of such a name.</param>
-    /// <param name="scratch">Made for the copy, and removed; needs as much room as the directory takes.</param>
+    /// <param name="beside">A path beside which the copy is made, under a new name, and removed; needs as much room as the directory takes.</param>
     /// <param name="receive">Told the bytes of the snapshot, in order; valid during the call.</param>
-    /// <returns>What cannot be read any more, and is missing; empty: nothing.</returns>
+    /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
     /// <exception cref="IOException">
     /// There is nothing in the directory, a node runs on it, it cannot be read, or there is no room for the copy.
     /// </exception>
-    public static string Read(string directory, Func<string, bool> isOfNode, string scratch, Action<ReadOnlyMemory<byte>> receive)
+    public static string Read(string directory, Func<string, bool> isOfNode, string beside, Action<ReadOnlyMemory<byte>> receive)
     {
         string[] files = Directory.Exists(directory) ? [.. Directory.EnumerateFiles(directory).Where(path => isOfNode(Path.GetFileName(path)))] : [];
         if (files.Length == 0)
             throw new IOException($"{directory} is not the data directory of a node: that is db_root_dir and the node's id, such as db/1");
-        Directory.CreateDirectory(scratch);
+        string scratch = Directory.CreateDirectory($"{beside}.copy-{Path.GetRandomFileName()}").FullName;
         try
         {
             // Locked, so that no node runs on it meanwhile.
@@ -55,9 +57,13 @@ internal static class StoppedDirectory
 
     private static string Read(RealDisk disk, Action<ReadOnlyMemory<byte>> receive)
     {
+        // Without a segment there is no log to open, and the snapshots are all that is left.
+        if (!disk.List().Any(name => name.StartsWith("wal-", StringComparison.Ordinal) && name.EndsWith(".log", StringComparison.Ordinal)))
+            disk.Delete(HardStateName);
+        bool isEndUnknown = !FasterLogStorage.IsIn(disk) && !disk.Exists(HardStateName);
         using ILogStorage log = FasterLogStorage.IsIn(disk)
             ? new FasterLogStorage(disk)
-            : new WriteAheadLog(disk, new WriteAheadLogOptions { Owner = WriteAheadLog.OwnerOf(disk), IsForReading = true });
+            : new WriteAheadLog(disk, new WriteAheadLogOptions { Owner = WriteAheadLog.OwnerOf(disk), IsForReading = true, BootId = MachineRun.Id });
         using SnapshotFiles snapshots = new(disk);
         KeyValueStore store = new();
         Core.StateMachine.Sessions.SessionOptions sessions = new();
@@ -71,7 +77,13 @@ internal static class StoppedDirectory
         if (applier.AppliedIndex == 0)
             throw new IOException("There is no entry in the directory, and nothing to save.");
         Send(snapshots, Write(snapshots, applier, found.Members?.Level ?? default), receive);
-        return found.Storage.Recovery == RecoveryReason.None ? "" : found.Storage.Damage;
+        return found.Storage.Recovery switch
+        {
+            RecoveryReason.None => isEndUnknown ? "The log is missing, or the file hard-state, which says where it must end" : "",
+            _ when found.Storage.Damage.Length > 0 => found.Storage.Damage,
+            RecoveryReason.UnsyncedLost => "The node ran with MemFirst and did not stop cleanly, so the end of its log may not have reached the disk",
+            _ => "The node had found that it lacks entries which it has acknowledged, and has not got them back",
+        };
     }
 
     private static SnapshotId Write(SnapshotFiles snapshots, Applier applier, FeatureLevel level)

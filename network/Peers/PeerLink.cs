@@ -29,6 +29,7 @@ internal sealed class PeerLink
     private volatile ServerHello? _answer;
     private volatile IReadOnlyList<string> _addresses = [];
     private volatile string _address = "";
+    private volatile string? _answeredAt;
     private volatile bool _isAsked;
     private volatile CancellationTokenSource? _sending;
     private bool _wasReported;
@@ -67,6 +68,9 @@ internal sealed class PeerLink
 
     /// <summary>What the peer said of its directory when the present connection was made; default: there is none. Any thread.</summary>
     public DirectoryStamp ConnectedTo => IsConnected && _answer is { } answer ? answer.Directory : default;
+
+    /// <summary>The address of the present connection; null: there is none. Any thread.</summary>
+    public string? ConnectedAt => IsConnected ? _answeredAt : null;
 
     /// <summary>Where the peer is looked for, in this order. A connection stays unless its address is gone, or another one now comes first.</summary>
     public void SetAddresses(IReadOnlyList<string> addresses)
@@ -180,6 +184,7 @@ internal sealed class PeerLink
                 }
 
                 _answer = answer;
+                _answeredAt = _address;
                 await SendUntilLostAsync(socket, greeting, cancellation).ConfigureAwait(false);
             }
         }

@@ -70,6 +70,9 @@ public sealed class PeerNetwork(
     /// <summary>Where a peer is looked for first; null: nowhere. Any thread.</summary>
     public string? AddressOf(NodeId peer) => Find(peer)?.FirstAddress;
 
+    /// <inheritdoc/>
+    public string? ConnectedAt(NodeId peer) => Find(peer)?.ConnectedAt;
+
     /// <inheritdoc cref="HandshakeIdentity.ConnectedAs"/>
     public DirectoryStamp ConnectedAs(NodeId peer) => Find(peer)?.ConnectedTo ?? default;
 

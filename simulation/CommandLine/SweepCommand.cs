@@ -22,13 +22,18 @@ internal static class SweepCommand
             Description = "Write the fewest seeds that meet everything which the sweep has met; with --coverage.",
             HelpName = "FILE",
         };
-        var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.") { seeds, jobs, stopAtFirst, coverage, corpus };
+        var joining = new Option<bool>("--joining") { Description = "Run only those of the seeds in which nodes join and operators give orders; not with --coverage." };
+        var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.") { seeds, jobs, stopAtFirst, coverage, corpus, joining };
+        command.Validators.Add(result =>
+        {
+            if (result.GetValue(joining) && (result.GetValue(coverage) || result.GetValue(corpus) is not null)) result.AddError("coverage is of all seeds: leave --joining out");
+        });
         command.SetAction(parsed =>
         {
             _ = SeedRange.TryParse(parsed.GetRequiredValue(seeds), out SeedRange range);
             string? corpusPath = parsed.GetValue(corpus);
             SweepCoverage? met = parsed.GetValue(coverage) || corpusPath is not null ? new SweepCoverage(range.First) : null;
-            var totals = new SweepTotals(met);
+            var totals = new SweepTotals(met) { OnlyJoining = parsed.GetValue(joining) };
             int code = Run(range, parsed.GetValue(jobs), parsed.GetValue(stopAtFirst), totals, parsed.InvocationConfiguration.Output);
             if (met is null) return code;
             return Report(met, corpusPath, parsed.InvocationConfiguration) ? code : ExitCodes.WrongUse;
@@ -77,7 +82,7 @@ internal static class SweepCommand
                 ProgressTask bar = context.AddTask("seeds", maxValue: range.Count);
                 Sweep(range, jobs, stopAtFirst, totals, () =>
                 {
-                    bar.Value = totals.Runs;
+                    bar.Value = totals.Visited;
                     bar.Description = totals.Failures.Count == 0 ? "seeds" : $"[red]{totals.Failures.Count} failed[/]";
                 });
             });
@@ -89,9 +94,9 @@ internal static class SweepCommand
     private static void PrintProgress(TextWriter output, SweepTotals totals, SeedRange range, long started)
     {
         long step = (long)Math.Max(1, range.Count / 20);
-        long part = totals.Runs / step;
+        long part = totals.Visited / step;
         if (part <= totals.PartsPrinted) return;
         totals.PartsPrinted = part;
-        output.WriteLine($"{totals.Runs} of {range.Count} seeds, {totals.Failures.Count} failed, {Stopwatch.GetElapsedTime(started).TotalSeconds:F0} s");
+        output.WriteLine($"{totals.Visited} of {range.Count} seeds, {totals.Failures.Count} failed, {Stopwatch.GetElapsedTime(started).TotalSeconds:F0} s");
     }
 }

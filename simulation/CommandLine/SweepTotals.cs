@@ -1,5 +1,6 @@
 using System.Globalization;
 using DEngine.Simulation.Coverage;
+using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.CommandLine;
@@ -16,7 +17,14 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
     private long _faults;
     private long _unrecoverable;
     private long _neededOperator;
+    private long _skipped;
     private ulong _traces;
+
+    /// <summary>Seeds without <see cref="RunPlan.HasAddresses"/> are skipped.</summary>
+    public bool OnlyJoining { get; init; }
+
+    /// <summary>Seeds that were run or skipped.</summary>
+    public long Visited => Runs + Volatile.Read(ref _skipped);
 
     public long Runs { get; private set; }
 
@@ -34,6 +42,12 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
     /// <summary>Runs a seed and counts it.</summary>
     public void Run(ulong seed)
     {
+        if (OnlyJoining && !RunPlan.Draw(seed).HasAddresses)
+        {
+            Interlocked.Increment(ref _skipped);
+            return;
+        }
+
         if (coverage is null)
         {
             Add(Simulator.Run(seed), null);

@@ -12,6 +12,7 @@ public sealed class RealDisk : IDisk
 
     private readonly string _directory;
     private readonly DirectoryLock _lock;
+    private readonly OpenFiles _open = new();
 
     /// <summary>
     /// Takes the directory, which is made when it is not there, with its parents, durably. Only the user of the process may look into what is made.
@@ -41,7 +42,10 @@ public sealed class RealDisk : IDisk
     {
         try
         {
+            SafeFileHandle[] renamed = _open.Remove(oldName);
+            _open.Remove(newName);
             File.Move(PathOf(oldName), PathOf(newName), overwrite: true);
+            foreach (SafeFileHandle file in renamed) _open.Add(file, newName);
         }
         catch (IOException error) when (DiskErrors.IsFull(error))
         {
@@ -49,7 +53,11 @@ public sealed class RealDisk : IDisk
         }
     }
 
-    public void Delete(string name) => File.Delete(PathOf(name));
+    public void Delete(string name)
+    {
+        _open.Remove(name);
+        File.Delete(PathOf(name));
+    }
 
     public IReadOnlyList<string> List()
     {
@@ -78,6 +86,10 @@ public sealed class RealDisk : IDisk
     /// </summary>
     public string? FindFault() => _lock.FindFault();
 
+    /// <summary>The name of an open file that another program has deleted, renamed or replaced; null: there is none. Linux only. Any thread.</summary>
+    /// <param name="matters">Which names are looked at.</param>
+    public string? FindLostFile(Func<string, bool> matters) => _open.FindLost(matters);
+
     public long FreeBytes => new DriveInfo(_directory).AvailableFreeSpace;
 
     public void Dispose() => _lock.Dispose();
@@ -91,7 +103,8 @@ public sealed class RealDisk : IDisk
             const FileShare share = FileShare.ReadWrite | FileShare.Delete;
             SafeFileHandle handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, share, FileOptions.None);
             if (mode == FileMode.CreateNew) PrivateFiles.Restrict(handle);
-            return new RealDiskFile(handle, path);
+            _open.Add(handle, name);
+            return new RealDiskFile(handle, path, _open);
         }
         catch (IOException error) when (DiskErrors.IsFull(error))
         {

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 namespace DEngine.Storage.Disk;
 
 /// <summary>A file of a <see cref="RealDisk"/>. Allocates nothing per call.</summary>
-internal sealed class RealDiskFile(SafeFileHandle handle, string path) : IDiskFile
+internal sealed class RealDiskFile(SafeFileHandle handle, string path, OpenFiles? open = null) : IDiskFile
 {
     public long Length => RandomAccess.GetLength(handle);
 
@@ -55,5 +55,9 @@ internal sealed class RealDiskFile(SafeFileHandle handle, string path) : IDiskFi
         if (OperatingSystem.IsLinux()) UnixSync.DropCache(handle);
     }
 
-    public void Dispose() => handle.Dispose();
+    public void Dispose()
+    {
+        open?.Remove(handle);
+        handle.Dispose();
+    }
 }

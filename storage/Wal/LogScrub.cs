@@ -52,7 +52,16 @@ internal sealed class LogScrub(IDisk disk, int mendBytesMax)
         }
 
         long from = isNew ? 0 : _at.Offset;
-        string repaired = isNew ? CheckHeader(segment.Header, name, dropsCache: !isOpen) : "";
+        string repaired = "";
+        try
+        {
+            if (isNew) repaired = CheckHeader(segment.Header, name, dropsCache: !isOpen);
+        }
+        catch (FileNotFoundException)
+        {
+            return Lose("its beginning: the file is gone");
+        }
+
         for (; ; )
         {
             ByteRepair? wrong;

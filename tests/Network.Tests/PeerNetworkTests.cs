@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using DEngine.Core.Members;
 using DEngine.Network.Peers;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
@@ -32,7 +33,7 @@ public sealed class PeerNetworkTests
             await Patience.UntilAsync(() => !network.IsConnected(Peer));
         }
 
-        Assert.Equal(0, network.DroppedFrames(Peer));
+        Assert.Equal(0, network.DroppedFrames);
     }
 
     [Fact]
@@ -50,7 +51,7 @@ public sealed class PeerNetworkTests
             network.Flush();
         }
 
-        Assert.True(network.DroppedFrames(Peer) > 1000);
+        Assert.True(network.DroppedFrames > 1000);
     }
 
     [Fact]
@@ -73,10 +74,10 @@ public sealed class PeerNetworkTests
         await using PeerNetwork network = Network(listener, new Observer(), new TransportOptions { UnacknowledgedTimeout = TimeSpan.FromMinutes(5) });
         using Socket silent = await AcceptAsync(listener, HandshakeStatus.Ok);
         await Patience.UntilAsync(() => network.IsConnected(Peer));
-        for (long dropped = 0; dropped < 20; dropped = network.DroppedFrames(Peer) - dropped)
+        for (long dropped = 0; dropped < 20; dropped = network.DroppedFrames - dropped)
         {
             // All of them are dropped when the sender is stuck.
-            dropped = network.DroppedFrames(Peer);
+            dropped = network.DroppedFrames;
             for (int i = 0; i < 20; i++)
             {
                 network.Send(Peer, new byte[1 << 20]);
@@ -194,8 +195,9 @@ public sealed class PeerNetworkTests
         // A starved machine is no peer that is lost.
         TransportOptions patient = options with { ConnectTimeout = Patience.Long };
         var network = new PeerNetwork(
-            own, [new PeerAddress(Peer, "127.0.0.1", port)], patient, observer, error => observer.Events.Enqueue($"fatal {error.Message}"),
+            own, patient, observer, error => observer.Events.Enqueue($"fatal {error.Message}"),
             (peer, _) => observer.Greetings.Enqueue(peer));
+        network.SetRoutes([new PeerRoute(Peer, [$"127.0.0.1:{port}"])]);
         network.Start();
         return network;
     }

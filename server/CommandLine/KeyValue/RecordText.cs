@@ -26,7 +26,7 @@ internal sealed class RecordText(TextWriter output, long fromIndex)
 
     private static string Content(EntryKind kind, ReadOnlySpan<byte> payload)
     {
-        if (kind != EntryKind.Command) return kind == EntryKind.Noop ? "noop" : "opens a session";
+        if (kind != EntryKind.Command) return kind == EntryKind.Noop ? "noop" : kind == EntryKind.Membership ? "names the members" : "opens a session";
         if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return $"{payload.Length} bytes that are no command";
         string session = envelope.SessionId == 0 ? "" : $"  session {envelope.SessionId} request {envelope.Sequence}";
         return $"{Command(envelope.Command)}{session}";

@@ -70,13 +70,13 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
             + $"{saved.GetProperty("bytes").GetInt64()} bytes, checked");
         if (missing.Length == 0)
             return ExitCode.Done;
-        Terminal.Error.WriteLine($"This is not all: what follows in the directory cannot be joined to it. {missing}. The directory of another node may have more.");
+        Terminal.Error.WriteLine($"This may not be all that the node has acknowledged. {missing}. The directory of another node may have more.");
         return ExitCode.No;
     }
 
     private static ClusterReply Read(string directory, string path, Action<ReadOnlyMemory<byte>> receive, out string missing)
     {
-        missing = StoppedDirectory.Read(directory, DataDirectory.IsOfNode, Path.GetFullPath(path) + ".copy", receive);
+        missing = StoppedDirectory.Read(directory, DataDirectory.IsOfNode, Path.GetFullPath(path), receive);
         return new ClusterReply(HttpStatusCode.OK, []);
     }
 

@@ -58,7 +58,10 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
         int position = (int)change.Node.Value - 1;
         MemberAttributes wanted = world.Addresses.OwnEntryOf(position) is { IsVoter: false } own ? own.Attributes : MemberAttributes.Promotable;
         Member? before = proposed.Before.Find(change.Node);
-        if (change.Address is { } address && address != world.Addresses.Of(position)) return $"at {address}, where it is not";
+
+        // No other node can try the address of a lone voter.
+        if (change.Address is { } address && address != world.Addresses.Of(position) && !proposed.Before.IsAlone(change.Node))
+            return $"at {address}, where it is not";
         if (before is null && change.Attributes != wanted) return $"as {change.Attributes}; its file says {wanted}";
         if (before is { Attributes: MemberAttributes.ReadOnly } && change.Target == MembershipTarget.Voter) return "though it is read-only";
         if (proposed.Order is { Kind: OrderKind.JoinSelf } && proposed.Before.Removed.Contains(change.Node)) return "though it was removed";

@@ -203,6 +203,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     void INetwork.SetRoutes(IReadOnlyList<PeerRoute> routes) => _world.Addresses.SetRoutes(Position, routes);
 
+    string? INetwork.ConnectedAt(NodeId peer) => _world.Addresses.Reaches(Position, (int)peer.Value - 1) ? _world.Addresses.Of((int)peer.Value - 1) : null;
+
     void INetwork.Send(NodeId target, ReadOnlySpan<byte> frame)
     {
         CountEffect(PassEffect.Message);

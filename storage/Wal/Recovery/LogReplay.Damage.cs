@@ -288,6 +288,7 @@ internal sealed partial class LogReplay
     private void OnLife(LogLife life, LogAddress at)
     {
         if (life.Recovery == RecoveryReason.None) _entries.EndFill();
+        if (life.Recovery == RecoveryReason.Damaged) _entries.KeepEmptied();
         if (IsDamaged && life.Recovery == RecoveryReason.Damaged && !BehindGaps.IsEmpty)
         {
             // The node began that life knowing what is behind the gap. The first entry from a leader takes the place of that; until then peers may fill the
@@ -304,11 +305,11 @@ internal sealed partial class LogReplay
             if (life.Recovery == RecoveryReason.None)
             {
                 _damages.Clear();
-                _entries.ForgetPieces();
                 IsDamaged = false;
             }
         }
 
+        if (!IsDamaged && life.Recovery == RecoveryReason.None) _entries.ForgetPieces();
         if (!IsDamaged && life.Recovery == RecoveryReason.None) Gaps.EndRecovery(at.Sequence);
         else if (!IsDamaged) Gaps.Close();
         Life = life;

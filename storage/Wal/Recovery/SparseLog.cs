@@ -18,6 +18,9 @@ internal sealed class SparseLog
     private readonly List<Entry> _fills = [];
     private readonly List<Entry[]> _aside = [];
 
+    /// <summary>What the log had when it was emptied, until an entry follows.</summary>
+    private List<Entry[]>? _emptiedOf;
+
     /// <summary>From here to <see cref="_last"/> the entries are what the log had at this point of the replay.</summary>
     private long _from = 1;
     private long _last;
@@ -30,6 +33,7 @@ internal sealed class SparseLog
     /// <summary>An entry that takes the place of one with its index and of all that followed.</summary>
     public void Add(in Entry entry)
     {
+        _emptiedOf = null;
         EndFillBefore(entry.Index);
         RemoveFrom(entry.Index);
         _termsBefore.Add(IsCertain(entry.Index - 1) && _entries.Count > 0 ? _entries[^1].Term : Unknown);
@@ -54,6 +58,7 @@ internal sealed class SparseLog
     {
         EndFillBefore(from);
         if (setsAside) SetAside(Find(from));
+        else if (from == 1) _emptiedOf = PiecesFrom(0);
         RemoveFrom(from);
         _isEndKnown = IsCertain(from - 1);
         _isFilled = false;
@@ -123,6 +128,13 @@ internal sealed class SparseLog
         int sound = CountSound(first);
         SetAside(sound);
         RemoveAt(sound);
+    }
+
+    /// <summary>A recovery from damage begins. If the log has just been emptied, its snapshot was lost, and others may need what it had.</summary>
+    public void KeepEmptied()
+    {
+        _aside.AddRange(_emptiedOf ?? []);
+        _emptiedOf = null;
     }
 
     /// <summary>The log is as good as any again.</summary>

@@ -1,5 +1,6 @@
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -49,6 +50,9 @@ public sealed class GoldenFramesTests
         Sample.Of(new FillRequest(Last, 30)),
         Sample.Of(
             new FillAnswer(new LogPosition(7, 44), new LogPosition(5, 42), 1), [new Entry(new LogPosition(6, 43), EntryKind.Command, new byte[] { 1, 2 })], 1),
+        Sample.Of(new OrderRequest(0xFEDCBA9876543210, 9, MemberOrder.Change([new NodeId(4), new NodeId(5)], [new NodeId(1)]))),
+        Sample.Of(new OrderResponse(0xFEDCBA9876543210, 10, new OrderAnswer(OrderStatus.NumberTaken, new NodeId(2), "two:9081"))),
+        Sample.Of(new JoinProbe(11, "four:9081", IsReadOnly: false, IsPromotable: true)),
         Sample.Of(new ReadIndexRequest(0xFEDCBA9876543210, ReadConsistency.Lease)),
         Sample.Of(new ReadIndexResponse(0xFEDCBA9876543210, -1)),
         Sample.Of(new ForwardedCommand(77, EntryKind.Command), [1, 2, 3]),

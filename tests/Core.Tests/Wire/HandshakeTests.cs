@@ -107,11 +107,13 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Without_a_list_of_peers_any_node_of_the_cluster_is_let_in()
+    public void A_new_directory_is_refused_while_its_number_answers_at_another_address()
     {
-        HandshakeIdentity open = Own with { Peers = null };
-        Assert.Equal(HandshakeStatus.Ok, HandshakePolicy.Answer(PeerHello with { Sender = new NodeId(9) }, open).Status);
-        Assert.Equal(HandshakeStatus.NumberTaken, HandshakePolicy.Answer(PeerHello with { Sender = new NodeId(1) }, open).Status);
+        var member = new DirectoryStamp(new NodeIdentity(5), default, new HistoryId(0, 1, 1), Address: "a:1");
+        ClientHello fresh = PeerHello with { Directory = new DirectoryStamp(new NodeIdentity(6), default, default, Address: "b:1") };
+        Assert.Equal(HandshakeStatus.NumberTaken, HandshakePolicy.Answer(fresh, Own with { ConnectedAs = _ => member }).Status);
+        Assert.Equal(HandshakeStatus.Ok, HandshakePolicy.Answer(fresh, Own with { ConnectedAs = _ => member with { Address = "b:1" } }).Status);
+        Assert.Equal(HandshakeStatus.Ok, HandshakePolicy.Answer(fresh, Own).Status);
     }
 
     [Fact]
@@ -231,9 +233,10 @@ public sealed class HandshakeTests
     [Fact]
     public void Fields_of_later_versions_behind_the_known_ones_are_skipped()
     {
-        byte[] bytes = Sealed([.. Bytes(PeerHello)[..^4], 1, 2, 3, 4, 5]);
+        ClientHello whole = PeerHello with { Directory = PeerHello.Directory with { Address = "two:9081" } };
+        byte[] bytes = Sealed([.. Bytes(whole)[..^4], 1, 2, 3, 4, 5]);
         Assert.Equal(HelloStatus.Ok, Handshake.Parse(bytes, out ClientHello? hello, out int length));
-        Assert.Equal(PeerHello, hello);
+        Assert.Equal(whole, hello);
         Assert.Equal(bytes.Length, length);
     }
 

@@ -1,5 +1,6 @@
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -166,6 +167,22 @@ internal static class SampleGenerators
             from before in Number
             select Sample.Of(new FillRequest(anchor, Math.Max(1, anchor.Index - before))),
         [MessageKind.FillAnswer] = FillAnswers(),
+        [MessageKind.OrderRequest] =
+            from id in Id
+            from token in Id
+            from order in Gen.Elements(
+                MemberOrder.Join(new NodeId(4), null), MemberOrder.JoinSelf(new NodeId(4), "four:9081"), MemberOrder.StepDown(NodeId.None),
+                MemberOrder.Change([new NodeId(4), new NodeId(5)], [new NodeId(1)]))
+            select Sample.Of(new OrderRequest(id, token, order)),
+        [MessageKind.OrderResponse] =
+            from id in Id
+            from status in Gen.Elements(Enum.GetValues<OrderStatus>())
+            from address in Gen.Elements<string?>(null, "[::1]:9081")
+            select Sample.Of(new OrderResponse(id, ~id, new OrderAnswer(status, new NodeId((uint)id), address))),
+        [MessageKind.JoinProbe] =
+            from id in Id
+            from address in Gen.Elements<string?>(null, "four:9081")
+            select Sample.Of(new JoinProbe(id, address, id % 2 == 0, id % 3 == 0)),
         [MessageKind.ReadIndexRequest] =
             from id in Id
             from consistency in Gen.Elements(ReadConsistency.Linearizable, ReadConsistency.Lease)

@@ -30,6 +30,8 @@ internal sealed class EngineCluster : IAsyncDisposable
     /// <summary>The run of the machine that nodes are started in from now on; another one: the power was gone.</summary>
     public long MachineRun { get; set; } = 1;
 
+    public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(20);
+
     public RecordingLoggers Loggers { get; } = new();
 
     /// <summary>What nodes could not go on for. Empty at the end of every test that expects no such thing.</summary>
@@ -67,7 +69,7 @@ internal sealed class EngineCluster : IAsyncDisposable
         {
             OnFatal = OnFatal,
             LoggerFactory = Loggers,
-            RequestTimeout = TimeSpan.FromSeconds(20),
+            RequestTimeout = RequestTimeout,
             MachineRun = MachineRun,
             HandOverTimeout = TimeSpan.FromSeconds(30),
         };

@@ -1,3 +1,4 @@
+using DEngine.Core.Members;
 using DEngine.Core.Recovery;
 using DEngine.Engine;
 using DEngine.Protocol.Messages;
@@ -13,7 +14,8 @@ public sealed class EngineObserverTests
     {
         using var loggers = new RecordingLoggers();
         using var metrics = new EngineMetrics(2);
-        var observer = new EngineObserver(2, loggers, new LeaderBoard(_ => ""), metrics, "");
+        var members = new MembersLog(new NodeId(2), default, new Membership(new NodeId(2)), null, loggers);
+        var observer = new EngineObserver(2, loggers, new LeaderBoard(_ => ""), metrics, members, "");
         void Tell(RecoveryStage stage, params NodeId[] missing) =>
             observer.OnEvent(new RecoveryEvent(stage, RecoveryReason.Damaged, LogPosition.Origin, LogPosition.Origin, missing));
 

@@ -25,8 +25,8 @@ public sealed class WrongUseTests : IDisposable
     [InlineData("accept-loss", "--yes", "--endpoints", "127.0.0.1:9081,9082")]
     [InlineData("watch", "k")]
     [InlineData("join")]
-    [InlineData("promote", "4")]
-    [InlineData("remove", "4")]
+    [InlineData("promote")]
+    [InlineData("remove", "four")]
     public async Task Wrong_use_is_exit_code_2_and_says_what_to_do(params string[] arguments)
     {
         Session session = await Session.Run(arguments);

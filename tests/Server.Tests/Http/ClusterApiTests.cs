@@ -35,9 +35,9 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
 
     [Theory]
     [InlineData("/get", 405)]
-    [InlineData("/join", 501)]
-    [InlineData("/promote", 501)]
-    [InlineData("/remove", 501)]
+    [InlineData("/join", 400)]
+    [InlineData("/promote", 400)]
+    [InlineData("/remove", 400)]
     [InlineData("/transfer", 409)]
     [InlineData("/replace", 400)]
     public async Task Posts_answer_with_their_status(string path, int status) => Assert.Equal(status, (await node.Post(path, "{}")).Code);
@@ -72,7 +72,7 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
         Answer answer = await node.Post("/transfer", """{"node_id":9}""");
         Assert.Equal(409, answer.Code);
         Assert.Equal("conflict", answer.Field("error").GetString());
-        Assert.Contains("node 9 is not a member", answer.Field("message").GetString(), StringComparison.Ordinal);
+        Assert.Contains("Node 9 is not a member", answer.Field("message").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]

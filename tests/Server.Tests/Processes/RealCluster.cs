@@ -29,6 +29,9 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
 
     public string Endpoints => string.Join(',', Addresses);
 
+    /// <summary>The node that begins alone; each other one lists it, and itself as a promotable learner. Null: all list all as voters.</summary>
+    public int? Founder { get; set; }
+
     /// <summary>The data directory of a node.</summary>
     public string DataOf(int node) => Path.Combine(_directory.FullName, "db", $"{node}");
 
@@ -36,7 +39,9 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     public string Configure(int node)
     {
         string config = Path.Combine(_directory.FullName, $"n{node}");
-        string members = string.Join(", ", _ports.Select((port, i) => $$"""{ id = {{i + 1}}, address = "127.0.0.1:{{port}}" }"""));
+        int[] listed = Founder is { } founder ? [founder, node] : [.. Enumerable.Range(1, nodes)];
+        string members = string.Join(", ", listed.Distinct().Select(
+            id => $$"""{ id = {{id}}, address = "{{Addresses[id - 1]}}"{{(id == (Founder ?? id) ? "" : ", role = 3, status = 0")}} }"""));
         File.WriteAllText(config + ".toml", $"""
             [cluster]
             node_id = {node}
@@ -67,6 +72,12 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
 
     public bool HasLogged(int node, string text) =>
         File.Exists(PathOfLog(node)) && LogOf(node).Contains(text, StringComparison.Ordinal);
+
+    public async Task UntilLoggedAsync(int node, string text)
+    {
+        for (DateTime deadline = DateTime.UtcNow + Patience; !HasLogged(node, text); await Task.Delay(50))
+            Assert.True(DateTime.UtcNow < deadline, $"node {node} does not log \"{text}\": {this[node].Said}");
+    }
 
     public Task<Session> Run(params string[] arguments) =>
         Session.Run([.. arguments, "--endpoints", Endpoints, "--timeout", $"{Patience.TotalSeconds}"]);

@@ -32,6 +32,16 @@ public sealed class LogFillTests
     }
 
     [Fact]
+    public void Within_a_term_a_peer_that_has_lost_the_next_entry_fills_the_gap()
+    {
+        RaftLog log = Log(1, 1, 1);
+        var fill = Fill(Piece(5, 1, 1));
+        Assert.Equal(FillProgress.Complete, Answer(fill, log, Log(1), Piece(4, 1)));
+        Assert.Equal([new LogPosition(1, 4)], fill.Fills(log).Select(entry => entry.Position));
+        Assert.Equal(FillProgress.Complete, Answer(Fill(Piece(5, 1, 1)), log, Log(1, 1, 1, 1)));
+    }
+
+    [Fact]
     public void Whoever_has_another_entry_at_that_index_knows_nothing_of_it()
     {
         var fill = Fill(Piece(6, 3, 3));

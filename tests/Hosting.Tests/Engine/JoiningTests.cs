@@ -1,0 +1,150 @@
+using DEngine.Configuration;
+using DEngine.Engine;
+
+namespace DEngine.Hosting.Tests.Engine;
+
+/// <summary>Node 1 begins alone, and others join it.</summary>
+public sealed class JoiningTests
+{
+    [Fact]
+    public async Task A_removed_node_stays_out_over_restarts_and_a_wipe_until_an_operator_adds_it()
+    {
+        await using var cluster = new EngineCluster(2);
+        EmbeddedEngine first = await StartAsync(cluster, 1);
+        EmbeddedEngine second = await StartAsync(cluster, 2);
+        await UntilMembersAsync(first, "1 active, 2 active");
+        Assert.True(await second.RemoveMemberAsync(2));
+        Assert.False(await first.RemoveMemberAsync(2));
+        for (int start = 1; start <= 5; start++)
+        {
+            await cluster.StopNodeAsync(2);
+            if (start == 5) Wipe(cluster, 2);
+            second = await StartAsync(cluster, 2);
+            await UntilAsync(() => second.Standing == "removed");
+            Assert.Equal("1 active", await MembersAsync(first));
+        }
+
+        Assert.True(await first.JoinMemberAsync(2));
+        await UntilMembersAsync(second, "1 active, 2 active");
+        await second.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+    }
+
+    [Fact]
+    public async Task Two_learners_take_the_place_of_the_only_voter_in_one_change()
+    {
+        await using var cluster = new EngineCluster(3);
+        EmbeddedEngine first = await StartAsync(cluster, 1);
+        await first.Client.PutAsync("a", "1");
+        EmbeddedEngine second = await StartAsync(cluster, 2, MemberStatus.Active);
+        await StartAsync(cluster, 3, MemberStatus.Active);
+        await UntilMembersAsync(second, "1 active, 2 no_vote, 3 no_vote");
+        await second.ChangeMembersAsync(promote: [2, 3], remove: [1]);
+        Assert.Equal("1", (await second.Client.GetAsync("a"))?.ValueText);
+        Assert.Equal("2 active, 3 active", await MembersAsync(second));
+    }
+
+    [Fact]
+    public async Task What_cannot_be_is_refused_with_the_reason_and_changes_nothing()
+    {
+        await using var cluster = new EngineCluster(3) { RequestTimeout = TimeSpan.FromSeconds(5) };
+        EmbeddedEngine first = await StartAsync(cluster, 1);
+        EmbeddedEngine second = await StartAsync(cluster, 2, MemberStatus.ReadOnly);
+        await UntilMembersAsync(second, "1 active, 2 read_only");
+        Assert.False(await first.JoinMemberAsync(2, cluster.EndpointOf(2)));
+        await RefusedAsync(first.PromoteMemberAsync(2), "read-only");
+        await RefusedAsync(first.TransferLeadershipAsync(2), "cannot lead");
+        await RefusedAsync(first.RemoveMemberAsync(1), "No other voter");
+        await RefusedAsync(first.RemoveMemberAsync(7), "not a member");
+        await RefusedAsync(first.ChangeMembersAsync([2], [2]), "each once");
+        await RefusedAsync(first.JoinMemberAsync(3, cluster.EndpointOf(2)), "is the address of node 2");
+        await RefusedAsync(first.JoinMemberAsync(2, cluster.EndpointOf(3)), "is a member already");
+        await RefusedAsync(first.JoinMemberAsync(3, cluster.EndpointOf(3)), "does not answer");
+
+        await StartAsync(cluster, 3, asNode: 2, change: options => options.Cluster.DbRootDir += "-other");
+        await UntilLoggedAsync(cluster, EngineLog.TransportCategory, "another node runs as node 2");
+        await UntilLoggedAsync(cluster, EngineLog.TransportCategory, "another node runs under that number");
+        Assert.Equal("1 active, 2 read_only", await MembersAsync(first));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_member_comes_back_at_another_address_with_its_data_or_without(bool isWiped)
+    {
+        await using var cluster = new EngineCluster(4);
+        for (int node = 1; node <= 3; node++) await StartAsync(cluster, node);
+        await UntilMembersAsync(cluster.Engines[2]!, "1 active, 2 active, 3 active");
+        await cluster.StopNodeAsync(3);
+        if (isWiped) Wipe(cluster, 3);
+        EmbeddedEngine moved = await StartAsync(cluster, 4, asNode: 3);
+        EmbeddedEngine first = cluster.Engines[0]!;
+        await first.TransferLeadershipAsync(1);
+        await (isWiped ? first.ReplaceMemberAsync(3) : first.JoinMemberAsync(3, cluster.EndpointOf(4)));
+
+        await cluster.StopNodeAsync(2);
+        await moved.Client.PutAsync("a", "1");
+        Assert.Equal(cluster.EndpointOf(4), (await moved.GetStatusAsync()).Members[2].Address);
+    }
+
+    [Fact]
+    public async Task A_learner_that_makes_no_progress_is_reported_and_removed()
+    {
+        await using var cluster = new EngineCluster(2, options => options.Promotion.StaleLearnerThresholdSeconds = 4);
+        await StartAsync(cluster, 1, change: options => options.Cluster.InitialCluster = Listed(cluster, 2, 2, MemberStatus.Promotable));
+        await UntilLoggedAsync(cluster, EngineLog.EngineCategory, "Learner 2 makes no progress");
+        await UntilMembersAsync(cluster.Any, "1 active");
+    }
+
+    [Fact]
+    public async Task The_first_node_serves_nothing_when_it_has_lost_its_data_and_its_file_lists_only_itself()
+    {
+        await using var cluster = new EngineCluster(3);
+        for (int node = 1; node <= 3; node++) await StartAsync(cluster, node);
+        foreach (EmbeddedEngine engine in cluster.Running) await UntilMembersAsync(engine, "1 active, 2 active, 3 active");
+        await UntilLoggedAsync(cluster, EngineLog.EngineCategory, "The cluster has grown");
+        await cluster.StopNodeAsync(1);
+        Wipe(cluster, 1);
+        EmbeddedEngine wiped = await StartAsync(cluster, 1);
+        await UntilAsync(() => wiped.Standing != EngineStatus.MemberStanding);
+        await Assert.ThrowsAsync<NotReadyException>(() => wiped.Client.PutAsync("a", "1").AsTask());
+    }
+
+    private static Task<EmbeddedEngine> StartAsync(
+        EngineCluster cluster, int place, MemberStatus status = MemberStatus.Promotable, int? asNode = null, Action<DEngineOptions>? change = null) =>
+        cluster.StartNodeAsync(place, options =>
+        {
+            options.Cluster.NodeId = (uint)(asNode ?? place);
+            options.Cluster.InitialCluster = Listed(cluster, place, asNode ?? place, status);
+            change?.Invoke(options);
+        });
+
+    private static ClusterMember[] Listed(EngineCluster cluster, int place, int node, MemberStatus status)
+    {
+        var first = new ClusterMember { Id = 1, Address = cluster.EndpointOf(1) };
+        return node == 1 ? [first] : [first, new() { Id = (uint)node, Address = cluster.EndpointOf(place), Role = MemberRole.Learner, Status = status }];
+    }
+
+    private static void Wipe(EngineCluster cluster, int node) =>
+        Directory.Delete(Path.Combine(cluster.OptionsOf(node).Cluster.DbRootDir, $"{node}"), recursive: true);
+
+    private static async Task RefusedAsync(Task order, string reason) =>
+        Assert.Contains(reason, (await Assert.ThrowsAsync<InvalidRequestException>(() => order)).Message, StringComparison.Ordinal);
+
+    private static async Task<string> MembersAsync(EmbeddedEngine engine) =>
+        string.Join(", ", (await engine.GetStatusAsync()).Members.Select(member => $"{member.Id} {member.Status}"));
+
+    private static async Task UntilMembersAsync(EmbeddedEngine engine, string members)
+    {
+        using var patience = new CancellationTokenSource(EngineCluster.Patience);
+        while (await MembersAsync(engine) != members) await Task.Delay(10, patience.Token);
+    }
+
+    private static Task UntilLoggedAsync(EngineCluster cluster, string category, string text) =>
+        UntilAsync(() => cluster.Loggers.LinesOf(category).Any(line => line.Contains(text, StringComparison.Ordinal)));
+
+    private static async Task UntilAsync(Func<bool> isSo)
+    {
+        using var patience = new CancellationTokenSource(EngineCluster.Patience);
+        while (!isSo()) await Task.Delay(10, patience.Token);
+    }
+}

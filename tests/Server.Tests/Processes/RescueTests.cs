@@ -1,0 +1,81 @@
+using DEngine.Server.CommandLine;
+using DEngine.Server.Tests.CommandLine;
+
+namespace DEngine.Server.Tests.Processes;
+
+/// <summary>What is left to an operator when files, or most nodes, are gone.</summary>
+public sealed class RescueTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_node_whose_log_is_taken_away_saves_what_it_has_acknowledged_and_ends(bool isReplacedByCopy)
+    {
+        using RealCluster cluster = new(RealCluster.Quick, nodes: 1);
+        cluster.Start(1);
+        await cluster.PutAsync("early", "1");
+        string log = LogOf(cluster);
+        byte[] copy = File.ReadAllBytes(log);
+        await cluster.PutAsync("late", "2");
+        File.Delete(log);
+        if (isReplacedByCopy) File.WriteAllBytes(log, copy);
+        Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
+        Assert.Contains($"deleted, renamed or replaced {Path.GetFileName(log)}", cluster[1].Said, StringComparison.Ordinal);
+
+        Assert.Contains("begins a new cluster", (await Session.Run("recover", "--config", cluster.Configure(1), "--yes")).Out, StringComparison.Ordinal);
+        cluster.Start(1);
+        Assert.Equal("2", (await cluster.Run("get", "late")).Out.Trim());
+    }
+
+    [Fact]
+    public async Task A_backup_of_a_cut_log_says_so_also_after_a_start_and_removes_nothing_beside_it()
+    {
+        using RealCluster cluster = new(RealCluster.Quick, nodes: 1);
+        cluster.Start(1);
+        foreach (string value in (string[])["first", "second", "third"]) await cluster.PutAsync("key", value);
+        await cluster[1].TerminateAsync();
+        byte[] log = File.ReadAllBytes(LogOf(cluster));
+        File.WriteAllBytes(LogOf(cluster), log[..log.AsSpan().IndexOf("second"u8)]);
+        cluster.Start(1);
+        await cluster.UntilLoggedAsync(1, "Part of the log cannot be read");
+        await cluster[1].TerminateAsync();
+
+        string backup = cluster.DataOf(1) + "-backup";
+        Directory.Move(cluster.DataOf(1), backup + ".copy");
+        Session saved = await Session.Run("snapshot", "save", backup, "--data-dir", backup + ".copy");
+        Assert.Equal(ExitCode.No, saved.ExitCode);
+        Assert.Contains("may not be all", saved.Error, StringComparison.Ordinal);
+        Assert.NotEmpty(Directory.GetFiles(backup + ".copy"));
+    }
+
+    [Fact]
+    public async Task The_last_node_of_three_is_recovered_refuses_the_old_ones_and_takes_them_in_when_they_are_empty()
+    {
+        using RealCluster cluster = new(RealCluster.Quick);
+        for (int node = 1; node <= 3; node++) cluster.Start(node);
+        await cluster.PutAsync("kept", "yes");
+        Assert.Equal(0, (await Session.Run("get", "kept", "--endpoints", cluster.Addresses[0], "--timeout", "60")).ExitCode);
+        for (int node = 2; node <= 3; node++) await cluster[node].KillAsync();
+        Assert.Contains("dengine recover", (await Session.Run("remove", "2", "3", "--endpoints", cluster.Addresses[0])).Error, StringComparison.Ordinal);
+        await cluster[1].TerminateAsync();
+        Assert.Equal(ExitCode.WrongUse, (await Session.Run("recover", "--config", cluster.Configure(1), "--yes")).ExitCode);
+
+        cluster.Founder = 1;
+        Assert.Equal(0, (await Session.Run("recover", "--config", cluster.Configure(1), "--yes")).ExitCode);
+        cluster.Start(1);
+        cluster.Start(2);
+        await cluster.UntilLoggedAsync(2, "another history");
+        await cluster[2].TerminateAsync();
+        for (int node = 2; node <= 3; node++)
+        {
+            Directory.Delete(cluster.DataOf(node), recursive: true);
+            cluster.Start(node);
+            await cluster.UntilLoggedAsync(node, "PROMOTED TO VOTER");
+        }
+
+        await cluster[1].TerminateAsync();
+        Assert.Equal("yes", (await cluster.Run("get", "kept")).Out.Trim());
+    }
+
+    private static string LogOf(RealCluster cluster) => Directory.GetFiles(cluster.DataOf(1), "wal-*.log").Single();
+}
