@@ -42,13 +42,13 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
         if (proposed.Order is { Kind: not OrderKind.JoinSelf } order && !_uncertain.Contains(order))
         {
             List<Given> givers = _open.FindAll(given => given.Order == order);
-            if (givers.Count == 0) throw new ViolationException($"ORD {leader.Id} carries out {order}, which is over");
+            if (givers.Count == 0) throw new ViolationException($"OPR {leader.Id} carries out {order}, which is over");
             if (givers.Count == 1) givers[0].HasActed = true;
         }
 
         foreach (MembershipChange change in proposed.Changes)
         {
-            if (FindWrong(change, proposed) is { } wrong) throw new ViolationException($"ORD {leader.Id} makes {change.Node} {change.Target}, {wrong}");
+            if (FindWrong(change, proposed) is { } wrong) throw new ViolationException($"OPR {leader.Id} makes {change.Node} {change.Target}, {wrong}");
             _firstAddedAt.TryAdd(change.Node, world.Queue.Now);
         }
     }
@@ -77,7 +77,7 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
 
     private void Judge(Given given, OrderResult result)
     {
-        string said = $"ORD {given.Node.Id} says of {given.Order}: {result.Answer.Status}";
+        string said = $"OPR {given.Node.Id} says of {given.Order}: {result.Answer.Status}";
         if (given.HasActed && !result.MayHaveActed) throw new ViolationException($"{said}, and that it has changed nothing; a leader has carried it out");
         if (result.MayHaveActed && result.Answer.Status != OrderStatus.Done) _uncertain.Add(given.Order);
         if (!result.Answer.IsFinal) return;

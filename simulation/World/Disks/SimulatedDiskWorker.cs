@@ -20,6 +20,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     private readonly List<PersistBatch> _submitted = [];
     private LogWork? _work;
     private WatchedLog? _log;
+    private WriteOrderChecker? _order;
     private TimeSpan? _wakeAt;
     private bool _isAtStep;
     private bool _isStopping;
@@ -37,9 +38,10 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     /// <summary>Something has been submitted and is not durable yet.</summary>
     public bool IsBusy => _isAtStep || _work is { Waiting: > 0 };
 
-    public void Start(WatchedLog log)
+    public void Start(ILogStorage log)
     {
-        _log = log;
+        _order = new WriteOrderChecker(node.Id, () => _work!.Waiting);
+        _log = new WatchedLog(log, _order);
         _work = new LogWork(
             _log,
             new LogWorkOptions
@@ -143,6 +145,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         }
 
         LogStep step = _work.Step(world.Queue.Now);
+        if (step.Refused) _order!.OnRefused();
 
         // It is tried again and again; what counts is the first time.
         if (step.Refused && !node.Node!.IsStorageFull) world.FaultWatcher?.OnDiskFault(world.Queue.Now, node, DiskFaultKind.Full, DiskOperationKind.Write);
@@ -159,7 +162,12 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
 
     private void Begin()
     {
-        foreach (PersistBatch batch in _submitted) _work!.Add(batch);
+        foreach (PersistBatch batch in _submitted)
+        {
+            _order!.OnSubmitted(batch);
+            _work!.Add(batch);
+        }
+
         _submitted.Clear();
         if (_isStopping) _work!.BeginStop(node.Node!.SettledIndex);
         if (!_work!.IsOver && !_work.IsDue(world.Queue.Now))

@@ -9,7 +9,7 @@ namespace DEngine.Simulation.World.Disks;
 /// A node's log with a witness in front of it, which counts what has been written and not synced by itself: what the log's work believes of that is judged
 /// by it.
 /// </summary>
-internal sealed class WatchedLog(ILogStorage log) : ILogStorage
+internal sealed class WatchedLog(ILogStorage log, WriteOrderChecker order) : ILogStorage
 {
     /// <summary>Entries written and not synced.</summary>
     public int UnsyncedEntries { get; private set; }
@@ -25,6 +25,7 @@ internal sealed class WatchedLog(ILogStorage log) : ILogStorage
 
     public void Write(PersistBatch batch)
     {
+        order.OnWrite(batch);
         log.Write(batch);
         UnsyncedEntries += batch.EntryCount;
         IsDirty = true;

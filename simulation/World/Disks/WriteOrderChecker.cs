@@ -1,0 +1,65 @@
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+
+namespace DEngine.Simulation.World.Disks;
+
+/// <summary>
+/// Holds each write of a log against the batches that wait. A write out of order does harm only if a crash follows at once, which chance seldom arranges.
+/// </summary>
+/// <param name="node">Of the log.</param>
+/// <param name="countWaiting">How many batches, the last ones, are not wholly written.</param>
+internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
+{
+    private readonly Queue<PersistBatch> _batches = new();
+    private long _triedDrop;
+
+    private Queue<PersistBatch> Waiting
+    {
+        get
+        {
+            while (_batches.Count > countWaiting()) _batches.Dequeue();
+            return _batches;
+        }
+    }
+
+    /// <summary>Before the log's work is given the batch.</summary>
+    public void OnSubmitted(PersistBatch batch) => Waiting.Enqueue(batch);
+
+    /// <summary>Before a write is tried: a whole batch, a part of one, or what overtakes them.</summary>
+    public void OnWrite(PersistBatch write)
+    {
+        if (write.Recovery == RecoveryReason.None) JudgeEndOfRecovery(write, Waiting.Peek());
+        if (write.DropBefore is not { } drop) return;
+        _triedDrop = Math.Max(_triedDrop, drop);
+        if (write.TruncateFrom is not null) return;
+        foreach (PersistBatch batch in Waiting)
+        {
+            if (batch.DropBefore >= drop) return;
+            if (batch.EntryCount > 0 && batch.Entries[0].Index < drop)
+                throw new ViolationException($"DUR {node} drops what precedes entry {drop}, and has yet to write entry {batch.Entries[0].Position}");
+        }
+    }
+
+    /// <summary>A step has ended for want of room: every drop that may go ahead has been tried.</summary>
+    public void OnRefused()
+    {
+        long unwritten = long.MaxValue;
+        foreach (PersistBatch batch in Waiting)
+        {
+            if (batch.DropBefore is { } drop && Math.Min(drop, unwritten) > _triedDrop)
+                throw new ViolationException($"ROOM {node} waits for room, and so does its drop of what precedes entry {drop}");
+            if (batch.TruncateFrom is not null || batch.Fills.Count > 0) return;
+            if (batch.EntryCount > 0) unwritten = Math.Min(unwritten, batch.Entries[0].Index);
+        }
+    }
+
+    private void JudgeEndOfRecovery(PersistBatch write, PersistBatch batch)
+    {
+        bool isWithLast = batch.Fills.Count > 0
+            ? write.Fills.Count > 0 && write.Fills[^1].Index == batch.Fills[^1].Index
+            : batch.EntryCount == 0 || (write.EntryCount > 0 && write.Entries[^1].Index == batch.Entries[^1].Index);
+        if (!isWithLast) throw new ViolationException($"REC {node} writes that its recovery has ended before the entries with which it has");
+    }
+}
