@@ -1,4 +1,5 @@
 using DEngine.Core.Nodes;
+using DEngine.Engine;
 using DEngine.Runtime.EventLoop;
 
 namespace DEngine;
@@ -47,6 +48,7 @@ public sealed partial class EmbeddedEngine
     private async Task<bool> EndsForLostFileAsync()
     {
         if (_storage.FindLostFile() is not { } file) return false;
+        string unnoted = _storage.TryNoteLostFile() ? "" : " Do not start the node on this directory again.";
         try
         {
             long applied = await _loop.CallAsync(static (node, now) =>
@@ -65,7 +67,7 @@ public sealed partial class EmbeddedEngine
 
         OnFatal(new IOException(
             $"Another program has deleted, renamed or replaced {file} in {DataDirectory}: what this node has written since is not in that directory. Its newest snapshot ends at entry "
-            + $"{_loop.Counters[NodeNumber.SnapshotIndex]}. Keep that program away from the directory. If the other nodes are sound, reset this one and say 'dengine replace {NodeId}'; if not, see 'dengine recover'."));
+            + $"{_loop.Counters[NodeNumber.SnapshotIndex]}.{unnoted} {LostLogNote.WhatToDo}"));
         return true;
     }
 

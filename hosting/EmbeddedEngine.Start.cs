@@ -94,6 +94,8 @@ public sealed partial class EmbeddedEngine
         EmbeddedEngine engine;
         try
         {
+            LostLogNote.ThrowIfIn(EngineStorage.DirectoryOf(options));
+
             // Recovery reads the whole log: not on the caller's thread, which may be one that draws windows.
             storage = await Task.Run(() => EngineStorage.Open(options, services.MachineRun), cancellation).ConfigureAwait(false);
             storage.BeginPromises(EngineSettings.ToNode(options).Raft.ElectionTimeoutMin);

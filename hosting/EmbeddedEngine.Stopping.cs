@@ -48,7 +48,7 @@ public sealed partial class EmbeddedEngine
         EngineLog.Stopping(_log, NodeId);
         _leaders.Close();
         await Task.WhenAny(_dispatching, Task.Delay(_services.HandOverTimeout)).ConfigureAwait(false);
-        await EndAsync(StopWatchingDirectoryAsync, PartPatience).ConfigureAwait(false);
+        await EndAsync(StopWatchingDirectoryAsync, PartPatience + RescuePatience).ConfigureAwait(false);
         await EndAsync(_port.StopAcceptingAsync, PartPatience).ConfigureAwait(false);
         await EndAsync(_loop.StopAsync, _services.HandOverTimeout + LoopPatience).ConfigureAwait(false);
         await EndAsync(() => _port.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
@@ -18,7 +19,7 @@ public sealed class RaftLog
     /// <param name="start">The position before the first entry.</param>
     public RaftLog(int capacity = 1024, LogPosition start = default)
     {
-        Base = start;
+        Last = Base = start;
         Invariant.Holds(capacity > 0, "a log has room for at least one entry");
         _ring = new Entry[(int)BitOperations.RoundUpToPowerOf2((uint)capacity)];
     }
@@ -28,10 +29,10 @@ public sealed class RaftLog
 
     public long FirstIndex => Base.Index + 1;
 
-    public long LastIndex => Base.Index + _count;
+    public long LastIndex => Last.Index;
 
     /// <summary>Position of the last entry, or <see cref="Base"/> when there is none.</summary>
-    public LogPosition Last => _count == 0 ? Base : _ring[Slot(LastIndex)].Position;
+    public LogPosition Last { get; private set; }
 
     /// <summary>Bytes that the entries count for (<see cref="Entry.Size"/>).</summary>
     public long Bytes { get; private set; }
@@ -49,6 +50,7 @@ public sealed class RaftLog
     /// <summary>
     /// The term at an index, if it is known: of an entry held, or of <see cref="Base"/>. A missing entry has no term at all, not term 0 (BUGS L13).
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryTermAt(long index, out long term)
     {
         if (index == Base.Index)
@@ -76,6 +78,7 @@ public sealed class RaftLog
         if (_count == _ring.Length) Grow();
         _ring[(_head + _count) & (_ring.Length - 1)] = entry;
         _count++;
+        Last = entry.Position;
         Bytes += entry.Size;
     }
 
@@ -89,6 +92,7 @@ public sealed class RaftLog
             Bytes -= last.Size;
             last = default;
             _count--;
+            Last = _count == 0 ? Base : _ring[Slot(LastIndex - 1)].Position;
         }
     }
 
@@ -114,7 +118,7 @@ public sealed class RaftLog
     public void Restart(LogPosition position)
     {
         if (_count > 0) TruncateFrom(FirstIndex);
-        Base = position;
+        Last = Base = position;
     }
 
     /// <summary>
@@ -165,6 +169,7 @@ public sealed class RaftLog
         second = _ring.AsSpan(0, count - firstRun);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int Slot(long index) => (int)((_head + (index - FirstIndex)) & (_ring.Length - 1));
 
     private void Grow()

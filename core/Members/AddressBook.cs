@@ -77,7 +77,7 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
 
         (_members, _peerChanges) = (raft.Membership, raft.PeerChanges);
         Member[] named = [.. _members.Members, .. raft.Listed.Members];
-        IEnumerable<NodeId> peers = named.Select(member => member.Id).Where(peer => !_members.WasRemoved(peer)).Union(_guests.Select(guest => guest.Peer));
+        IEnumerable<NodeId> peers = named.Select(member => member.Id).Union(_guests.Select(guest => guest.Peer));
         _routes = [.. peers.Where(peer => peer != raft.Id).Select(RouteTo).Where(route => route.Addresses.Count > 0)];
         network.SetRoutes(_routes);
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
@@ -13,9 +14,10 @@ internal sealed class MembershipHistory
 
     /// <param name="index">Where the snapshot ends; 0: there is none.</param>
     /// <param name="membership">In effect there.</param>
-    public MembershipHistory(long index, Membership membership) => _entries.Add((index, membership));
+    public MembershipHistory(long index, Membership membership) => Restart(index, membership);
 
-    public Membership Current => _entries[^1].Membership;
+    /// <summary>The last one; kept apart, since it is asked for many times in each pass.</summary>
+    public Membership Current { get; private set; }
 
     /// <summary>Index of the entry that the current one stands in, or the snapshot's, or 0.</summary>
     public long CurrentIndex => _entries[^1].Index;
@@ -51,7 +53,7 @@ internal sealed class MembershipHistory
         Invariant.Holds(entry.Index > CurrentIndex, "configurations are appended in order (Z2)", entry.Index, CurrentIndex);
         Membership? membership = MembershipFormat.TryRead(entry.Payload.Span);
         if (membership is null) Invariant.Broken($"entry {entry.Position} holds no configuration");
-        else _entries.Add((entry.Index, membership));
+        else _entries.Add((entry.Index, Current = membership));
     }
 
     /// <summary>The log was cut from an index on. True when the current configuration went with it.</summary>
@@ -59,6 +61,7 @@ internal sealed class MembershipHistory
     {
         int before = _entries.Count;
         while (_entries.Count > 1 && CurrentIndex >= index) _entries.RemoveAt(_entries.Count - 1);
+        Current = _entries[^1].Membership;
         return _entries.Count < before;
     }
 
@@ -69,9 +72,10 @@ internal sealed class MembershipHistory
     }
 
     /// <summary>The log begins anew behind a snapshot.</summary>
+    [MemberNotNull(nameof(Current))]
     public void Restart(long index, Membership membership)
     {
         _entries.Clear();
-        _entries.Add((index, membership));
+        _entries.Add((index, Current = membership));
     }
 }

@@ -51,6 +51,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         if (!mayComeBack) return Refuse(ReplacementReason.WrongDirectory) with { Standing = standing };
         if (peer is null && !isListed) return Refuse(ReplacementReason.Unknown);
         if (peer is null && becomesVoter && !mayBeNew && !raft.MayHaveLeft(node)) return Refuse(ReplacementReason.NeverMember);
+        if (peer is null && !mayBeNew && raft.Membership.WasRemoved(node)) return Refuse(ReplacementReason.WasRemoved);
         if (raft.MembershipIndex > raft.CommitIndex || raft.Membership.IsJoint) return Wait(ReplacementReason.NotCommitted);
         if (peer is null) return Make(MembershipTarget.Learner, raft, now);
         if (standing == DirectoryStanding.Replaced) return Make(MembershipTarget.Removed, raft, now);

@@ -52,6 +52,9 @@ public enum ReplacementReason : byte
 
     /// <summary>Refused: the node never was a member. As one more voter it could only make the cluster need more of them.</summary>
     NeverMember = 11,
+
+    /// <summary>Refused: the node was removed for good, and the log no longer says whether it voted.</summary>
+    WasRemoved = 12,
 }
 
 /// <summary>What became of one step in the replacement of a member.</summary>

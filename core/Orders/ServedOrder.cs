@@ -47,7 +47,8 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
     {
         NodeId node = order.Node;
         Member? known = raft.Membership.Find(node);
-        if (known is { Address: var present } && (order.Address ?? present) == present) return Done;
+        if (known is not null && order.Address is null) return IsHeard(node) ? Done : new OrderAnswer(OrderStatus.NotHeard, node);
+        if (known is { Address: var present } && order.Address == present) return Done;
         var taken = new OrderAnswer(OrderStatus.NumberTaken, node, known?.Address);
         if (order.Kind == OrderKind.JoinSelf && known is not null) return taken;
         if (order.Kind == OrderKind.JoinSelf && raft.Membership.WasRemoved(node)) return new OrderAnswer(OrderStatus.WasRemoved, node);

@@ -53,9 +53,9 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
             _framed = framed;
         }
 
+        if (!raft.Membership.IsMember(to)) addresses?.Keep(to);
         ref readonly DirectoryStamp stamp = ref raft.Stamp;
         if (stamp != _saidOfDirectory) network.SetDirectory(_saidOfDirectory = stamp);
-        if (!raft.Membership.IsMember(to)) addresses?.Keep(to);
         network.Send(to, _frame.WrittenSpan);
     }
 

@@ -86,9 +86,9 @@ public sealed partial class RaftNode
 
     /// <summary>
     /// This node alone is a cluster, and the nodes that it should be one with are another. Where the log names other voters, it cannot lead without a quorum of
-    /// them.
+    /// them, unless they have joined the cluster that it formed alone.
     /// </summary>
-    private bool IsOfOtherCluster => _otherCluster.IsMajority && IsAlone;
+    private bool IsOfOtherCluster => _otherCluster.IsMajority && (IsAlone || Listed.Members.Length == 1);
 
     /// <summary>
     /// Whether a frame is to be read, by what its sender says of its directory. The sender hears why not, unless its log is of another history: that its

@@ -61,6 +61,9 @@ internal sealed class EngineStorage : IDisposable
     /// <summary>A file of the log that another program has taken away; null: none. The scrub replaces a lost snapshot. Any thread; blocks.</summary>
     public string? FindLostFile() => (_disk as RealDisk)?.FindLostFile(static name => !name.StartsWith("snapshot-", StringComparison.Ordinal));
 
+    /// <inheritdoc cref="LostLogNote.TryWrite"/>
+    public bool TryNoteLostFile() => _disk is RealDisk disk && LostLogNote.TryWrite(disk);
+
     /// <summary>What had been written before.</summary>
     public NodeRecovery Recovery { get; private set; } = null!;
 

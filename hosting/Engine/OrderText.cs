@@ -15,7 +15,7 @@ internal static class OrderText
         {
             OrderStatus.NoLeader when order.Kind == OrderKind.JoinSelf =>
                 $"No leader has answered. See that a member in this node's initial_cluster runs, that the cluster has a leader, and that its nodes can reach {order.Address}.",
-            OrderStatus.NoLeader or OrderStatus.Confirming or OrderStatus.Expired => $"No leader with a majority has answered: start the voters that are down. {Recover}",
+            OrderStatus.NoLeader or OrderStatus.Confirming or OrderStatus.Expired => $"No leader with a majority has answered: start the voters that are down. If one has moved, give it its new address in the initial_cluster of the others too, and restart them. {Recover}",
             OrderStatus.Begun => "The leader has begun with it.",
             OrderStatus.Busy => "A change of the members or of the leader is under way.",
             OrderStatus.NotHeard when answer.Address is { } address =>

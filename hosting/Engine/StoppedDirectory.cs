@@ -79,6 +79,7 @@ internal static class StoppedDirectory
         Send(snapshots, Write(snapshots, applier, found.Members?.Level ?? default), receive);
         return found.Storage.Recovery switch
         {
+            _ when disk.Exists(LostLogNote.Name) => LostLogNote.What,
             RecoveryReason.None => isEndUnknown ? "The log is missing, or the file hard-state, which says where it must end" : "",
             _ when found.Storage.Damage.Length > 0 => found.Storage.Damage,
             RecoveryReason.UnsyncedLost => "The node ran with MemFirst and did not stop cleanly, so the end of its log may not have reached the disk",

@@ -155,9 +155,11 @@ internal sealed class PeerLink
     /// <summary>True when the peer had accepted a connection at one of its addresses.</summary>
     private async Task<bool> TryAddressesAsync(CancellationToken cancellation)
     {
-        foreach (string text in _addresses)
+        IReadOnlyList<string> addresses = _addresses;
+        foreach (string text in addresses)
         {
             _address = text;
+            if (addresses != _addresses) break;
             if (NodeAddress.TryParse(text, out NodeAddress address) && await TryRunConnectionAsync(address, cancellation).ConfigureAwait(false)) return true;
         }
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace DEngine.Protocol.Primitives;
 
 /// <summary>
@@ -57,6 +59,7 @@ public struct DeterministicRandom
     /// <summary>A number in [0, 1).</summary>
     public double NextDouble() => (NextUInt64() >> 11) * (1.0 / (1UL << 53));
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Mix(ref ulong state)
     {
         ulong z = state += 0x9E3779B97F4A7C15;

@@ -57,6 +57,9 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     {
         Membership members = node.Raft.Membership;
         if (!members.IsVoter(target)) throw new ViolationException($"MEM {node.Id} hands leadership to {target}, which has no vote; the members are {members}");
+        RaftNode raft = node.Raft;
+        if (!raft.IsLeader && !members.IsVoter(node.Id) && raft.MembershipIndex > raft.CommitIndex && raft.Log.Last.Term == raft.Term)
+            throw new ViolationException($"MEM {node.Id} leaves its leadership to {target}, and has not committed the members {members}");
     }
 
     /// <summary>A node has ended a pass.</summary>

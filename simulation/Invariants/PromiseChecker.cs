@@ -1,5 +1,6 @@
 using DEngine.Core.Log;
 using DEngine.Core.Nodes;
+using DEngine.Core.Raft;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -15,6 +16,7 @@ namespace DEngine.Simulation.Invariants;
 /// </summary>
 internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker directories, RottenSnapshots rotten, LimitsChecker limits)
 {
+    private readonly Dictionary<(NodeIdentity Candidate, long Term), LogPosition> _candidateLogs = [];
     private readonly MessageDecoder _decoder = new();
     private readonly LimitsChecker _limits = limits;
     private readonly Dictionary<(NodeIdentity Voter, long Term), (NodeId Node, NodeIdentity Directory)> _votes = [];
@@ -46,6 +48,13 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
     private static bool IsPromise(MessageKind kind) => kind is MessageKind.VoteRequest or MessageKind.VoteResponse or MessageKind.AppendAccepted
         or MessageKind.HeartbeatResponse or MessageKind.TimeoutNow or MessageKind.FillAnswer or MessageKind.DigestNotice or MessageKind.DigestReport
         or MessageKind.AppendRequest or MessageKind.SnapshotChunk;
+
+    /// <summary>A node has just given its vote. A vote for a shorter log does harm only if a majority gives one, which chance seldom arranges.</summary>
+    public void OnVoted(RaftNode voter, NodeIdentity candidate)
+    {
+        if (_candidateLogs.TryGetValue((candidate, voter.Term), out LogPosition last) && last < voter.Log.Last)
+            throw new ViolationException($"LC {voter.Id} votes in term {voter.Term} for a log up to {last}; its own ends at {voter.Log.Last}");
+    }
 
     /// <summary>A node has been elected, as it takes it.</summary>
     public void OnElected(Node node, long term) =>
@@ -115,6 +124,10 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
                 Owe(_disk.Holds(message.LastLog), $"asks for votes with a log up to {message.LastLog}", message.Term);
             if (!node.Raft.Membership.IsInitial) owner._formed.Add((message.Candidate, message.Term));
             owner.OnVote(node, message.Term, node.Id, message.Candidate);
+
+            // An older image of the directory may ask in the same term.
+            (NodeIdentity, long) campaign = (message.Candidate, message.Term);
+            if (message.LastLog >= owner._candidateLogs.GetValueOrDefault(campaign)) owner._candidateLogs[campaign] = message.LastLog;
         }
 
         private void OnVoteResponse(in VoteResponse message)

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace DEngine.Simulation.World;
 
 /// <summary>
@@ -106,6 +108,7 @@ internal sealed class EventQueue
     }
 
     /// <summary>0: it has none.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int EarliestChild(int parent)
     {
         int first = (parent * Arity) + 1;
@@ -122,6 +125,7 @@ internal sealed class EventQueue
 
     private readonly record struct Due(long Ticks, long Sequence, int Place)
     {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public bool IsBefore(in Due other) => Ticks < other.Ticks || (Ticks == other.Ticks && Sequence < other.Sequence);
     }
 }

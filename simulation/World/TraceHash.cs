@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.World;
@@ -12,12 +13,14 @@ internal struct TraceHash
 
     public readonly ulong Value => _state;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Add(ulong value)
     {
         // FNV-1a over 64-bit words with a rotation, so that every bit of a word reaches every bit of the state after two words.
         _state = ulong.RotateLeft((_state ^ value) * 0x100000001B3, 23) + 0x9E3779B97F4A7C15;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Add(in SimulationEvent happened, TimeSpan now)
     {
         Add((ulong)now.Ticks);

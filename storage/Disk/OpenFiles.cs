@@ -9,10 +9,9 @@ namespace DEngine.Storage.Disk;
 /// </summary>
 internal sealed class OpenFiles
 {
-    private readonly ConcurrentDictionary<SafeFileHandle, string> _names = new();
+    private readonly ConcurrentDictionary<SafeFileHandle, Place> _names = new();
 
-    /// <summary>Keeps a copy of the name, by which <see cref="FindLost"/> tells this call from an earlier one.</summary>
-    public void Add(SafeFileHandle file, string name) => _names[file] = new string(name);
+    public void Add(SafeFileHandle file, string name) => _names[file] = new Place(name, PathOf(file));
 
     /// <summary>Before the file is closed.</summary>
     public void Remove(SafeFileHandle file) => _names.TryRemove(file, out _);
@@ -21,7 +20,7 @@ internal sealed class OpenFiles
     /// <returns>The files that had it.</returns>
     public SafeFileHandle[] Remove(string name)
     {
-        SafeFileHandle[] files = [.. _names.Where(pair => pair.Value == name).Select(pair => pair.Key)];
+        SafeFileHandle[] files = [.. _names.Where(pair => pair.Value.Name == name).Select(pair => pair.Key)];
         foreach (SafeFileHandle file in files) Remove(file);
         return files;
     }
@@ -30,15 +29,16 @@ internal sealed class OpenFiles
     /// <param name="matters">Which names are looked at.</param>
     public string? FindLost(Func<string, bool> matters)
     {
-        if (!OperatingSystem.IsLinux()) return null;
-        foreach (KeyValuePair<SafeFileHandle, string> file in _names.Where(file => matters(file.Value)))
+        foreach ((SafeFileHandle file, Place place) in _names)
         {
-            string? path = new FileInfo($"/proc/self/fd/{file.Key.DangerousGetHandle()}").LinkTarget;
-
-            // Asked again afterwards: this process may have renamed or closed it meanwhile.
-            if (path is not null && Path.GetFileName(path) != file.Value && ReferenceEquals(_names.GetValueOrDefault(file.Key), file.Value)) return file.Value;
+            // Looked up again afterwards: this process may have renamed or closed it meanwhile.
+            if (matters(place.Name) && PathOf(file) != place.Path && ReferenceEquals(_names.GetValueOrDefault(file), place)) return place.Name;
         }
 
         return null;
     }
+
+    private static string? PathOf(SafeFileHandle file) => OperatingSystem.IsLinux() ? new FileInfo($"/proc/self/fd/{file.DangerousGetHandle()}").LinkTarget : null;
+
+    private sealed record Place(string Name, string? Path);
 }

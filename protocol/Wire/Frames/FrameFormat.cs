@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace DEngine.Protocol.Wire.Frames;
 
 /// <summary>
@@ -37,8 +39,10 @@ public static class FrameFormat
     internal const int GroupOffset = KindOffset + 4;
     internal const int BodyOffset = OverheadBytes;
 
+    private static readonly SearchValues<byte> Kinds = SearchValues.Create([.. Enum.GetValues<MessageKind>().Select(kind => (byte)kind)]);
+
     /// <summary>What a whole frame carries; a kind that there is not, where it is too short to say.</summary>
     internal static MessageKind KindOf(ReadOnlySpan<byte> frame) => frame.Length > KindOffset ? (MessageKind)frame[KindOffset] : default;
 
-    internal static bool IsKnown(byte kind) => Enum.IsDefined((MessageKind)kind);
+    internal static bool IsKnown(byte kind) => Kinds.Contains(kind);
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
+using DEngine.Engine;
 using DEngine.Server.Running;
 
 namespace DEngine.Server.CommandLine.Directories;
@@ -10,7 +11,7 @@ internal static class DataDirectory
 {
     private const string State = "state";
 
-    private static readonly string[] Prefixes = ["identity", "hard-state", "wal-", "snapshot-", "faster-log."];
+    private static readonly string[] Prefixes = ["identity", "hard-state", "wal-", "snapshot-", "faster-log.", LostLogNote.Name];
 
     /// <summary>Where a configuration says that it is.</summary>
     /// <exception cref="CommandFailedException">The configuration cannot be used, or says that nothing is stored; mistakes have been written.</exception>

@@ -32,7 +32,11 @@ internal sealed class RecoverCommand(Terminal terminal)
                 return terminal.Fail(ExitCode.WrongUse, $"the new cluster begins with node {cluster.NodeId} alone: list only it in initial_cluster of {config}, as a voter. Nothing was done");
             if (!isMeant)
                 return terminal.Fail(ExitCode.WrongUse, "recover gives up every write that this node lacks. Stop all nodes, choose the one with the longest log, and say --yes for that one only");
-            return Recover(DataDirectory.Of(cluster));
+            string directory = DataDirectory.Of(cluster);
+
+            // Behind a link, so that the data stays on its volume.
+            string? target = Path.Exists(directory) ? Directory.ResolveLinkTarget(Path.GetFullPath(directory), returnFinalTarget: true)?.FullName : null;
+            return Recover(Path.TrimEndingDirectorySeparator(target ?? directory));
         }
         catch (CommandFailedException refused)
         {

@@ -36,11 +36,13 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         FrameResult frame = FrameParser.Parse(sent.Bytes, FrameFormat.PeerFrameBytesMax);
         if (frame.Status != FrameStatus.Frame) throw new ViolationException($"WIRE {Id} received a frame that does not parse: {frame}");
-        long term = Running.Raft.Term;
+        HardState before = Running.Raft.HardState;
         string? reason = _world.Directories.OnArriving(this, from, sent);
         _hears = sent;
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.LifeAt(this, from));
-        _world.Directories.OnTaken(Position, Running, term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
+        if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
+            Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);
+        _world.Directories.OnTaken(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
         OnInput();
     }
 

@@ -24,6 +24,7 @@ public sealed class JoiningTests
             Assert.Equal("1 active", await MembersAsync(first));
         }
 
+        await RefusedAsync(first.ReplaceMemberAsync(2), "has been removed");
         Assert.True(await first.JoinMemberAsync(2));
         await UntilMembersAsync(second, "1 active, 2 active");
         await second.WaitReadyAsync().WaitAsync(EngineCluster.Patience);

@@ -17,10 +17,14 @@ public sealed class RescueTests
         string log = LogOf(cluster);
         byte[] copy = File.ReadAllBytes(log);
         await cluster.PutAsync("late", "2");
-        File.Delete(log);
+        if (isReplacedByCopy) File.Move(log, Path.Combine(cluster.DataOf(1), "..", Path.GetFileName(log)));
         if (isReplacedByCopy) File.WriteAllBytes(log, copy);
+        else File.Delete(log);
         Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
         Assert.Contains($"deleted, renamed or replaced {Path.GetFileName(log)}", cluster[1].Said, StringComparison.Ordinal);
+        cluster.Start(1);
+        Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
+        Assert.Contains("may lack what the node has acknowledged", cluster[1].Said, StringComparison.Ordinal);
 
         Assert.Contains("begins a new cluster", (await Session.Run("recover", "--config", cluster.Configure(1), "--yes")).Out, StringComparison.Ordinal);
         cluster.Start(1);

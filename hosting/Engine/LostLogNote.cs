@@ -1,0 +1,36 @@
+using DEngine.Storage.Disk;
+
+namespace DEngine.Engine;
+
+/// <summary>
+/// An empty file that says that another program has taken the open log away. What is in its place may be a copy that lacks votes and acknowledged entries, and
+/// looks whole: no node starts on that directory again.
+/// </summary>
+internal static class LostLogNote
+{
+    public const string Name = "log-was-taken-away";
+    public const string What = "Another program deleted, renamed or replaced a file of the log while the node was writing to it";
+    public const string WhatToDo =
+        "Keep that program away from the directory. If the other nodes are sound, say 'dengine reset' for this one, start it, and say 'dengine replace'; if not, see 'dengine recover'.";
+
+    /// <returns>False: the disk does not take it.</returns>
+    public static bool TryWrite(IDisk disk)
+    {
+        try
+        {
+            disk.Create(Name).Dispose();
+            disk.SyncDirectory();
+            return true;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    /// <exception cref="IOException">The note is there.</exception>
+    public static void ThrowIfIn(string directory)
+    {
+        if (File.Exists(Path.Combine(directory, Name))) throw new IOException($"{What}, so {directory} may lack what the node has acknowledged. {WhatToDo}");
+    }
+}
