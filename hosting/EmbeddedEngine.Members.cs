@@ -102,7 +102,7 @@ public sealed partial class EmbeddedEngine
         (OrderAnswer answer, bool mayHaveActed) = await ResultAsync(pending, cancellationToken).ConfigureAwait(false);
         if (answer.Status == OrderStatus.Done) return mayHaveActed;
         string reason = OrderText.Of(order, answer);
-        if (mayHaveActed) throw new UnknownOutcomeException($"{reason} The order may have been carried out, or may still be: give it again.");
+        if (mayHaveActed) throw new UnknownOutcomeException($"The order may have been carried out, or may still be: give it again. The last answer was: {reason}");
         throw answer.Status is OrderStatus.NoLeader or OrderStatus.Confirming
             ? new NoLeaderException($"{reason} Nothing was changed.", null)
             : new InvalidRequestException($"{reason} Nothing was changed.");

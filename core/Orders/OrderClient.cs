@@ -74,6 +74,14 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
 
     private void Advance(PendingOrder order, TimeSpan now)
     {
+        // The first frames each way are lost while the links are being opened. Without a token a request does nothing, so it may go twice.
+        if (order is { RequestId: { } id, Token: 0 } && now < order.RepeatUntil)
+        {
+            order.NextAt = now + options.HeartbeatInterval < order.RepeatUntil ? now + options.HeartbeatInterval : order.RepeatUntil;
+            sender.Send(order.Target, new OrderRequest(id, 0, order.Order));
+            return;
+        }
+
         if (order.RequestId is not null)
         {
             order.MayHaveActed |= order.Token != 0;
@@ -88,7 +96,8 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
 
         if (order.Target.IsNone) order.Target = raft.ProtectsLeader() && !raft.Leader.IsNone ? raft.Leader : NextToAsk();
         var request = new OrderRequest(_nextId++, order.Token, order.Order);
-        (order.RequestId, order.NextAt) = (request.Id, now + options.ElectionTimeoutMin);
+        (order.RequestId, order.RepeatUntil) = (request.Id, now + options.ElectionTimeoutMin);
+        order.NextAt = order.Token == 0 ? now + options.HeartbeatInterval : order.RepeatUntil;
         if (order.Target == raft.Id) OnResponse(raft.Id, server.Serve(request, now), now);
         else sender.Send(order.Target, request);
     }

@@ -31,6 +31,9 @@ public sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
     /// <summary>When the next request leaves, or the one that waits is given up.</summary>
     internal TimeSpan NextAt { get; set; }
 
+    /// <summary>Until then a request without a token is repeated.</summary>
+    internal TimeSpan RepeatUntil { get; set; }
+
     internal OrderAnswer Answer { get; set; }
 
     internal bool MayHaveActed { get; set; }

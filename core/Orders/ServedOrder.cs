@@ -81,7 +81,7 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
 
         foreach (NodeId node in order.Promoted)
         {
-            if (raft.Membership.Find(node) is not { } member) return new OrderAnswer(OrderStatus.NotMember, node);
+            if (raft.Membership.Find(node) is not { } member) return new OrderAnswer(OrderStatus.NotJoined, node);
             if (member.IsVoter) continue;
             if (member.Attributes.HasFlag(MemberAttributes.ReadOnly)) return new OrderAnswer(OrderStatus.ReadOnly, node);
             if (!IsHeard(node)) return new OrderAnswer(OrderStatus.NotHeard, node);

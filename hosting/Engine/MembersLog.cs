@@ -25,9 +25,9 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private bool _isLearner = !(recovered ?? listed).IsVoter(self);
     private bool _isToldOfGrowth;
     private long _term;
-    private volatile string? _whyNotJoined;
+    private volatile string? _whyNotJoined = recovered is null && !listed.IsVoter(self) ? "This node is asking the members of its initial_cluster to let it join." : null;
 
-    /// <summary>Why this node's last attempt to join has failed; null: none has. Any thread.</summary>
+    /// <summary>Why this node is not a member at its address yet; null: it is, as far as it knows. Any thread.</summary>
     public string? WhyNotJoined => _whyNotJoined;
 
     /// <summary>At the start: says where the file is out of date in a way that matters.</summary>
@@ -36,7 +36,9 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
         WarnIfGrown(members);
         uint[] absent = [.. listed.Members.ToArray().Select(member => member.Id).Where(id => id != self && !members.IsMember(id)).Select(id => id.Value)];
         if (absent.Length > 0) OthersListed(_engine, self.Value, string.Join(", ", absent), members.ToString());
-        if (members.Find(self)?.Address is { } logged && listed.Find(self)?.Address is { } own && logged != own) Moved(_engine, self.Value, own, logged);
+        if (members.Find(self)?.Address is not { } logged || listed.Find(self)?.Address is not { } own || logged == own) return;
+        Moved(_engine, self.Value, own, logged);
+        _whyNotJoined = $"The members know this node at {logged}. If it has moved, say `dengine join {self.Value} --address {own}`.";
     }
 
     /// <summary>Loop thread.</summary>

@@ -24,14 +24,14 @@ internal static class OrderText
             OrderStatus.NotHeard => $"Node {node} does not answer the leader, or does not count: start it, and see `dengine cluster`.",
             OrderStatus.NotCaughtUp => $"Node {node} has not caught up; `dengine cluster` shows its lag.",
             OrderStatus.NoQuorum => $"Of the voters that would remain, no majority answers: start or remove those that are down first. {Recover}",
-            OrderStatus.NotMember => $"Node {node} is not a member; `dengine cluster` lists them.",
-            OrderStatus.NotVoter => $"Node {node} is a learner, and cannot lead: promote it first.",
+            OrderStatus.NotMember or OrderStatus.NotJoined => $"Node {node} is not a member; `dengine cluster` lists them.",
+            OrderStatus.NotVoter => $"Node {node} is a learner, and cannot lead: name a voter.",
             OrderStatus.ReadOnly => $"Node {node} is a read-only learner. To have it vote, remove it, start it with status = 0, and say `dengine join {node}`.",
             OrderStatus.LastVoter => "No other voter is left: add and promote one first.",
             OrderStatus.NumberTaken =>
-                $"Node {node} is a member already, at {answer.Address}. Give a new node a node_id of its own. If the member has moved with its data, start it at its new address and say "
+                $"Node {node} is a member already, at {answer.Address}. Give a new node a node_id of its own. If the member has moved with its data, stop it at the old address, start it at the new one, and say "
                 + $"`dengine join {node} --address HOST:PORT`; if it has lost its data, say `dengine replace {node}`.",
-            OrderStatus.AddressTaken => $"{answer.Address} is the address of node {node}. Use another one, or remove that node first.",
+            OrderStatus.AddressTaken => $"{answer.Address} is the address of node {node}. Use another one, or move or remove that node first.",
             OrderStatus.OtherAddress => $"The initial_cluster of node {node} gives it the address {answer.Address}, not {order.Address}: correct one of the two.",
             OrderStatus.WasRemoved => $"Node {node} has been removed, and stays out until an operator says `dengine join {node}`.",
             _ => throw new InvariantViolationException($"{answer.Status} is no reason"),

@@ -29,6 +29,9 @@ public enum OrderStatus : byte
     /// <summary>Waits: too few of the voters that would remain have answered.</summary>
     NoQuorum = 7,
 
+    /// <summary>Waits: the node that is to be promoted is no member, and may be about to join.</summary>
+    NotJoined = 8,
+
     /// <summary>It is as ordered, and committed.</summary>
     Done = 32,
 

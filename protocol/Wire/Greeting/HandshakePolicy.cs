@@ -83,5 +83,5 @@ public static class HandshakePolicy
 
     /// <summary>A new directory has the number of a node that runs at another address. No frame could tell it so: those go to that node.</summary>
     private static bool IsTaken(in DirectoryStamp sender, in DirectoryStamp connected) =>
-        sender.History.IsNone && connected.History.IsFormed && connected.Directory != sender.Directory && connected.Address != sender.Address;
+        sender.History.IsNone && !connected.Directory.IsNone && connected.Directory != sender.Directory && connected.Address != sender.Address;
 }

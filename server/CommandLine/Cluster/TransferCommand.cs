@@ -20,7 +20,7 @@ internal sealed class TransferCommand(Terminal terminal) : ClusterCommand(termin
     protected override int Show(ParseResult parsed, byte[] body)
     {
         TransferAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.TransferAnswer)!;
-        Terminal.Out.WriteLine(answer.Leader is { } leader ? $"node {leader.Id} leads now" : "handed over; the new leader is not known yet");
+        Terminal.Out.WriteLine((parsed.GetValue(_node) ?? answer.Leader?.Id) is { } leader ? $"node {leader} leads now" : "handed over; the new leader is not known yet");
         return ExitCode.Done;
     }
 }

@@ -52,7 +52,7 @@ internal sealed class RecoverCommand(Terminal terminal)
     {
         string kept = directory + ".before-recover";
         if (Path.Exists(kept))
-            return terminal.Fail(ExitCode.WrongUse, $"{kept} is the directory from before an earlier recover. Move it away; or, if {directory} is missing, back there. Nothing was done");
+            return terminal.Fail(ExitCode.WrongUse, $"{kept} is the directory from before an earlier recover. That one is complete if {directory} is there: start the node, or move {kept} away to recover again. If not, move it back there. Nothing was done");
         string work = Directory.CreateDirectory($"{directory}.recover-{Path.GetRandomFileName()}").FullName;
         try
         {

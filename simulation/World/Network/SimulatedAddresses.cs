@@ -31,7 +31,7 @@ internal sealed class SimulatedAddresses(RunPlan plan)
         if (position < plan.NodeCount - plan.Spares) return own with { Role = MembershipRole.Voter };
         return new Draws(plan.Seed).Of(Concern.Joining, position).Next(10) switch
         {
-            0 => own with { Attributes = MemberAttributes.ReadOnly },
+            0 or 4 => own with { Attributes = MemberAttributes.ReadOnly },
             1 or 2 => own,
             3 => own with { Attributes = MemberAttributes.Promotable, Address = Nowhere },
             _ => own with { Attributes = MemberAttributes.Promotable },

@@ -109,7 +109,7 @@ public sealed class HandshakeTests
     [Fact]
     public void A_new_directory_is_refused_while_its_number_answers_at_another_address()
     {
-        var member = new DirectoryStamp(new NodeIdentity(5), default, new HistoryId(0, 1, 1), Address: "a:1");
+        var member = new DirectoryStamp(new NodeIdentity(5), default, default, Address: "a:1");
         ClientHello fresh = PeerHello with { Directory = new DirectoryStamp(new NodeIdentity(6), default, default, Address: "b:1") };
         Assert.Equal(HandshakeStatus.NumberTaken, HandshakePolicy.Answer(fresh, Own with { ConnectedAs = _ => member }).Status);
         Assert.Equal(HandshakeStatus.Ok, HandshakePolicy.Answer(fresh, Own with { ConnectedAs = _ => member with { Address = "b:1" } }).Status);
