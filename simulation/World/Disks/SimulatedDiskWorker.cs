@@ -20,7 +20,6 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     private readonly List<PersistBatch> _submitted = [];
     private LogWork? _work;
     private WatchedLog? _log;
-    private WriteOrderChecker? _order;
     private TimeSpan? _wakeAt;
     private bool _isAtStep;
     private bool _isStopping;
@@ -38,10 +37,12 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     /// <summary>Something has been submitted and is not durable yet.</summary>
     public bool IsBusy => _isAtStep || _work is { Waiting: > 0 };
 
-    public void Start(ILogStorage log)
+    /// <summary>Batches that the log's work has taken, and not wholly written.</summary>
+    public int CountWaiting() => _work!.Waiting;
+
+    public void Start(WatchedLog log)
     {
-        _order = new WriteOrderChecker(node.Id, () => _work!.Waiting);
-        _log = new WatchedLog(log, _order);
+        _log = log;
         _work = new LogWork(
             _log,
             new LogWorkOptions
@@ -145,7 +146,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         }
 
         LogStep step = _work.Step(world.Queue.Now);
-        if (step.Refused) _order!.OnRefused();
+        if (step.Refused) _log.Order.OnRefused();
 
         // It is tried again and again; what counts is the first time.
         if (step.Refused && !node.Node!.IsStorageFull) world.FaultWatcher?.OnDiskFault(world.Queue.Now, node, DiskFaultKind.Full, DiskOperationKind.Write);
@@ -164,7 +165,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     {
         foreach (PersistBatch batch in _submitted)
         {
-            _order!.OnSubmitted(batch);
+            _log!.Order.OnSubmitted(batch);
             _work!.Add(batch);
         }
 

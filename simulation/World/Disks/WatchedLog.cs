@@ -17,6 +17,8 @@ internal sealed class WatchedLog(ILogStorage log, WriteOrderChecker order) : ILo
     /// <summary>Something has been written and not synced.</summary>
     public bool IsDirty { get; private set; }
 
+    public WriteOrderChecker Order => order;
+
     public long FreeBytes => log.FreeBytes;
 
     public void GiveBack() => log.GiveBack();

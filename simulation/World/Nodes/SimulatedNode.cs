@@ -170,7 +170,7 @@ internal sealed partial class SimulatedNode
         Home.Reads.OnStarted(Position, mayForget: Faults.TakeRefusal() || !wasAsStopped || recovery.Storage.Recovery != RecoveryReason.None);
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
-        _worker.Start(log);
+        _worker.Start(new WatchedLog(log, new WriteOrderChecker(Id, _worker.CountWaiting)));
         NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), _store, life.Stamp) with { Listed = _world.FileOf(this) };
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
         BeginPasses();
