@@ -110,7 +110,9 @@ internal sealed partial class LinearizationSearch
 
         int first = _next[_head] >> 1;
         FurthestPosition = Math.Max(FurthestPosition, FirstCompletion());
-        if (_isCut[first] && _highest == first - 1)
+
+        // An optional step that is invoked while the first is open may be placed before it. That is a choice, which may have to be taken back.
+        if (_isCut[first] && _highest == first - 1 && _used == 0)
         {
             // Every order arrives here in this very configuration: what lies behind can neither help nor be to blame.
             _stack.Clear();

@@ -183,6 +183,11 @@ public sealed class LinearizabilityCasesTests
     }
 
     [Fact]
+    public void A_write_of_unknown_outcome_may_follow_a_write_that_was_open_when_it_began() => Assert.Equal(
+        Verdict.Linearizable,
+        Script.Judge("2 invoke delete; 2 ok; 4 invoke write a; 3 invoke write b; 6 invoke append c; 3 info; 7 invoke read; 7 ok bc; 4 ok; 6 ok; 1 invoke read; 1 ok bc"));
+
+    [Fact]
     public void An_operation_foreign_to_the_model_is_refused() =>
         Assert.Throws<ArgumentException>(() => Script.Judge("1 invoke delete; 1 ok", LinearizabilityModel.Cas));
 
