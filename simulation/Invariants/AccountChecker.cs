@@ -33,6 +33,9 @@ internal sealed class AccountChecker(SafetyChecker checker)
                 $"ACC {node.Id} knows {peer.Id} to have {peer.Match} entries and sends {peer.Next} next; its own log ends at {raft.Log.Last}");
         }
 
+        if (peer.ConfirmedRound > raft.Round)
+            throw new ViolationException($"ACC {node.Id} takes {peer.Id} to have confirmed round {peer.ConfirmedRound}; it has started {raft.Round}");
+
         // Only what is pipelined is counted as under way, and each message of it brings an entry at least.
         long underWayMax = peer.State == ReplicationState.Probe ? 0 : peer.Next - 1 - peer.Match;
         if (peer.Inflight.Count > underWayMax)
