@@ -41,6 +41,23 @@ public sealed class CopiedDirectoryTests
         }
     }
 
+    [Fact]
+    public void What_a_directory_had_acknowledged_counts_no_more_when_an_older_image_of_it_is_heard()
+    {
+        Member leader = _cluster.Elect(1);
+        _cluster.Cut(3);
+        leader.DiskIsSlow = true;
+        long proposed = leader.Propose(1).Index;
+        _cluster.Run();
+        Assert.Equal(proposed, leader.Raft.Peers[0].Match);
+
+        DirectoryStamp known = _cluster[2].Raft.Stamp;
+        DirectoryStamp image = known with { Incarnation = known.Incarnation with { Nonce = known.Incarnation.Nonce + 1 } };
+        _cluster.Deliver(2, image, 1, new PreVoteRequest(leader.Raft.Term + 1, default));
+        leader.CompleteAllTickets();
+        Assert.Equal(proposed - 1, leader.Raft.CommitIndex);
+    }
+
     /// <summary>Followers never speak to each other, so each finds the other silent once the leader is gone: the copy is not that one's next life.</summary>
     [Fact]
     public void A_copy_of_a_follower_takes_no_majority_away_when_the_leader_dies()

@@ -30,6 +30,20 @@ public sealed class RecoveryTests
     }
 
     [Fact]
+    public void What_it_has_acknowledged_meanwhile_is_committed_when_it_says_that_it_has_recovered()
+    {
+        Cluster cluster = WithEntries(3, out Member leader);
+        cluster.Cut(3);
+        var notice = new RecoveryNotice(leader.Raft.Term, RecoveryStep.Request, 7, default, RecoveryReason.UnsyncedLost, true, false, default);
+        cluster.Deliver(2, 1, notice);
+        LogPosition proposed = leader.Propose(9);
+        cluster.Deliver(2, 1, new AppendAccepted(leader.Raft.Term, proposed, 0, notice.Id, default));
+        Assert.Equal(proposed.Index - 1, leader.Raft.CommitIndex);
+        cluster.Deliver(2, 1, notice with { Step = RecoveryStep.Over });
+        Assert.Equal(proposed.Index, leader.Raft.CommitIndex);
+    }
+
+    [Fact]
     public void What_it_acknowledges_does_not_commit_anything()
     {
         Cluster cluster = WithEntries(3, out Member leader);
