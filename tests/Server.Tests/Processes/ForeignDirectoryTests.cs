@@ -241,7 +241,9 @@ public sealed class ForeignDirectoryTests : IDisposable
     {
         using var cluster = await StartedAsync(RealCluster.Quick);
         await cluster.PutAsync("x", "theirs");
-        Assert.Equal(0, await cluster[1].TerminateAsync());
+
+        // A leader that reached it first would keep it from forming a cluster.
+        for (int node = 1; node <= 3; node++) Assert.Equal(0, await cluster[node].TerminateAsync());
         Directory.Delete(cluster.DataOf(1), recursive: true);
         string only = $$"""cluster.initial_cluster=[{ id = 1, address = "{{cluster.Addresses[0]}}" }]""";
         using (RealNode alone = RealNode.Override(cluster.Configure(1), [only]))
@@ -251,7 +253,7 @@ public sealed class ForeignDirectoryTests : IDisposable
             Assert.Equal(0, await alone.TerminateAsync());
         }
 
-        cluster.Start(1);
+        for (int node = 1; node <= 3; node++) cluster.Start(node);
         const string reason = "has formed a cluster by itself";
         await UntilAsync(() => cluster.HasLogged(1, reason));
         using var http = new HttpClient { BaseAddress = new Uri($"http://{cluster.Addresses[0]}") };
@@ -290,7 +292,7 @@ public sealed class ForeignDirectoryTests : IDisposable
 
         cluster.Start(1);
         await cluster.LeaderAsync();
-        Assert.Contains("initial_cluster lists the nodes 1, 2, and the members are 1", cluster.LogOf(1), StringComparison.Ordinal);
+        Assert.Contains("initial_cluster lists nodes that are not members: 2.", cluster.LogOf(1), StringComparison.Ordinal);
     }
 
     private static async Task<RealCluster> StartedAsync(string settings)
