@@ -32,6 +32,7 @@ public sealed class TcpPort : IAsyncDisposable
     private readonly ConcurrentDictionary<Socket, Task> _connections = new();
     private readonly Throttle<NodeId> _twice = new(RefusalInterval);
     private readonly PeerConnections<Socket> _peers = new();
+    private readonly ConcurrentDictionary<Socket, HistoryId> _histories = new();
     private readonly Lock _peersGate = new();
     private volatile HandshakeIdentity _identity;
     private Task _accepting = Task.CompletedTask;
@@ -98,6 +99,19 @@ public sealed class TcpPort : IAsyncDisposable
     public void SetDirectory(in DirectoryStamp stamp)
     {
         lock (_peersGate) _identity = _identity with { Directory = stamp };
+        CloseOtherHistories();
+    }
+
+    /// <summary>
+    /// An empty node accepts any peer, and may form a cluster afterwards. A peer of another one then has to greet again, and be refused: a follower sends no
+    /// frame by which this node would hear of that cluster.
+    /// </summary>
+    private void CloseOtherHistories()
+    {
+        foreach ((Socket socket, HistoryId history) in _histories)
+        {
+            if (!_identity.Directory.History.IsRelatedTo(history)) socket.Dispose();
+        }
     }
 
     private async Task AcceptAsync()
@@ -251,6 +265,8 @@ public sealed class TcpPort : IAsyncDisposable
         try
         {
             foreach (Socket before in over) before.Dispose();
+            _histories[socket] = hello.Directory.History;
+            CloseOtherHistories();
             if (!isOnly && _twice.IsDue(peer, _clock.Now, out _)) _services.Observer.OnPeerTwice(peer, source.ToString());
             _services.OnPeerSeen(peer, hello.Directory);
             var connection = new PeerConnection(socket, peer, hello.Directory, _services.Clients.Loop, _options.PeerFrameBytesMax);
@@ -258,6 +274,7 @@ public sealed class TcpPort : IAsyncDisposable
         }
         finally
         {
+            _histories.TryRemove(socket, out _);
             lock (_peersGate) _peers.Remove(peer, socket);
         }
     }

@@ -110,6 +110,21 @@ public sealed class JoiningTests
         await Assert.ThrowsAsync<NotReadyException>(() => wiped.Client.PutAsync("a", "1").AsTask());
     }
 
+    [Fact]
+    public async Task It_also_hears_of_nodes_that_connected_before_it_formed_a_cluster_and_send_nothing()
+    {
+        await using var cluster = new EngineCluster(3);
+        await StartAsync(cluster, 1);
+        for (int node = 2; node <= 3; node++) await (await StartAsync(cluster, node, MemberStatus.ReadOnly)).WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        for (int node = 1; node <= 3; node++) await cluster.StopNodeAsync(node);
+        Wipe(cluster, 1);
+        EmbeddedEngine wiped = await StartAsync(cluster, 1, change: options => options.Replication.HeartbeatIntervalMs = 290);
+
+        // Learners by their logs and voters by their files neither campaign nor ask to join.
+        for (int node = 2; node <= 3; node++) await cluster.StartNodeAsync(node);
+        await UntilAsync(() => wiped.Standing == "other_cluster");
+    }
+
     private static Task<EmbeddedEngine> StartAsync(
         EngineCluster cluster, int place, MemberStatus status = MemberStatus.Promotable, int? asNode = null, Action<DEngineOptions>? change = null) =>
         cluster.StartNodeAsync(place, options =>
