@@ -7,7 +7,8 @@ root=$PWD
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
 hostings=("$@")
 [ $# -gt 0 ] || hostings=(8.0.0 9.0.0 10.0.0 11.0.0)
-libraries=(DEngine DEngine.Client DEngine.Core DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
+libraries=(DEngine DEngine.Client DEngine.Core DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
+  DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
 work=$(mktemp -d)
 server=""
 trap 'if [ -n "$server" ]; then kill "$server" 2>/dev/null || true; wait "$server" 2>/dev/null || true; fi; rm -rf "$work"' EXIT
@@ -35,8 +36,9 @@ export NUGET_PACKAGES=$work/cache
 program() {
   local name=$1 page=$2 sdk=$3 reference
   shift 3
-  mkdir "$work/$name"
-  awk '/^```/ { if (inside) exit; inside = /^```csharp/; next } inside' "$root/$page" | sed "s/127\.0\.0\.1:908[0-9]/127.0.0.1:$port/g" >"$work/$name/Program.cs"
+  mkdir -p "$work/$name"
+  awk -v block="${block:-1}" '/^```/ { if (inside) exit; inside = /^```csharp/ && ++seen == block; next } inside' "$root/$page" \
+    | sed "s/127\.0\.0\.1:908[0-9]/127.0.0.1:$port/g" >"$work/$name/Program.cs"
   [ -s "$work/$name/Program.cs" ] || fail "$page has no program"
   # What .NET has for IAsyncEnumerable stays without a rival.
   echo 'internal static class Rivals { public static ValueTask<int> Count(IAsyncEnumerable<int> some) => some.Select(x => x + 1).CountAsync(); }' \
@@ -72,6 +74,16 @@ for hosting in "${hostings[@]}"; do
 done
 program testing storage/Testing/README.md Microsoft.NET.Sdk "DEngine.Testing=$version"
 says testing '[1-9][0-9]* promises kept'
+
+program machine docs/state-machines.md Microsoft.NET.Sdk "DEngine=$version" Microsoft.Extensions.Hosting=10.0.0
+says machine 'bob: False, seat 7: ada'
+
+# The page's second program tests the state machine of the first.
+mkdir "$work/simulated"
+sed -n '/^using \(System\|DEngine.Core\)/p; /^record Book/,$p' "$work/machine/Program.cs" >"$work/simulated/Seats.cs"
+block=2 program simulated docs/state-machines.md Microsoft.NET.Sdk "DEngine.Simulation=$version"
+says simulated '20 seeds passed'
+echo "packages: a state machine of one's own: ok"
 
 program web docs/embedding.md Microsoft.NET.Sdk.Web "DEngine=$version"
 

@@ -70,15 +70,17 @@ public sealed partial class DEngineClient
     }
 
     /// <summary>One connection from the dial to its end, whichever way that comes: the router is told once.</summary>
-    private async Task RunWireAsync(Wire wire, int endpoint)
+    private async Task RunWireAsync(Wire wire, MemberEndpoint endpoint)
     {
         try
         {
-            NodeAddress address = _endpoints[endpoint];
+            NodeAddress address = Parse(endpoint.Address);
             NativeConnection connection = await NativeConnection
                 .ConnectAsync(address.Host, address.Port, _options.ClusterId ?? "", wire, _transport, _disposing.Token).ConfigureAwait(false);
             await using (connection.ConfigureAwait(false))
             {
+                if (!endpoint.Directory.IsNone && endpoint.Directory != connection.Directory) throw new IOException("another node answers there");
+                if (_options.DiscoversMembers) connection.WatchMembers();
                 lock (_gate)
                 {
                     wire.Connection = connection;
@@ -149,6 +151,11 @@ public sealed partial class DEngineClient
             client.OnReadAnswer(Id, result.Id, result.Status, _ => page);
         }
 
+        public void OnMembers(in ClientMembers members)
+        {
+            lock (client._gate) client._endpoints.Learn(members.Members, client._router);
+        }
+
         public void OnClosed(NativeConnection connection, string reason) => _closed.TrySetResult();
     }
 
@@ -159,7 +166,8 @@ public sealed partial class DEngineClient
         {
             var wire = new Wire(client, connection);
             client._wires.Add(connection, wire);
-            wire.Running = Task.Run(() => client.RunWireAsync(wire, endpoint));
+            MemberEndpoint target = client._endpoints[endpoint];
+            wire.Running = Task.Run(() => client.RunWireAsync(wire, target));
         }
 
         public void HangUp(long connection)

@@ -18,7 +18,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
     private readonly DEngineClientOptions _options;
     private readonly KeyValueRequests _requests;
     private readonly ConnectionOptions _transport;
-    private readonly NodeAddress[] _endpoints;
+    private readonly EndpointList<MemberEndpoint> _endpoints;
     private readonly MonotonicClock _clock = new();
     private readonly Lock _gate = new();
     private readonly ClientRouter _router;
@@ -37,8 +37,9 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         _options = options;
-        _endpoints = [.. options.Endpoints.Select(Parse)];
-        if (_endpoints.Length == 0) throw new ArgumentException("At least one endpoint is needed.", nameof(options));
+        _endpoints = new EndpointList<MemberEndpoint>(
+            [.. options.Endpoints.Select(given => new MemberEndpoint(default, Parse(given).ToString()))], static (one, other) => one.Address == other.Address);
+        if (_endpoints.Count == 0) throw new ArgumentException("At least one endpoint is needed.", nameof(options));
         _requests = new KeyValueRequests(options.KeyBytesMax, options.ValueBytesMax);
         int largest = options.KeyBytesMax + (2 * options.ValueBytesMax) + (2 * FrameFormat.MessageOverheadBytesMax);
         _transport = new ConnectionOptions { ClientFrameBytesMax = Math.Max(FrameFormat.ClientFrameBytesMax, largest) };
@@ -49,7 +50,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
             SilenceTimeout = options.SilenceTimeout,
         };
         var random = new DeterministicRandom(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
-        _router = new ClientRouter(_endpoints.Length, router, new RouterPort(this), random);
+        _router = new ClientRouter(_endpoints.Count, router, new RouterPort(this), random);
         _ticking = VitalTask.RunAsync(TickAsync, Fail);
     }
 
@@ -66,31 +67,31 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public async ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellation = default) =>
-        (await WriteAsync(_requests.Put(key.Span, value.Span), cancellation).ConfigureAwait(false)).Revision;
+    public async ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
+        (await WriteAsync(_requests.Put(key.Span, value.Span), cancellationToken).ConfigureAwait(false)).Revision;
 
     /// <inheritdoc/>
-    public async ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation = default)
+    public async ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default)
     {
-        KeyValueReply reply = await WriteAsync(_requests.Delete(key.Span), cancellation).ConfigureAwait(false);
+        KeyValueReply reply = await WriteAsync(_requests.Delete(key.Span), cancellationToken).ConfigureAwait(false);
         return new ConditionalResult(reply.Succeeded, reply.Revision);
     }
 
     /// <inheritdoc/>
     public async ValueTask<ConditionalResult> CompareAndSwapAsync(
-        ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, CancellationToken cancellation = default)
+        ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
     {
-        KeyValueReply reply = await WriteAsync(_requests.CompareAndSwap(key.Span, expected, value.Span), cancellation).ConfigureAwait(false);
+        KeyValueReply reply = await WriteAsync(_requests.CompareAndSwap(key.Span, expected, value.Span), cancellationToken).ConfigureAwait(false);
         return new ConditionalResult(reply.Succeeded, reply.Revision);
     }
 
     /// <inheritdoc/>
     public async ValueTask<KeyValueEntry?> GetAsync(
-        ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellation = default)
+        ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
     {
         _requests.CheckKey(key.Span);
         var read = new RemoteRead { Key = key.ToArray(), Consistency = consistency ?? _options.DefaultConsistency };
-        ScanPage page = await ReadAsync(read, cancellation).ConfigureAwait(false);
+        ScanPage page = await ReadAsync(read, cancellationToken).ConfigureAwait(false);
         return page.Entries.Count == 0 ? null : page.Entries[0];
     }
 
@@ -100,7 +101,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
         ReadOnlyMemory<byte>? after = null,
         int limit = 1000,
         ReadConsistency? consistency = null,
-        CancellationToken cancellation = default)
+        CancellationToken cancellationToken = default)
     {
         _requests.CheckScan(prefix.Span, after.GetValueOrDefault().Span, limit);
         var read = new RemoteRead
@@ -110,7 +111,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
             Limit = limit,
             Consistency = consistency ?? _options.DefaultConsistency,
         };
-        return await ReadAsync(read, cancellation).ConfigureAwait(false);
+        return await ReadAsync(read, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Closes the connection; what waits ends as it stands.</summary>
@@ -134,9 +135,9 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
         ? address
         : throw new ArgumentException($"\"{endpoint}\" is no endpoint: HOST:PORT or [IPv6]:PORT is.", nameof(endpoint));
 
-    private async ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellation)
+    private async ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
-        cancellation.ThrowIfCancellationRequested();
+        cancellationToken.ThrowIfCancellationRequested();
         var result = new TaskCompletionSource<WriteResult>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
@@ -151,7 +152,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
         WriteResult written;
         try
         {
-            written = await result.Task.WaitAsync(cancellation).ConfigureAwait(false);
+            written = await result.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException error)
         {
@@ -162,7 +163,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
         {
             OperationOutcome.Applied when written.Reply.Status == KeyValueStatus.Ok => written.Reply,
             OperationOutcome.Applied or OperationOutcome.Malformed =>
-                throw new InvalidRequestException("The cluster does not take this write: its key or value is beyond the cluster's limits."),
+                throw new InvalidRequestException("The cluster does not take this write: its key or value is beyond the cluster's limits, or the cluster has no key-value store."),
             OperationOutcome.NoLeader => throw (_isDisposed ? Disposed() : NoLeader()),
             OperationOutcome.Overloaded => throw new OverloadedException("Too many writes are waiting in the cluster, or in this client."),
             OperationOutcome.StorageFull => throw new StorageFullException(StorageFullException.WhatToDo),
@@ -171,9 +172,9 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
         };
     }
 
-    private async ValueTask<ScanPage> ReadAsync(RemoteRead read, CancellationToken cancellation)
+    private async ValueTask<ScanPage> ReadAsync(RemoteRead read, CancellationToken cancellationToken)
     {
-        cancellation.ThrowIfCancellationRequested();
+        cancellationToken.ThrowIfCancellationRequested();
         lock (_gate)
         {
             ThrowIfOver();
@@ -186,7 +187,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
         Wake();
         try
         {
-            return await read.Result.Task.WaitAsync(cancellation).ConfigureAwait(false);
+            return await read.Result.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         finally
         {

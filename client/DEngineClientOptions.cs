@@ -9,6 +9,11 @@ public sealed record DEngineClientOptions
     /// <summary>Nodes of the cluster, HOST:PORT; at least one. Any node will do for any request; more than one, so that one may be down.</summary>
     public required IReadOnlyList<string> Endpoints { get; init; }
 
+    /// <summary>
+    /// Whether the client also uses the members that its node names, at the addresses that they have for each other. Default: true. Turn it off behind a proxy.
+    /// </summary>
+    public bool DiscoversMembers { get; init; } = true;
+
     /// <summary>The cluster that is meant; null for whichever is found.</summary>
     public string? ClusterId { get; init; }
 

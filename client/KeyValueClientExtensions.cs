@@ -7,33 +7,33 @@ namespace DEngine;
 public static class KeyValueClientExtensions
 {
     /// <inheritdoc cref="IKeyValueClient.PutAsync"/>
-    public static ValueTask<long> PutAsync(this IKeyValueClient client, string key, string value, CancellationToken cancellation = default)
+    public static ValueTask<long> PutAsync(this IKeyValueClient client, string key, string value, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client.PutAsync(Bytes(key), Bytes(value), cancellation);
+        return client.PutAsync(Bytes(key), Bytes(value), cancellationToken);
     }
 
     /// <inheritdoc cref="IKeyValueClient.GetAsync"/>
     public static ValueTask<KeyValueEntry?> GetAsync(
-        this IKeyValueClient client, string key, ReadConsistency? consistency = null, CancellationToken cancellation = default)
+        this IKeyValueClient client, string key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client.GetAsync(Bytes(key), consistency, cancellation);
+        return client.GetAsync(Bytes(key), consistency, cancellationToken);
     }
 
     /// <inheritdoc cref="IKeyValueClient.DeleteAsync"/>
-    public static ValueTask<ConditionalResult> DeleteAsync(this IKeyValueClient client, string key, CancellationToken cancellation = default)
+    public static ValueTask<ConditionalResult> DeleteAsync(this IKeyValueClient client, string key, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client.DeleteAsync(Bytes(key), cancellation);
+        return client.DeleteAsync(Bytes(key), cancellationToken);
     }
 
     /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync"/>
     public static ValueTask<ConditionalResult> CompareAndSwapAsync(
-        this IKeyValueClient client, string key, string? expected, string value, CancellationToken cancellation = default)
+        this IKeyValueClient client, string key, string? expected, string value, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client.CompareAndSwapAsync(Bytes(key), BytesOrNone(expected), Bytes(value), cancellation);
+        return client.CompareAndSwapAsync(Bytes(key), BytesOrNone(expected), Bytes(value), cancellationToken);
     }
 
     /// <inheritdoc cref="IKeyValueClient.ScanAsync"/>
@@ -43,10 +43,10 @@ public static class KeyValueClientExtensions
         string? after = null,
         int limit = 1000,
         ReadConsistency? consistency = null,
-        CancellationToken cancellation = default)
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client.ScanAsync(Bytes(prefix), BytesOrNone(after), limit, consistency, cancellation);
+        return client.ScanAsync(Bytes(prefix), BytesOrNone(after), limit, consistency, cancellationToken);
     }
 
     /// <summary>Not a conditional expression: there null would become an empty array's memory, which means something else.</summary>

@@ -56,7 +56,7 @@ public sealed partial class EmbeddedEngine
     /// is there now under its number joins as a learner, catches up and votes. Waits until it does. May be repeated, at any leader: it goes on where it was.
     /// </summary>
     /// <param name="node">The voter. It runs, on its new directory, at the address of the configuration.</param>
-    /// <param name="cancellation">Stops the waiting.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="InvalidRequestException">
     /// This node does not lead, there is no such member, it refuses this node, it is on the directory that the members know, that directory has to be emptied
     /// first, or the cluster cannot do without the old member now.
@@ -66,9 +66,9 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="UnknownOutcomeException">
     /// It is not over in time, <see cref="EngineServices.RequestTimeout"/>; catching up may take longer. Ask again: it goes on where it was.
     /// </exception>
-    public async Task ReplaceMemberAsync(uint node, CancellationToken cancellation = default)
+    public async Task ReplaceMemberAsync(uint node, CancellationToken cancellationToken = default)
     {
-        Replacement replacement = await AskLoopAsync(loop => loop.CallAsync((running, _) => Replacement.Of(new NodeId(node), running.Raft)), cancellation)
+        Replacement replacement = await AskLoopAsync(loop => loop.CallAsync((running, _) => Replacement.Of(new NodeId(node), running.Raft)), cancellationToken)
             .ConfigureAwait(false);
         TimeSpan deadline = _clock.Now + _services.RequestTimeout;
         int voters = 0;
@@ -77,9 +77,9 @@ public sealed partial class EmbeddedEngine
         {
             for (bool isFirst = true; step.Stage != ReplacementStage.Done; isFirst = false)
             {
-                if (!isFirst) await Task.Delay(OrderPause, cancellation).ConfigureAwait(false);
+                if (!isFirst) await Task.Delay(OrderPause, cancellationToken).ConfigureAwait(false);
                 (step, voters) = await AskLoopAsync(
-                    loop => loop.CallAsync((running, now) => (running.Advance(replacement, now), running.Raft.Membership.Voters.Length)), cancellation)
+                    loop => loop.CallAsync((running, now) => (running.Advance(replacement, now), running.Raft.Membership.Voters.Length)), cancellationToken)
                     .ConfigureAwait(false);
                 if (step.Reason == ReplacementReason.NotLeader && !isFirst) throw new NoLeaderException(ReplacementText.NotLeaderAnyMore(NodeId, node), Leader);
                 if (step.Stage == ReplacementStage.Refused) throw new InvalidRequestException(ReplacementText.Of(step, NodeId, node));

@@ -13,7 +13,7 @@ public sealed partial class EmbeddedEngine
     /// Whether this node serves: its directory counts, it lacks nothing, a leader is known, and what was committed when this was called is applied here within
     /// 0.8 s. Health checks, <c>/readyz</c> and <see cref="WaitReadyAsync"/> all ask this.
     /// </summary>
-    public Task<Readiness> GetReadinessAsync(CancellationToken cancellation = default) => JudgeReadinessAsync(ProbePatience, cancellation);
+    public Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken = default) => JudgeReadinessAsync(ProbePatience, cancellationToken);
 
     /// <summary>
     /// Waits until the node is ready (<see cref="GetReadinessAsync"/>), however long it takes to catch up.
@@ -21,39 +21,39 @@ public sealed partial class EmbeddedEngine
     /// <returns>The leader.</returns>
     /// <exception cref="NotReadyException">The node is stopping or has stopped.</exception>
     /// <exception cref="OperationCanceledException">Cancelled before; the message says what the node was waiting for.</exception>
-    public async Task<LeaderInfo> WaitReadyAsync(CancellationToken cancellation = default)
+    public async Task<LeaderInfo> WaitReadyAsync(CancellationToken cancellationToken = default)
     {
         string? reason = null;
         try
         {
             while (true)
             {
-                Readiness readiness = await JudgeReadinessAsync(_services.RequestTimeout, cancellation).ConfigureAwait(false);
+                Readiness readiness = await JudgeReadinessAsync(_services.RequestTimeout, cancellationToken).ConfigureAwait(false);
                 if (readiness.IsReady) return readiness.Leader;
                 if (IsStopping) throw new NotReadyException(NodeCondition.Stopped);
                 reason = readiness.Reason;
-                await Task.Delay(ReadinessPause, cancellation).ConfigureAwait(false);
+                await Task.Delay(ReadinessPause, cancellationToken).ConfigureAwait(false);
             }
         }
-        catch (OperationCanceledException cancelled) when (cancellation.IsCancellationRequested)
+        catch (OperationCanceledException cancelled) when (cancellationToken.IsCancellationRequested)
         {
-            throw new OperationCanceledException($"Node {NodeId} was not ready in time. {_condition.WhyNotReady ?? reason ?? Behind()}", cancelled, cancellation);
+            throw new OperationCanceledException($"Node {NodeId} was not ready in time. {_condition.WhyNotReady ?? reason ?? Behind()}", cancelled, cancellationToken);
         }
     }
 
-    private async Task<Readiness> JudgeReadinessAsync(TimeSpan patience, CancellationToken cancellation)
+    private async Task<Readiness> JudgeReadinessAsync(TimeSpan patience, CancellationToken cancellationToken)
     {
-        cancellation.ThrowIfCancellationRequested();
+        cancellationToken.ThrowIfCancellationRequested();
         if (IsStopping) return new Readiness(null, NodeCondition.Stopped);
         if (_condition.WhyNotReady is { } known) return new Readiness(null, known);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(patience);
         try
         {
             await _client.CatchUpAsync(limit.Token).ConfigureAwait(false);
             return Leader is { } leader ? new Readiness(leader, null) : new Readiness(null, _condition.WhyNotReady ?? Behind());
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             return new Readiness(null, _condition.WhyNotReady ?? Behind());
         }

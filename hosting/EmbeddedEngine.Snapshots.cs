@@ -1,7 +1,11 @@
 using System.Buffers;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Engine;
 using DEngine.Protocol.Messages;
+using DEngine.StateMachines;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine;
@@ -15,16 +19,16 @@ public sealed partial class EmbeddedEngine
     /// <param name="destination">Stays the caller's. What has come there is whole only when this has returned.</param>
     /// <param name="consistency">What it may rely on. <see cref="ReadConsistency.Eventual"/>: what this node has applied, also where no leader can be elected
     /// any more.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellationToken">Gives up.</param>
     /// <returns>Index of the last entry whose effect is in it.</returns>
     /// <exception cref="NoLeaderException">No leader could confirm what is up to date.</exception>
     /// <exception cref="NotReadyException">The node is stopping or has stopped, its state is in doubt, or it has applied nothing.</exception>
     public async Task<long> WriteSnapshotAsync(
-        Stream destination, ReadConsistency consistency = ReadConsistency.Linearizable, CancellationToken cancellation = default)
+        Stream destination, ReadConsistency consistency = ReadConsistency.Linearizable, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(destination);
-        await _client.ConfirmAsync(consistency, cancellation).ConfigureAwait(false);
-        using SnapshotCapture capture = await AskLoopAsync(static loop => loop.CallAsync(static (node, _) => node.Capture()), cancellation)
+        await _client.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
+        using SnapshotCapture capture = await AskLoopAsync(static loop => loop.CallAsync(static (node, _) => node.Capture()), cancellationToken)
             .ConfigureAwait(false);
         if (capture.Last.Index == 0)
         {
@@ -39,16 +43,59 @@ public sealed partial class EmbeddedEngine
         encoder.Begin(output);
         while (WriteNext(capture, piece, encoder, output))
         {
-            await destination.WriteAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
+            await destination.WriteAsync(output.WrittenMemory, cancellationToken).ConfigureAwait(false);
             output.ResetWrittenCount();
             piece.ResetWrittenCount();
         }
 
         encoder.End(output);
-        await destination.WriteAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
-        await destination.FlushAsync(cancellation).ConfigureAwait(false);
+        await destination.WriteAsync(output.WrittenMemory, cancellationToken).ConfigureAwait(false);
+        await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
         return capture.Last.Index;
     }
+
+    /// <summary>Makes the data directory of one node of a new cluster from a backup. Do it for each node, with the same backup, before they start.</summary>
+    /// <param name="backup">Read to its end; stays the caller's. A copy is kept beside the directory meanwhile.</param>
+    /// <param name="directory">db_root_dir and the node's id, such as db/1. Empty or absent.</param>
+    /// <param name="services">With the state machines that the backup holds.</param>
+    /// <param name="cancellationToken">Gives up while the stream is read.</param>
+    /// <returns>Index of the last entry whose effect is in it.</returns>
+    /// <exception cref="InvalidDataException">The backup is damaged, or holds a state machine that is not given. Nothing was restored.</exception>
+    /// <exception cref="IOException">The directory is not empty, or cannot be written.</exception>
+    public static async Task<long> RestoreSnapshotAsync(
+        Stream backup, string directory, EngineServices? services = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(backup);
+        directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        Directory.CreateDirectory(Path.GetDirectoryName(directory)!);
+        var temporary = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Options = FileOptions.DeleteOnClose };
+        if (!OperatingSystem.IsWindows()) temporary.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        using var copy = new FileStream($"{directory}.restore-{Path.GetRandomFileName()}", temporary);
+        var verifier = new SnapshotVerifier();
+        byte[] buffer = new byte[128 << 10];
+        while (await backup.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and var count)
+        {
+            verifier.Add(buffer.AsSpan(0, count));
+            await copy.WriteAsync(buffer.AsMemory(0, count), cancellationToken).ConfigureAwait(false);
+        }
+
+        verifier.Complete();
+        if (!verifier.IsWhole) throw new InvalidDataException($"The backup is damaged, and nothing was restored: {verifier.Damage[0]}");
+        copy.Position = 0;
+        using StateMachineSet machines = new HostedMachines(services).Beside(new KeyValueStore());
+        await Task.Run(() => BackupRestore.Restore(copy, verifier.Id, directory, machines), cancellationToken).ConfigureAwait(false);
+        return verifier.Last.Index;
+    }
+
+    /// <summary>Writes all that the directory of a stopped node holds as a backup, for when a majority is lost. The directory stays as it is.</summary>
+    /// <param name="directory">db_root_dir and the node's id, such as db/1. A copy is kept beside it meanwhile.</param>
+    /// <param name="destination">Written synchronously; stays the caller's.</param>
+    /// <param name="services">With the state machines that the node had.</param>
+    /// <returns>Why writes that this node had acknowledged may be missing; empty: none is.</returns>
+    /// <exception cref="InvalidDataException">The directory holds a state machine that is not given.</exception>
+    /// <exception cref="IOException">A node runs on it, it holds no data, or it cannot be read.</exception>
+    public static Task<string> SaveDirectoryAsync(string directory, Stream destination, EngineServices? services = null) => Task.Run(() =>
+        StoppedDirectory.Read(directory, Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory)), bytes => destination.Write(bytes.Span), services));
 
     private bool WriteNext(SnapshotCapture capture, ArrayBufferWriter<byte> piece, SnapshotEncoder encoder, ArrayBufferWriter<byte> output)
     {

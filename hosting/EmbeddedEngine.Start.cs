@@ -32,14 +32,14 @@ public sealed partial class EmbeddedEngine
         _services = services;
         _storage = storage;
         _log = loggers.CreateLogger(EngineLog.EngineCategory);
-        _leaders = new LeaderBoard(AddressOf);
+        _board = new ClusterBoard(AddressOf);
         Metrics = new EngineMetrics(NodeId);
 
         TransportOptions transport = EngineSettings.ToTransport(options);
         HandshakeIdentity identity = EngineSettings.ToIdentity(options, transport);
         Membership listed = EngineSettings.ToInitialMembers(options);
         _membersLog = new MembersLog(identity.Node, storage.Life.Directory, listed, storage.Recovery.Members, loggers);
-        var observer = _observer = new EngineObserver(NodeId, loggers, _leaders, Metrics, _membersLog, DataDirectory);
+        var observer = _observer = new EngineObserver(NodeId, loggers, _board, Metrics, _membersLog, DataDirectory);
         _network = new PeerNetwork(identity, transport, observer, OnFatal, (peer, said) => _loop!.PostGreeting(peer, said));
         NodeStart start = storage.Recovery.Begin(identity.Node, listed, EngineSettings.ToNode(options), storage.StateMachine, storage.Life.Stamp);
         var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, Metrics.RecordSync, OnScrubbed, SetDirectory);
@@ -47,11 +47,14 @@ public sealed partial class EmbeddedEngine
 
         var requests = new KeyValueRequests(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes);
         _condition = new NodeCondition(NodeId, _loop.Counters, Metrics, () => Leader, RefusalByPeer, () => _observer.MissingMembers);
-        _client = new EngineClient(_loop, storage.Reader, requests, _clock, services.RequestTimeout, ConsistencyOf, () => Leader, _condition, Metrics);
+        _client = new EngineClient(_loop, storage.Reader, requests, _clock, services.RequestTimeout, ConsistencyOf, () => Leader, _condition, Metrics)
+        {
+            HasStore = options.Storage.StateMachine != StateMachineKind.None,
+        };
         _port = new TcpPort(listener, new TcpPortServices
         {
             Identity = identity with { ConnectedAs = _network.ConnectedAs },
-            Clients = new ClientServices(_loop, storage.Reader, requests.MayPropose, asked => ConsistencyOf(asked)),
+            Clients = new ClientServices(_loop, storage.Reader, requests.MayPropose, asked => ConsistencyOf(asked)) { Members = _board.ForClients },
             Observer = observer,
             OnFatal = OnFatal,
             OnPeerSeen = _network.OnPeerSeen,
@@ -63,33 +66,34 @@ public sealed partial class EmbeddedEngine
 
     /// <summary>Starts a node as a file, overridden by environment variables (DENGINE__CLUSTER__NODE_ID=2), says.</summary>
     /// <param name="configPath">A file, a file without its .toml, or a directory with one .toml file in it.</param>
-    /// <param name="cancellation">Gives up before the node is started.</param>
+    /// <param name="cancellationToken">Gives up before the node is started.</param>
     /// <exception cref="ConfigurationException">Anything is wrong with it; all of it is listed.</exception>
     /// <exception cref="IOException">The data directory is in use by another process, damaged, or cannot be read.</exception>
-    public static Task<EmbeddedEngine> StartAsync(string configPath, CancellationToken cancellation = default) => StartAsync(configPath, null, cancellation);
+    public static Task<EmbeddedEngine> StartAsync(string configPath, CancellationToken cancellationToken = default) =>
+        StartAsync(configPath, null, cancellationToken);
 
     /// <inheritdoc cref="StartAsync(string, CancellationToken)"/>
     /// <param name="configPath">A file, a file without its .toml, or a directory with one .toml file in it.</param>
     /// <param name="services">What the application gives beside.</param>
-    /// <param name="cancellation">Gives up before the node is started.</param>
-    public static Task<EmbeddedEngine> StartAsync(string configPath, EngineServices? services, CancellationToken cancellation = default) =>
-        StartAsync(Load(configPath), services, cancellation);
+    /// <param name="cancellationToken">Gives up before the node is started.</param>
+    public static Task<EmbeddedEngine> StartAsync(string configPath, EngineServices? services, CancellationToken cancellationToken = default) =>
+        StartAsync(Load(configPath), services, cancellationToken);
 
     /// <summary>Starts a node as options say. They must not change any more.</summary>
     /// <inheritdoc cref="StartAsync(string, EngineServices, CancellationToken)"/>
-    public static Task<EmbeddedEngine> StartAsync(DEngineOptions options, EngineServices? services = null, CancellationToken cancellation = default) =>
-        StartAsync(ConfigurationLoader.Check(options), services, cancellation);
+    public static Task<EmbeddedEngine> StartAsync(DEngineOptions options, EngineServices? services = null, CancellationToken cancellationToken = default) =>
+        StartAsync(ConfigurationLoader.Check(options), services, cancellationToken);
 
     /// <summary>Starts a node from a configuration that was loaded before; its notices are logged.</summary>
     /// <inheritdoc cref="StartAsync(string, EngineServices, CancellationToken)"/>
     public static async Task<EmbeddedEngine> StartAsync(
-        ConfigurationResult configuration, EngineServices? services = null, CancellationToken cancellation = default)
+        ConfigurationResult configuration, EngineServices? services = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         if (configuration.Options is not { } options) throw new ConfigurationException(configuration.Mistakes);
         services ??= new EngineServices();
-        cancellation.ThrowIfCancellationRequested();
-        Socket listener = await ListenAsync(options, cancellation).ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        Socket listener = await ListenAsync(options, cancellationToken).ConfigureAwait(false);
         EngineStorage? storage = null;
         EmbeddedEngine engine;
         try
@@ -97,7 +101,7 @@ public sealed partial class EmbeddedEngine
             LostLogNote.ThrowIfIn(EngineStorage.DirectoryOf(options));
 
             // Recovery reads the whole log: not on the caller's thread, which may be one that draws windows.
-            storage = await Task.Run(() => EngineStorage.Open(options, services.MachineRun), cancellation).ConfigureAwait(false);
+            storage = await Task.Run(() => EngineStorage.Open(options, services), cancellationToken).ConfigureAwait(false);
             storage.BeginPromises(EngineSettings.ToNode(options).Raft.ElectionTimeoutMin);
             engine = new EmbeddedEngine(options, services, storage, listener);
         }
@@ -114,7 +118,7 @@ public sealed partial class EmbeddedEngine
 
     internal static ConfigurationResult Load(string configPath) => ConfigurationLoader.Load(configPath, EnvironmentVariables(), []);
 
-    private static async Task<Socket> ListenAsync(DEngineOptions options, CancellationToken cancellation)
+    private static async Task<Socket> ListenAsync(DEngineOptions options, CancellationToken cancellationToken)
     {
         string text = options.Cluster.ListenAddress;
         bool isAddress = NodeAddress.TryParse(text, out NodeAddress address);
@@ -122,7 +126,7 @@ public sealed partial class EmbeddedEngine
         try
         {
             if (!IPAddress.TryParse(address.Host, out IPAddress? ip))
-                ip = (await Dns.GetHostAddressesAsync(address.Host, cancellation).ConfigureAwait(false))[0];
+                ip = (await Dns.GetHostAddressesAsync(address.Host, cancellationToken).ConfigureAwait(false))[0];
             return TcpPort.Listen(new IPEndPoint(ip, address.Port));
         }
         catch (SocketException error)
@@ -212,7 +216,7 @@ public sealed partial class EmbeddedEngine
     {
         EngineLog.Fatal(_log, error, NodeId, error.Message);
         if (Interlocked.Exchange(ref _hasFailed, 1) != 0) return;
-        _leaders.Close();
+        _board.Close();
         if (_services.OnFatal is not { } handler)
         {
             Environment.FailFast($"DEngine node {NodeId} cannot go on: {error.Message}", error);

@@ -1,4 +1,5 @@
 using DEngine.Engine;
+using DEngine.Protocol.Members;
 
 namespace DEngine;
 
@@ -28,11 +29,11 @@ public sealed partial class EmbeddedEngine
     /// It always ends: after a few hundred milliseconds as a rule, after half a minute at most, each part having a limit of its own. If the disk hangs, its
     /// threads are left behind, and the data directory stays locked until the disk answers or the process ends. Nothing is acknowledged any more then.
     /// </remarks>
-    /// <param name="cancellation">Stops the waiting, not the stop.</param>
-    public Task StopAsync(CancellationToken cancellation = default)
+    /// <param name="cancellationToken">Stops the waiting, not the stop.</param>
+    public Task StopAsync(CancellationToken cancellationToken = default)
     {
         lock (_stopGate) _stopping ??= Task.Run(StopOnceAsync, CancellationToken.None);
-        return _stopping.WaitAsync(cancellation);
+        return _stopping.WaitAsync(cancellationToken);
     }
 
     /// <inheritdoc cref="StopAsync"/>
@@ -43,14 +44,23 @@ public sealed partial class EmbeddedEngine
     /// </summary>
     public void Dispose() => StopAsync().GetAwaiter().GetResult();
 
+    /// <summary>Hands leadership over if this node has it, and goes on serving. Waits a second at most; the stop tries again.</summary>
+    internal async Task StepDownAsync(CancellationToken cancellationToken)
+    {
+        if (!IsLeader) return;
+        Task order = OrderAsync(MemberOrder.StepDown(new(NodeId)), cancellationToken);
+        await order.WaitAsync(_services.HandOverTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private async Task StopOnceAsync()
     {
         EngineLog.Stopping(_log, NodeId);
-        _leaders.Close();
+        _board.Close();
         await Task.WhenAny(_dispatching, Task.Delay(_services.HandOverTimeout)).ConfigureAwait(false);
         await EndAsync(StopWatchingDirectoryAsync, PartPatience + RescuePatience).ConfigureAwait(false);
         await EndAsync(_port.StopAcceptingAsync, PartPatience).ConfigureAwait(false);
         await EndAsync(_loop.StopAsync, _services.HandOverTimeout + LoopPatience).ConfigureAwait(false);
+        _storage.Machines.EndEvents();
         await EndAsync(() => _port.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);
         await EndAsync(() => _network.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);
         Task closing = EndAsync(CloseStorageAsync, Timeout.InfiniteTimeSpan);

@@ -12,27 +12,27 @@ public sealed partial class EmbeddedEngine
     /// Ends an update of the cluster: once every member runs the new version, the log may hold what is new in it. Until then the nodes can be updated one by
     /// one, and go back to the version before. Older versions cannot join or start with this data afterwards. May be repeated.
     /// </summary>
-    /// <param name="cancellation">Stops the waiting.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
     /// <returns>The feature level of the cluster, which is the newest that every member knows. Example: 0.1.</returns>
     /// <exception cref="InvalidRequestException">This node does not lead, or a member is silent.</exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     /// <exception cref="UnknownOutcomeException">It is not committed in time, <see cref="EngineServices.RequestTimeout"/>. Ask again.</exception>
-    public async Task<string> UpgradeAsync(CancellationToken cancellation = default)
+    public async Task<string> UpgradeAsync(CancellationToken cancellationToken = default)
     {
         TimeSpan deadline = _clock.Now + _services.RequestTimeout;
         while (true)
         {
-            (MembershipStatus status, FeatureLevel level) = await RaiseFeatureLevelAsync(cancellation).ConfigureAwait(false);
+            (MembershipStatus status, FeatureLevel level) = await RaiseFeatureLevelAsync(cancellationToken).ConfigureAwait(false);
             if (status == MembershipStatus.Unchanged) return level.ToString();
             if (status == MembershipStatus.NotLeader)
                 throw new InvalidRequestException(string.Create(CultureInfo.InvariantCulture, $"Node {NodeId} does not lead the cluster. Ask the leader."));
             if (status == MembershipStatus.NotCaughtUp)
                 throw new InvalidRequestException("A member is silent, so the version that it will run is not known. Start it with the new version, and ask again.");
             if (_clock.Now >= deadline) throw new UnknownOutcomeException("The new feature level is not committed in time. Ask again.");
-            await Task.Delay(UpgradePause, cancellation).ConfigureAwait(false);
+            await Task.Delay(UpgradePause, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private Task<(MembershipStatus Status, FeatureLevel Level)> RaiseFeatureLevelAsync(CancellationToken cancellation) =>
-        AskLoopAsync(static loop => loop.CallAsync(static (node, now) => (node.Raft.RaiseFeatureLevel(now, out FeatureLevel level), level)), cancellation);
+    private Task<(MembershipStatus Status, FeatureLevel Level)> RaiseFeatureLevelAsync(CancellationToken cancellationToken) =>
+        AskLoopAsync(static loop => loop.CallAsync(static (node, now) => (node.Raft.RaiseFeatureLevel(now, out FeatureLevel level), level)), cancellationToken);
 }

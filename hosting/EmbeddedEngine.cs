@@ -5,12 +5,14 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.Recovery;
 using DEngine.Core.Replication;
+using DEngine.Core.StateMachine;
 using DEngine.Engine;
 using DEngine.Network;
 using DEngine.Network.Peers;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Runtime.EventLoop;
+using DEngine.StateMachines;
 using DEngine.Threads;
 using Microsoft.Extensions.Logging;
 
@@ -26,7 +28,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     private readonly EngineServices _services;
     private readonly ILogger _log;
     private readonly MonotonicClock _clock = new();
-    private readonly LeaderBoard _leaders;
+    private readonly ClusterBoard _board;
     private readonly EngineObserver _observer;
     private readonly MembersLog _membersLog;
     private readonly EngineClient _client;
@@ -54,7 +56,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     public IKeyValueClient Client => _client;
 
     /// <summary>The leader as this node knows it, or null.</summary>
-    public LeaderInfo? Leader => _leaders.Current.Leader;
+    public LeaderInfo? Leader => _board.Current.Leader;
 
     /// <summary>Whether this node leads, as far as it knows. False as soon as it stops or fails.</summary>
     public bool IsLeader => Leader?.NodeId == NodeId;
@@ -68,28 +70,39 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <summary>
     /// The leader now, then every change of it. A watcher that does not keep up misses older changes, never the newest. Ends when the node stops.
     /// </summary>
-    public IAsyncEnumerable<LeaderChange> WatchLeaderAsync(CancellationToken cancellation = default) => _leaders.WatchAsync(cancellation);
+    public IAsyncEnumerable<LeaderChange> LeaderChanges => _board.Leaders;
+
+    /// <summary>The committed members in order of id, as soon as this node knows any, then after every change. Else as <see cref="LeaderChanges"/>.</summary>
+    public IAsyncEnumerable<IReadOnlyList<MemberDescription>> MembershipChanges => _board.Members;
+
+    /// <summary>One of <see cref="EngineServices.StateMachines"/>, through this node.</summary>
+    /// <param name="name">Null: the only one of that type.</param>
+    /// <exception cref="InvalidOperationException">There is no such state machine, or more than one.</exception>
+    public IReplicated<TMachine> StateMachine<TMachine>(string? name = null)
+        where TMachine : class, IStateMachine =>
+        new Replicated<TMachine>(_storage.Machines.Find<TMachine>(name), _client, _options.Limits.MaxValueBytes);
 
     /// <summary>The node and its cluster as it sees them now.</summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
-    public Task<EngineStatus> GetStatusAsync(CancellationToken cancellation = default) => AskLoopAsync(loop => loop.CallAsync(CreateStatus), cancellation);
+    public Task<EngineStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
+        AskLoopAsync(loop => loop.CallAsync(CreateStatus), cancellationToken);
 
     /// <summary>
     /// An operator's order for when a majority of the voters lacks what it acknowledged and not all of them can be brought back: this node goes on with what
     /// there is, and acknowledged writes may be lost. Give it to a majority of the voters, the one with the longest log among them.
     /// </summary>
     /// <param name="giveUp">Nodes with longer logs that are gone for good. Without their numbers here such logs are not given up.</param>
-    /// <param name="cancellation">Stops the waiting.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="InvalidRequestException">
     /// Nothing has happened: this node is not recovering, does not count (<see cref="EngineStatus.Standing"/>), or a longer log would be given up.
     /// </exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
-    public async Task<LossAcceptance> AcceptLossAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellation = default)
+    public async Task<LossAcceptance> AcceptLossAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default)
     {
         NodeId[] givenUp = [.. (giveUp ?? []).Select(node => new NodeId(node))];
         (LossAnswer answer, long last, long readable) = await AskLoopAsync(
             loop => loop.CallAsync((node, now) => (node.AcceptLoss(now, givenUp), node.Raft.Log.LastIndex, node.ReadableIndex)),
-            cancellation).ConfigureAwait(false);
+            cancellationToken).ConfigureAwait(false);
         return answer.Outcome switch
         {
             LossOutcome.Accepted => new LossAcceptance
@@ -106,13 +119,22 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
         };
     }
 
+    /// <summary>The term of this node's tenure, and how much longer it lasts at least; null: it has none.</summary>
+    internal async Task<(long Term, TimeSpan Left)?> GetTenureAsync(CancellationToken cancellationToken)
+    {
+        if (!IsLeader) return null;
+        (long term, TimeSpan? until) = await AskLoopAsync(
+            static loop => loop.CallAsync(static (node, now) => (node.Raft.Term, node.Raft.TenureUntil(now))), cancellationToken).ConfigureAwait(false);
+        return until - _clock.Now is { Ticks: > 0 } left ? (term, left) : null;
+    }
+
     /// <summary>Waits for what the loop answers.</summary>
     /// <exception cref="NotReadyException">It has ended.</exception>
-    private async Task<TResult> AskLoopAsync<TResult>(Func<NodeLoop, Task<TResult>> ask, CancellationToken cancellation)
+    private async Task<TResult> AskLoopAsync<TResult>(Func<NodeLoop, Task<TResult>> ask, CancellationToken cancellationToken)
     {
         try
         {
-            return await ask(_loop).WaitAsync(cancellation).ConfigureAwait(false);
+            return await ask(_loop).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
@@ -122,7 +144,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
 
     private async Task DispatchLeaderChangesAsync()
     {
-        await foreach (LeaderChange change in _leaders.WatchAsync(CancellationToken.None).ConfigureAwait(false))
+        await foreach (LeaderChange change in LeaderChanges.ConfigureAwait(false))
         {
             try
             {
@@ -147,7 +169,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
             {
                 Role.Leader => "leader",
                 Role.Candidate or Role.PreCandidate => "candidate",
-                Role.Follower => "follower",
+                Role.Follower => raft.IsWitness ? "witness" : "follower",
                 _ => throw new InvariantViolationException($"unknown role {raft.Role}"),
             },
             Numbers = [.. NodeNumber.All.ToArray().Select(number => number.Of(node))],
@@ -192,7 +214,8 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
         {
             Id = id.Value,
             Address = member.Address ?? AddressOf(id),
-            Role = id == raft.Leader ? "leader" : !isHeard ? "unknown" : member.Role == MembershipRole.Learner ? "learner" : "follower",
+            Role = id == raft.Leader ? "leader" : !isHeard ? "unknown" : member.IsWitness ? "witness"
+                : member.Role == MembershipRole.Learner ? "learner" : "follower",
             Status = progress is { IsReplaced: true } ? "replaced" : raft.Membership.IsInitial && !member.IsVoter ? "not_joined" : StatusOf(member),
             MatchIndex = match,
             Lag = raft.IsLeader && match is { } known ? raft.Log.LastIndex - known : null,

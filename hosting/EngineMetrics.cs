@@ -80,6 +80,8 @@ public sealed class EngineMetrics : IDisposable
     /// <summary>Highest applied index.</summary>
     public long AppliedIndex => Of(NodeNumber.AppliedIndex);
 
+    internal bool IsWitness => Of(NodeNumber.Witness) != 0;
+
     /// <summary>Last index of the log.</summary>
     public long LastIndex => Of(NodeNumber.LastIndex);
 

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using DEngine.Core.StateMachine;
 using Microsoft.Extensions.Logging;
 
 namespace DEngine;
@@ -6,6 +7,12 @@ namespace DEngine;
 /// <summary>What the host application gives an engine beside its options.</summary>
 public sealed record EngineServices
 {
+    /// <summary>
+    /// The application's state machines by name: 1 to 64 letters, digits, '_', '-' and '.'. The names are in the log, so they are the same on every node, and
+    /// for good. Each function makes a new, empty one, which the engine disposes of. See docs/state-machines.md.
+    /// </summary>
+    public IDictionary<string, Func<IStateMachine>> StateMachines { get; init; } = new Dictionary<string, Func<IStateMachine>>();
+
     /// <summary>Where the engine logs; null: nowhere.</summary>
     public ILoggerFactory? LoggerFactory { get; init; }
 

@@ -16,7 +16,7 @@ public sealed record EngineStatus
     /// <summary>This node.</summary>
     public required uint NodeId { get; init; }
 
-    /// <summary>"leader", "follower" or "candidate".</summary>
+    /// <summary>"leader", "follower", "candidate" or "witness".</summary>
     public required string Role { get; init; }
 
     /// <summary>Its term.</summary>
@@ -92,7 +92,7 @@ public sealed record EngineMember
     /// <summary>Where it is reached, HOST:PORT.</summary>
     public required string Address { get; init; }
 
-    /// <summary>"leader", "follower" or "learner"; "unknown" when this node has not heard from it lately.</summary>
+    /// <summary>"leader", "follower", "learner" or "witness"; "unknown" when this node has not heard from it lately.</summary>
     public required string Role { get; init; }
 
     /// <summary>

@@ -56,11 +56,11 @@ internal sealed class ClusterCommand(TimeSpan duration)
         stop.Cancel();
     }
 
-    private async Task LoadServersAsync(string executable, CancellationToken cancellation)
+    private async Task LoadServersAsync(string executable, CancellationToken cancellationToken)
     {
         Console.WriteLine($"Three servers, DiskFirst, values of {Sizes.Payload} bytes.");
         Console.WriteLine($"Each scenario: {duration.TotalSeconds:0.#} s after {WarmUp.TotalSeconds:0} s of warm-up.");
-        using ServerCluster cluster = await ServerCluster.StartAsync(executable, cancellation);
+        using ServerCluster cluster = await ServerCluster.StartAsync(executable, cancellationToken);
         IReadOnlyList<string> endpoints = cluster.Endpoints;
         var clients = new List<DEngineClient>();
         try
@@ -70,8 +70,8 @@ internal sealed class ClusterCommand(TimeSpan duration)
             using var http = new HttpTarget(endpoints);
             var generator = new LoadGenerator(WarmUp, duration, cluster.ProcessorTimes);
             ResultTable.WriteHeader("leader", "follower", "follower");
-            await RunAllAsync(generator, "native", native.Put, native.Get, cancellation);
-            await RunAllAsync(generator, "HTTP", http.Put, http.Get, cancellation);
+            await RunAllAsync(generator, "native", native.Put, native.Get, cancellationToken);
+            await RunAllAsync(generator, "HTTP", http.Put, http.Get, cancellationToken);
         }
         finally
         {
@@ -79,19 +79,19 @@ internal sealed class ClusterCommand(TimeSpan duration)
         }
     }
 
-    private async Task LoadEmbeddedAsync(CancellationToken cancellation)
+    private async Task LoadEmbeddedAsync(CancellationToken cancellationToken)
     {
-        await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync(cancellation);
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync(cancellationToken);
         var target = new KeyValueTarget(cluster.Clients);
         var generator = new LoadGenerator(WarmUp, duration, static () => [Environment.CpuUsage.TotalTime]);
         Console.WriteLine();
         Console.WriteLine("Three engines embedded in the one process that makes the load, so its processor time is that of all four.");
         ResultTable.WriteHeader("one process");
-        await RunAllAsync(generator, "embedded", target.Put, target.Get, cancellation);
+        await RunAllAsync(generator, "embedded", target.Put, target.Get, cancellationToken);
     }
 
     private static async Task RunAllAsync(
-        LoadGenerator generator, string how, Func<int, Request> put, Func<int, Request> get, CancellationToken cancellation)
+        LoadGenerator generator, string how, Func<int, Request> put, Func<int, Request> get, CancellationToken cancellationToken)
     {
         Scenario[] scenarios =
         [
@@ -103,7 +103,7 @@ internal sealed class ClusterCommand(TimeSpan duration)
         foreach (Scenario scenario in scenarios)
         {
             ResultTable.WriteName(scenario.Name);
-            ResultTable.WriteRest(await generator.RunAsync(scenario, cancellation));
+            ResultTable.WriteRest(await generator.RunAsync(scenario, cancellationToken));
         }
     }
 }

@@ -17,14 +17,14 @@ internal sealed class EmbeddedCluster : IAsyncDisposable
     /// <summary>Of each engine, the leader's first.</summary>
     public IReadOnlyList<IKeyValueClient> Clients => [.. _engines.OrderByDescending(engine => engine.IsLeader).Select(engine => engine.Client)];
 
-    public static async Task<EmbeddedCluster> StartAsync(CancellationToken cancellation)
+    public static async Task<EmbeddedCluster> StartAsync(CancellationToken cancellationToken)
     {
         var cluster = new EmbeddedCluster();
         try
         {
             int[] ports = FreePorts.Take(Nodes);
-            for (int i = 0; i < Nodes; i++) cluster._engines.Add(await EmbeddedEngine.StartAsync(cluster.OptionsOf(i, ports), null, cancellation));
-            foreach (EmbeddedEngine engine in cluster._engines) await engine.WaitReadyAsync(cancellation);
+            for (int i = 0; i < Nodes; i++) cluster._engines.Add(await EmbeddedEngine.StartAsync(cluster.OptionsOf(i, ports), null, cancellationToken));
+            foreach (EmbeddedEngine engine in cluster._engines) await engine.WaitReadyAsync(cancellationToken);
             return cluster;
         }
         catch

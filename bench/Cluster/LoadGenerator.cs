@@ -9,19 +9,19 @@ internal sealed class LoadGenerator(TimeSpan warmUp, TimeSpan duration, Func<IRe
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(10);
 
-    public async Task<LoadResult> RunAsync(Scenario scenario, CancellationToken cancellation)
+    public async Task<LoadResult> RunAsync(Scenario scenario, CancellationToken cancellationToken)
     {
         long from = Stopwatch.GetTimestamp() + (long)(warmUp.TotalSeconds * Stopwatch.Frequency);
         long until = from + (long)(duration.TotalSeconds * Stopwatch.Frequency);
         Task<(LongHistogram Latencies, long Failed)>[] workers =
         [
             .. Enumerable.Range(0, scenario.Workers)
-                .Select(worker => Task.Run(() => WorkAsync(scenario.RequestOf(worker), worker, from, until, cancellation), cancellation)),
+                .Select(worker => Task.Run(() => WorkAsync(scenario.RequestOf(worker), worker, from, until, cancellationToken), cancellationToken)),
         ];
-        await Task.Delay(warmUp, cancellation);
+        await Task.Delay(warmUp, cancellationToken);
         IReadOnlyList<TimeSpan> before = processorTimes();
         long begun = Stopwatch.GetTimestamp();
-        await Task.Delay(duration, cancellation);
+        await Task.Delay(duration, cancellationToken);
         IReadOnlyList<TimeSpan> after = processorTimes();
         TimeSpan measured = Stopwatch.GetElapsedTime(begun);
 
@@ -39,14 +39,14 @@ internal sealed class LoadGenerator(TimeSpan warmUp, TimeSpan duration, Func<IRe
     }
 
     private static async Task<(LongHistogram Latencies, long Failed)> WorkAsync(
-        Request request, int worker, long from, long until, CancellationToken cancellation)
+        Request request, int worker, long from, long until, CancellationToken cancellationToken)
     {
         var latencies = LatencyHistograms.Create();
         long failed = 0;
         var keys = new Random(worker);
         for (long begun = Stopwatch.GetTimestamp(); begun < until; begun = Stopwatch.GetTimestamp())
         {
-            cancellation.ThrowIfCancellationRequested();
+            cancellationToken.ThrowIfCancellationRequested();
             try
             {
                 await request(keys.Next(Sizes.Keys));
@@ -54,7 +54,7 @@ internal sealed class LoadGenerator(TimeSpan warmUp, TimeSpan duration, Func<IRe
             catch (Exception error) when (error is DEngineException or HttpRequestException)
             {
                 failed++;
-                await Task.Delay(PauseAfterFailure, cancellation);
+                await Task.Delay(PauseAfterFailure, cancellationToken);
                 continue;
             }
 

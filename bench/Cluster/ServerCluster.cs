@@ -19,13 +19,13 @@ internal sealed class ServerCluster : IDisposable
     /// <summary>A follower, the same at every call; the last of <see cref="Endpoints"/>.</summary>
     public ServerProcess LastFollower => _servers[^1];
 
-    public static async Task<ServerCluster> StartAsync(string executable, CancellationToken cancellation)
+    public static async Task<ServerCluster> StartAsync(string executable, CancellationToken cancellationToken)
     {
         var cluster = new ServerCluster();
         try
         {
             cluster.StartServers(executable);
-            await cluster.PutLeaderFirstAsync(cancellation);
+            await cluster.PutLeaderFirstAsync(cancellationToken);
             return cluster;
         }
         catch
@@ -64,10 +64,10 @@ internal sealed class ServerCluster : IDisposable
         }
     }
 
-    private async Task PutLeaderFirstAsync(CancellationToken cancellation)
+    private async Task PutLeaderFirstAsync(CancellationToken cancellationToken)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(2) };
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(StartPatience);
         while (true)
         {
@@ -84,14 +84,14 @@ internal sealed class ServerCluster : IDisposable
         }
     }
 
-    private static async Task<bool> LeadsAsync(HttpClient http, string endpoint, CancellationToken cancellation)
+    private static async Task<bool> LeadsAsync(HttpClient http, string endpoint, CancellationToken cancellationToken)
     {
         try
         {
-            using HttpResponseMessage response = await http.GetAsync(new Uri($"http://{endpoint}/primary"), cancellation);
+            using HttpResponseMessage response = await http.GetAsync(new Uri($"http://{endpoint}/primary"), cancellationToken);
             return response.IsSuccessStatusCode;
         }
-        catch (Exception error) when (error is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
+        catch (Exception error) when (error is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
         {
             return false;
         }

@@ -14,11 +14,11 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
     private const int Connections = 6;
     private static readonly TimeSpan CatchUpPatience = TimeSpan.FromMinutes(1);
 
-    public async Task RunAsync(string executable, CancellationToken cancellation)
+    public async Task RunAsync(string executable, CancellationToken cancellationToken)
     {
         Console.WriteLine();
         Console.WriteLine("A follower that stands still. Writers are connected to the leader and to the other follower.");
-        using ServerCluster cluster = await ServerCluster.StartAsync(executable, cancellation);
+        using ServerCluster cluster = await ServerCluster.StartAsync(executable, cancellationToken);
         var clients = new List<DEngineClient>();
         try
         {
@@ -27,13 +27,13 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
             var generator = new LoadGenerator(warmUp, duration, cluster.ProcessorTimes);
 
             // Nothing but compiled code on all three nodes is compared.
-            await generator.RunAsync(new Scenario("warm-up", Writers, target.Put), cancellation);
+            await generator.RunAsync(new Scenario("warm-up", Writers, target.Put), cancellationToken);
             ResultTable.WriteHeader("leader", "follower", "stopped one");
-            double before = await MeasureAsync(generator, "all up", target, cancellation);
+            double before = await MeasureAsync(generator, "all up", target, cancellationToken);
             cluster.LastFollower.Pause();
-            double stopped = await MeasureAsync(generator, "one follower stopped", target, cancellation);
-            long missed = await CatchUpAsync(cluster, stopped / before, cancellation);
-            await MeasureAsync(generator, "all up again", target, cancellation);
+            double stopped = await MeasureAsync(generator, "one follower stopped", target, cancellationToken);
+            long missed = await CatchUpAsync(cluster, stopped / before, cancellationToken);
+            await MeasureAsync(generator, "all up again", target, cancellationToken);
             if (missed == 0) throw new InvalidOperationException("The follower missed nothing, so it was not stopped.");
         }
         finally
@@ -42,29 +42,29 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
         }
     }
 
-    private static async Task<double> MeasureAsync(LoadGenerator generator, string when, KeyValueTarget target, CancellationToken cancellation)
+    private static async Task<double> MeasureAsync(LoadGenerator generator, string when, KeyValueTarget target, CancellationToken cancellationToken)
     {
         string name = $"put, {Writers} writers, {when}";
-        LoadResult result = await generator.RunAsync(new Scenario(name, Writers, target.Put), cancellation);
+        LoadResult result = await generator.RunAsync(new Scenario(name, Writers, target.Put), cancellationToken);
         ResultTable.WriteName(name);
         ResultTable.WriteRest(result);
         return result.PerSecond;
     }
 
     /// <summary>How many entries the follower had missed.</summary>
-    private static async Task<long> CatchUpAsync(ServerCluster cluster, double ratio, CancellationToken cancellation)
+    private static async Task<long> CatchUpAsync(ServerCluster cluster, double ratio, CancellationToken cancellationToken)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = CatchUpPatience };
-        long committed = await IndexAsync(http, cluster.Endpoints[0], "commit_index", cancellation);
+        long committed = await IndexAsync(http, cluster.Endpoints[0], "commit_index", cancellationToken);
         long begun = Stopwatch.GetTimestamp();
         cluster.LastFollower.Continue();
-        long first = await IndexAsync(http, cluster.LastFollower.Endpoint, "applied_index", cancellation);
+        long first = await IndexAsync(http, cluster.LastFollower.Endpoint, "applied_index", cancellationToken);
         long applied = first;
         while (applied < committed)
         {
             if (Stopwatch.GetElapsedTime(begun) > CatchUpPatience) throw new IOException($"The follower is at {applied} of {committed} entries after a minute.");
-            await Task.Delay(10, cancellation);
-            applied = await IndexAsync(http, cluster.LastFollower.Endpoint, "applied_index", cancellation);
+            await Task.Delay(10, cancellationToken);
+            applied = await IndexAsync(http, cluster.LastFollower.Endpoint, "applied_index", cancellationToken);
         }
 
         TimeSpan took = Stopwatch.GetElapsedTime(begun);
@@ -74,9 +74,9 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
         return committed - first;
     }
 
-    private static async Task<long> IndexAsync(HttpClient http, string endpoint, string name, CancellationToken cancellation)
+    private static async Task<long> IndexAsync(HttpClient http, string endpoint, string name, CancellationToken cancellationToken)
     {
-        using JsonDocument answer = JsonDocument.Parse(await http.GetStringAsync(new Uri($"http://{endpoint}/cluster"), cancellation));
+        using JsonDocument answer = JsonDocument.Parse(await http.GetStringAsync(new Uri($"http://{endpoint}/cluster"), cancellationToken));
         return answer.RootElement.GetProperty(name).GetInt64();
     }
 }

@@ -49,7 +49,7 @@ internal static class StateCommand
             reply.ResetWrittenCount();
             KeyValueCommand put = KeyValueCommand.Put(KeyOf(key, i), value);
             byte[] command = ArrayPool<byte>.Shared.Rent(put.Size);
-            store.Apply(i, command.AsSpan(0, put.Write(command)), reply);
+            store.Apply(new(i), command.AsSpan(0, put.Write(command)), reply);
             ArrayPool<byte>.Shared.Return(command);
             if (i % Run == 0) store.Publish(i);
         }

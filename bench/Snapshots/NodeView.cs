@@ -6,17 +6,17 @@ namespace DEngine.Bench.Snapshots;
 internal sealed record NodeView(long FirstIndex, long CommitIndex, long AppliedIndex, long SnapshotIndex, bool Leads)
 {
     /// <summary>Null: it does not answer.</summary>
-    public static async Task<NodeView?> AskAsync(HttpClient http, string endpoint, CancellationToken cancellation)
+    public static async Task<NodeView?> AskAsync(HttpClient http, string endpoint, CancellationToken cancellationToken)
     {
         try
         {
-            using JsonDocument answer = JsonDocument.Parse(await http.GetStringAsync(new Uri($"http://{endpoint}/cluster"), cancellation));
+            using JsonDocument answer = JsonDocument.Parse(await http.GetStringAsync(new Uri($"http://{endpoint}/cluster"), cancellationToken));
             JsonElement root = answer.RootElement;
             return new NodeView(
                 Number(root, "first_index"), Number(root, "commit_index"), Number(root, "applied_index"), Number(root, "snapshot_index"),
                 root.GetProperty("role").GetString() == "leader");
         }
-        catch (Exception error) when (error is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
+        catch (Exception error) when (error is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
         {
             return null;
         }

@@ -9,18 +9,18 @@ internal sealed class RestartCommand(StatefulCluster cluster, int entries)
     private const int Keys = 100_000, ValueBytes = 100, Writers = 400, Connections = 6;
     private static readonly TimeSpan Watch = TimeSpan.FromMilliseconds(5);
 
-    public static async Task<int> RunAsync(string executable, int entries, CancellationToken cancellation)
+    public static async Task<int> RunAsync(string executable, int entries, CancellationToken cancellationToken)
     {
         var state = new StartingState(executable, Keys, ValueBytes, EntriesBeforeSnapshot: 100_000_000);
-        await using StatefulCluster cluster = await StatefulCluster.StartAsync(state, cancellation);
-        await new RestartCommand(cluster, entries).RunAsync(cancellation);
+        await using StatefulCluster cluster = await StatefulCluster.StartAsync(state, cancellationToken);
+        await new RestartCommand(cluster, entries).RunAsync(cancellationToken);
         return 0;
     }
 
-    private async Task RunAsync(CancellationToken cancellation)
+    private async Task RunAsync(CancellationToken cancellationToken)
     {
-        await FillAsync(cancellation);
-        NodeView leader = await cluster.AskAsync(cluster.LeaderEndpoint, cancellation) ?? throw new IOException("The leader does not answer.");
+        await FillAsync(cancellationToken);
+        NodeView leader = await cluster.AskAsync(cluster.LeaderEndpoint, cancellationToken) ?? throw new IOException("The leader does not answer.");
         cluster.StopLateFollower();
         (long bytes, TimeSpan read) = ReadLog();
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
@@ -28,8 +28,8 @@ internal sealed class RestartCommand(StatefulCluster cluster, int entries)
 
         long begun = Stopwatch.GetTimestamp();
         cluster.StartLateFollower();
-        TimeSpan answers = await UntilAsync(begun, cluster.LateEndpoint, static _ => true, cancellation), work = cluster.LateFollower.ProcessorTime;
-        TimeSpan applied = await UntilAsync(begun, cluster.LateEndpoint, view => view.AppliedIndex >= leader.CommitIndex, cancellation);
+        TimeSpan answers = await UntilAsync(begun, cluster.LateEndpoint, static _ => true, cancellationToken), work = cluster.LateFollower.ProcessorTime;
+        TimeSpan applied = await UntilAsync(begun, cluster.LateEndpoint, view => view.AppliedIndex >= leader.CommitIndex, cancellationToken);
         TimeSpan allWork = cluster.LateFollower.ProcessorTime;
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"a follower, killed and started: answers after {answers.TotalSeconds:0.00} s ({work.TotalSeconds:0.00} s of processor), "
@@ -39,13 +39,13 @@ internal sealed class RestartCommand(StatefulCluster cluster, int entries)
         begun = Stopwatch.GetTimestamp();
         cluster.StartAll();
         await using (DEngineClient client = Connect(cluster.Endpoints, TimeSpan.FromMinutes(2)))
-            await client.PutAsync("restarted"u8.ToArray(), Array.Empty<byte>(), cancellation);
+            await client.PutAsync("restarted"u8.ToArray(), Array.Empty<byte>(), cancellationToken);
         TimeSpan written = Stopwatch.GetElapsedTime(begun);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"all three, killed and started at once: first write acknowledged after {written.TotalSeconds:0.00} s, election included; {written / read:0} times what reading takes"));
     }
 
-    private async Task FillAsync(CancellationToken cancellation)
+    private async Task FillAsync(CancellationToken cancellationToken)
     {
         long begun = Stopwatch.GetTimestamp();
         var clients = new List<DEngineClient>();
@@ -60,9 +60,9 @@ internal sealed class RestartCommand(StatefulCluster cluster, int entries)
                 while (Interlocked.Decrement(ref left) >= 0)
                 {
                     StateFile.NameKey(key, random.Next(Keys));
-                    await clients[writer % Connections].PutAsync(key, value, cancellation);
+                    await clients[writer % Connections].PutAsync(key, value, cancellationToken);
                 }
-            }, cancellation)));
+            }, cancellationToken)));
         }
         finally
         {
@@ -88,12 +88,12 @@ internal sealed class RestartCommand(StatefulCluster cluster, int entries)
         return (bytes, Stopwatch.GetElapsedTime(begun));
     }
 
-    private async Task<TimeSpan> UntilAsync(long begun, string endpoint, Predicate<NodeView> isThere, CancellationToken cancellation)
+    private async Task<TimeSpan> UntilAsync(long begun, string endpoint, Predicate<NodeView> isThere, CancellationToken cancellationToken)
     {
-        while (await cluster.AskAsync(endpoint, cancellation) is not { } view || !isThere(view))
+        while (await cluster.AskAsync(endpoint, cancellationToken) is not { } view || !isThere(view))
         {
             cluster.LateFollower.ThrowIfEnded();
-            await Task.Delay(Watch, cancellation);
+            await Task.Delay(Watch, cancellationToken);
         }
 
         return Stopwatch.GetElapsedTime(begun);

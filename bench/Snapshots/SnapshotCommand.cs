@@ -20,15 +20,15 @@ internal sealed class SnapshotCommand(SnapshotPlan plan)
     private long _savedAt;
 
     /// <summary>0: every bound was kept; 1: one was not.</summary>
-    public static async Task<int> RunAsync(SnapshotPlan plan, CancellationToken cancellation)
+    public static async Task<int> RunAsync(SnapshotPlan plan, CancellationToken cancellationToken)
     {
-        await using StatefulCluster cluster = await StatefulCluster.StartAsync(plan.State, cancellation);
+        await using StatefulCluster cluster = await StatefulCluster.StartAsync(plan.State, cancellationToken);
         var clients = new List<DEngineClient>();
         try
         {
             string[] serving = [.. cluster.ServingEndpoints];
             for (int i = 0; i < Connections; i++) clients.Add(DEngineClient.Connect(serving[i % serving.Length]));
-            return await new SnapshotCommand(plan) { _cluster = cluster, _load = new SteadyLoad(clients, plan) }.RunAsync(cancellation);
+            return await new SnapshotCommand(plan) { _cluster = cluster, _load = new SteadyLoad(clients, plan) }.RunAsync(cancellationToken);
         }
         finally
         {
@@ -36,12 +36,12 @@ internal sealed class SnapshotCommand(SnapshotPlan plan)
         }
     }
 
-    private async Task<int> RunAsync(CancellationToken cancellation)
+    private async Task<int> RunAsync(CancellationToken cancellationToken)
     {
         _cluster.StopLateFollower();
         Console.WriteLine($"a follower killed; {plan.WritesPerSecond:N0} writes a second from here on, whether or not they are answered");
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(Patience);
         Task load = _load.RunAsync(stop.Token), memory = WatchMemoryAsync(stop.Token);
         long sent;
@@ -60,51 +60,51 @@ internal sealed class SnapshotCommand(SnapshotPlan plan)
             await Task.WhenAll(load, memory);
         }
 
-        return await ReportAsync(sent, cancellation);
+        return await ReportAsync(sent, cancellationToken);
     }
 
-    private async Task SaveAsync(CancellationToken cancellation)
+    private async Task SaveAsync(CancellationToken cancellationToken)
     {
-        await Task.Delay(SnapshotPlan.WarmUp, cancellation);
+        await Task.Delay(SnapshotPlan.WarmUp, cancellationToken);
         _load.Enter(Before);
-        NodeView first = await LeaderAsync(cancellation);
-        while (!_cluster.IsLeaderSaving) await Task.Delay(Watch, cancellation);
+        NodeView first = await LeaderAsync(cancellationToken);
+        while (!_cluster.IsLeaderSaving) await Task.Delay(Watch, cancellationToken);
         _load.Enter(Saving);
         long begun = Stopwatch.GetTimestamp();
-        while ((await LeaderAsync(cancellation)).SnapshotIndex == first.SnapshotIndex) await Task.Delay(Watch, cancellation);
+        while ((await LeaderAsync(cancellationToken)).SnapshotIndex == first.SnapshotIndex) await Task.Delay(Watch, cancellationToken);
         _load.Enter(Behind);
         _savedAt = Stopwatch.GetTimestamp();
         Console.WriteLine($"the leader has saved {_cluster.SnapshotBytes >> 20:N0} MiB in {Stopwatch.GetElapsedTime(begun).TotalSeconds:0.0} s");
-        await Task.Delay(plan.Pause, cancellation);
+        await Task.Delay(plan.Pause, cancellationToken);
     }
 
     /// <summary>Bytes that were sent to the follower until it had caught up.</summary>
-    private async Task<long> InstallAsync(CancellationToken cancellation)
+    private async Task<long> InstallAsync(CancellationToken cancellationToken)
     {
         long from = _cluster.LateProxy.BytesSent, size = _cluster.SnapshotBytes;
-        await StartFollowerAsync(cancellation);
+        await StartFollowerAsync(cancellationToken);
         _load.Enter(Sending);
         long begun = Stopwatch.GetTimestamp();
-        NodeView leader = await LeaderAsync(cancellation);
+        NodeView leader = await LeaderAsync(cancellationToken);
 
-        await SentAsync(from + (size / 2), cancellation);
+        await SentAsync(from + (size / 2), cancellationToken);
         _cluster.LateProxy.Cut();
         Console.WriteLine($"half of it sent after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0.0} s: connection cut for a second");
-        await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
+        await Task.Delay(TimeSpan.FromSeconds(1), cancellationToken);
         _cluster.LateProxy.Mend();
 
-        await SentAsync(from + (size * 3 / 4), cancellation);
+        await SentAsync(from + (size * 3 / 4), cancellationToken);
         _cluster.StopLateFollower();
         Console.WriteLine($"three quarters of it sent after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0.0} s: follower killed and started again");
-        await StartFollowerAsync(cancellation);
+        await StartFollowerAsync(cancellationToken);
         _load.Enter(Sending);
-        await SentAsync(from + size, cancellation);
+        await SentAsync(from + size, cancellationToken);
         _load.Enter(Building);
-        while (await _cluster.AskAsync(_cluster.LateEndpoint, cancellation) is not { } view
+        while (await _cluster.AskAsync(_cluster.LateEndpoint, cancellationToken) is not { } view
             || view.SnapshotIndex < leader.SnapshotIndex || view.AppliedIndex < leader.CommitIndex)
         {
             _cluster.LateFollower.ThrowIfEnded();
-            await Task.Delay(Watch, cancellation);
+            await Task.Delay(Watch, cancellationToken);
         }
 
         Console.WriteLine($"installed and caught up after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0.0} s, both interruptions included");
@@ -112,45 +112,45 @@ internal sealed class SnapshotCommand(SnapshotPlan plan)
     }
 
     /// <summary>The node reads its own state back before it listens on its port.</summary>
-    private async Task StartFollowerAsync(CancellationToken cancellation)
+    private async Task StartFollowerAsync(CancellationToken cancellationToken)
     {
         _load.Enter(Starting);
         _cluster.StartLateFollower();
-        while (await _cluster.AskAsync(_cluster.LateEndpoint, cancellation) is null)
+        while (await _cluster.AskAsync(_cluster.LateEndpoint, cancellationToken) is null)
         {
             _cluster.LateFollower.ThrowIfEnded();
-            await Task.Delay(Watch, cancellation);
+            await Task.Delay(Watch, cancellationToken);
         }
     }
 
-    private async Task SentAsync(long bytes, CancellationToken cancellation)
+    private async Task SentAsync(long bytes, CancellationToken cancellationToken)
     {
         while (_cluster.LateProxy.BytesSent < bytes)
         {
-            NodeView? late = await _cluster.AskAsync(_cluster.LateEndpoint, cancellation);
-            NodeView leader = await LeaderAsync(cancellation);
+            NodeView? late = await _cluster.AskAsync(_cluster.LateEndpoint, cancellationToken);
+            NodeView leader = await LeaderAsync(cancellationToken);
             if (late is { } view && view.SnapshotIndex >= leader.SnapshotIndex) throw new InvalidOperationException("The snapshot was there before it could be interrupted: take more --keys.");
-            await Task.Delay(1, cancellation);
+            await Task.Delay(1, cancellationToken);
         }
     }
 
-    private async Task<NodeView> LeaderAsync(CancellationToken cancellation)
+    private async Task<NodeView> LeaderAsync(CancellationToken cancellationToken)
     {
         _cluster.Leader.ThrowIfEnded();
-        NodeView view = await _cluster.AskAsync(_cluster.LeaderEndpoint, cancellation) ?? throw new IOException("The leader does not answer.");
+        NodeView view = await _cluster.AskAsync(_cluster.LeaderEndpoint, cancellationToken) ?? throw new IOException("The leader does not answer.");
         return view.Leads ? view : throw new InvalidOperationException("Another node leads by now: the numbers would not say what they are to say.");
     }
 
-    private async Task WatchMemoryAsync(CancellationToken cancellation)
+    private async Task WatchMemoryAsync(CancellationToken cancellationToken)
     {
-        while (!cancellation.IsCancellationRequested)
+        while (!cancellationToken.IsCancellationRequested)
         {
             _load.AddMemory(_cluster.Leader.ResidentBytes);
             await Task.Delay(100, CancellationToken.None);
         }
     }
 
-    private async Task<int> ReportAsync(long sent, CancellationToken cancellation)
+    private async Task<int> ReportAsync(long sent, CancellationToken cancellationToken)
     {
         long size = _cluster.SnapshotBytes;
         Dictionary<string, Phase> phases = _load.Phases.ToDictionary(phase => phase.Name, StringComparer.Ordinal);
@@ -167,7 +167,7 @@ internal sealed class SnapshotCommand(SnapshotPlan plan)
         }
 
         Console.WriteLine();
-        NodeView leader = await LeaderAsync(cancellation);
+        NodeView leader = await LeaderAsync(cancellationToken);
         Console.WriteLine($"most memory: leader {_cluster.Leader.PeakResidentBytes >> 20:N0} MiB, follower while installing {_cluster.LateFollower.PeakResidentBytes >> 20:N0} MiB");
         if (_load.Failures is { Count: > 0 } failures) Console.WriteLine($"{failures.Count:N0} writes failed, the last one because: {failures.Last}");
         bool good = Judge("p99 while the leader saves / before", phases[Saving].Latencies.Percentile(99).TotalMilliseconds / before, LatencyRatioMax);

@@ -7,7 +7,6 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
-using DEngine.Storage.Snapshots;
 
 namespace DEngine.Bench.Snapshots;
 

@@ -64,14 +64,14 @@ internal sealed class StatefulCluster : IAsyncDisposable
     private int Late => _leader == Nodes - 1 ? Nodes - 2 : Nodes - 1;
 
     /// <summary>Makes the state, has every node begin with it, and starts them.</summary>
-    public static async Task<StatefulCluster> StartAsync(StartingState state, CancellationToken cancellation)
+    public static async Task<StatefulCluster> StartAsync(StartingState state, CancellationToken cancellationToken)
     {
         var cluster = new StatefulCluster(state);
         try
         {
-            await cluster.RestoreAllAsync(cancellation);
+            await cluster.RestoreAllAsync(cancellationToken);
             cluster.StartAll();
-            await cluster.FindLeaderAsync(cancellation);
+            await cluster.FindLeaderAsync(cancellationToken);
             return cluster;
         }
         catch
@@ -81,7 +81,7 @@ internal sealed class StatefulCluster : IAsyncDisposable
         }
     }
 
-    public Task<NodeView?> AskAsync(string endpoint, CancellationToken cancellation) => NodeView.AskAsync(_http, endpoint, cancellation);
+    public Task<NodeView?> AskAsync(string endpoint, CancellationToken cancellationToken) => NodeView.AskAsync(_http, endpoint, cancellationToken);
 
     /// <summary>As kill -9 does.</summary>
     public void StopLateFollower() => LateFollower.Dispose();
@@ -128,7 +128,7 @@ internal sealed class StatefulCluster : IAsyncDisposable
 
         """);
 
-    private async Task RestoreAllAsync(CancellationToken cancellation)
+    private async Task RestoreAllAsync(CancellationToken cancellationToken)
     {
         string file = Path.Combine(_directory.FullName, "state.snap");
         long begun = Stopwatch.GetTimestamp();
@@ -136,7 +136,7 @@ internal sealed class StatefulCluster : IAsyncDisposable
         GC.Collect();
         Console.WriteLine($"state of {_state.Keys:N0} keys made in {Stopwatch.GetElapsedTime(begun).TotalSeconds:0.0} s: {bytes >> 20:N0} MiB as a snapshot");
         begun = Stopwatch.GetTimestamp();
-        await RestoreAsync(file, cancellation);
+        await RestoreAsync(file, cancellationToken);
         File.Delete(file);
         for (int i = 1; i < Nodes; i++)
         {
@@ -147,13 +147,13 @@ internal sealed class StatefulCluster : IAsyncDisposable
         Console.WriteLine($"restored on one node and copied to the others in {Stopwatch.GetElapsedTime(begun).TotalSeconds:0.0} s");
     }
 
-    private async Task RestoreAsync(string file, CancellationToken cancellation)
+    private async Task RestoreAsync(string file, CancellationToken cancellationToken)
     {
         string[] command = ["snapshot", "restore", file, "--config", ConfigOf(0)];
         using Process restore = Process.Start(new ProcessStartInfo(_state.Executable, command) { RedirectStandardOutput = true })!;
         try
         {
-            await restore.WaitForExitAsync(cancellation);
+            await restore.WaitForExitAsync(cancellationToken);
         }
         catch (OperationCanceledException)
         {
@@ -165,10 +165,10 @@ internal sealed class StatefulCluster : IAsyncDisposable
         if (restore.ExitCode != 0) throw new IOException($"The state could not be restored: exit code {restore.ExitCode}.");
     }
 
-    private async Task FindLeaderAsync(CancellationToken cancellation)
+    private async Task FindLeaderAsync(CancellationToken cancellationToken)
     {
         long begun = Stopwatch.GetTimestamp();
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(StartPatience);
         while (_leader < 0)
         {

@@ -50,11 +50,11 @@ internal sealed class SteadyLoad(IReadOnlyList<IKeyValueClient> clients, Snapsho
     }
 
     /// <summary>Until cancelled, and everything that was under way has ended.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         long begun = Stopwatch.GetTimestamp(), made = 0;
         var random = new Random(1);
-        while (!cancellation.IsCancellationRequested)
+        while (!cancellationToken.IsCancellationRequested)
         {
             long due = (long)(Stopwatch.GetElapsedTime(begun).TotalSeconds * plan.WritesPerSecond);
             for (; made < due; made++)

@@ -37,7 +37,7 @@ internal sealed class StorePuts : IWorkload
         _index++;
         BinaryPrimitives.WriteUInt32BigEndian(_command.AsSpan(_keyOffset), (uint)(_index * Stride % Sizes.Keys));
         _reply.ResetWrittenCount();
-        _store.Apply(_index, _command, _reply);
+        _store.Apply(new(_index), _command, _reply);
         if (_runLength > 0 && _index % _runLength == 0) _store.Publish(_index);
     }
 }

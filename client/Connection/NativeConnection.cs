@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -21,6 +22,11 @@ internal interface INativeReceiver
 
     /// <summary>An answer to a scan; the records are valid during the call only.</summary>
     void OnScanResult(in ClientScanResult result, ScanRecords records);
+
+    /// <summary>Only after <see cref="NativeConnection.WatchMembers"/>.</summary>
+    void OnMembers(in ClientMembers members)
+    {
+    }
 
     /// <summary>The connection is over: what was not answered will not be. Once.</summary>
     void OnClosed(NativeConnection connection, string reason);
@@ -48,6 +54,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         _receiver = receiver;
         _options = options;
         Node = answer.Node;
+        Directory = answer.Directory.Directory;
         FrameBytesMax = Math.Min(answer.FrameBytesMax, options.ClientFrameBytesMax);
         _pending = new FrameBuffer(FrameBytesMax);
         _sending = new FrameBuffer(FrameBytesMax);
@@ -55,6 +62,9 @@ internal sealed class NativeConnection : IAsyncDisposable
 
     /// <summary>The node at the other end.</summary>
     public NodeId Node { get; }
+
+    /// <summary>The directory that it runs on.</summary>
+    public NodeIdentity Directory { get; }
 
     /// <summary>Largest whole frame that can be sent.</summary>
     public int FrameBytesMax { get; }
@@ -65,11 +75,11 @@ internal sealed class NativeConnection : IAsyncDisposable
     /// <param name="clusterId">The cluster that is meant; empty for any.</param>
     /// <param name="receiver">Gets answers.</param>
     /// <param name="options">Limits; frames may be as large as they say.</param>
-    /// <param name="cancellation">Ends the attempt.</param>
+    /// <param name="cancellationToken">Ends the attempt.</param>
     /// <exception cref="SocketException">There is no answer.</exception>
     /// <exception cref="IOException">What answers is no node, or does not want this client; the message says why.</exception>
     public static async Task<NativeConnection> ConnectAsync(
-        string host, int port, string clusterId, INativeReceiver receiver, ConnectionOptions options, CancellationToken cancellation)
+        string host, int port, string clusterId, INativeReceiver receiver, ConnectionOptions options, CancellationToken cancellationToken)
     {
         var hello = new ClientHello
         {
@@ -81,7 +91,7 @@ internal sealed class NativeConnection : IAsyncDisposable
             Target = NodeId.None,
             FrameBytesMax = options.ClientFrameBytesMax,
         };
-        (Socket socket, ServerHello answer) = await TcpSockets.ConnectAsync(host, port, hello, options, cancellation).ConfigureAwait(false);
+        (Socket socket, ServerHello answer) = await TcpSockets.ConnectAsync(host, port, hello, options, cancellationToken).ConfigureAwait(false);
         if (answer.Status != HandshakeStatus.Ok)
         {
             socket.Dispose();
@@ -131,6 +141,12 @@ internal sealed class NativeConnection : IAsyncDisposable
 
         _work.Set();
         return true;
+    }
+
+    public void WatchMembers()
+    {
+        lock (_gate) MessageEncoder.Write(_pending, default(ClientWatchMembers));
+        _work.Set();
     }
 
     /// <summary>Closes the connection; the receiver is told.</summary>
@@ -222,6 +238,8 @@ internal sealed class NativeConnection : IAsyncDisposable
     private readonly struct ResponseHandler(INativeReceiver receiver) : IClientResponseHandler
     {
         public void OnClientResult(in ClientResult message, ReadOnlySpan<byte> reply) => receiver.OnResult(message, reply);
+
+        public void OnClientMembers(in ClientMembers message) => receiver.OnMembers(message);
 
         public void OnClientGetResult(in ClientGetResult message, ReadOnlySpan<byte> value) => receiver.OnGetResult(message, value);
 

@@ -39,11 +39,11 @@ internal static class TcpSockets
     }
 
     /// <summary>Sends all of it.</summary>
-    public static async ValueTask SendAllAsync(Socket socket, ReadOnlyMemory<byte> bytes, CancellationToken cancellation = default)
+    public static async ValueTask SendAllAsync(Socket socket, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken = default)
     {
         while (!bytes.IsEmpty)
         {
-            int sent = await socket.SendAsync(bytes, SocketFlags.None, cancellation).ConfigureAwait(false);
+            int sent = await socket.SendAsync(bytes, SocketFlags.None, cancellationToken).ConfigureAwait(false);
             bytes = bytes[sent..];
         }
     }
@@ -55,9 +55,9 @@ internal static class TcpSockets
     /// <summary>Dials, greets, and reads the answer, all within the connect timeout.</summary>
     /// <exception cref="IOException">The other side is none of ours, or closed early.</exception>
     public static async Task<(Socket Socket, ServerHello Answer)> ConnectAsync(
-        string host, int port, ClientHello hello, ConnectionOptions options, CancellationToken cancellation)
+        string host, int port, ClientHello hello, ConnectionOptions options, CancellationToken cancellationToken)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(options.ConnectTimeout);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
@@ -72,7 +72,7 @@ internal static class TcpSockets
             await SendAllAsync(socket, buffer.AsMemory(0, length), deadline.Token).ConfigureAwait(false);
             return (socket, await ReadAnswerAsync(socket, buffer, deadline.Token).ConfigureAwait(false));
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             socket.Dispose();
             throw new IOException($"no answer within {options.ConnectTimeout.TotalSeconds:0.#} s");
@@ -84,12 +84,12 @@ internal static class TcpSockets
         }
     }
 
-    private static async Task<ServerHello> ReadAnswerAsync(Socket socket, byte[] buffer, CancellationToken cancellation)
+    private static async Task<ServerHello> ReadAnswerAsync(Socket socket, byte[] buffer, CancellationToken cancellationToken)
     {
         int received = 0;
         while (true)
         {
-            int count = await socket.ReceiveAsync(buffer.AsMemory(received), SocketFlags.None, cancellation).ConfigureAwait(false);
+            int count = await socket.ReceiveAsync(buffer.AsMemory(received), SocketFlags.None, cancellationToken).ConfigureAwait(false);
             if (count == 0) throw new IOException("closed without an answer");
             received += count;
             HelloStatus status = Handshake.Parse(buffer.AsSpan(0, received), out ServerHello? answer, out int length);

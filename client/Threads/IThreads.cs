@@ -24,7 +24,7 @@ internal interface IThreads
     static abstract void Set(AutoResetEvent signal);
 
     /// <summary>Has a cancellation call back, on the thread that cancels.</summary>
-    static abstract CancellationTokenRegistration Register(Action<object?> callback, object state, CancellationToken cancellation);
+    static abstract CancellationTokenRegistration Register(Action<object?> callback, object state, CancellationToken cancellationToken);
 
     /// <summary>Afterwards the callback does not run and will not run.</summary>
     static abstract void Unregister(CancellationTokenRegistration registration);
@@ -48,8 +48,8 @@ internal readonly struct RealThreads : IThreads
 
     public static void Set(AutoResetEvent signal) => signal.Set();
 
-    public static CancellationTokenRegistration Register(Action<object?> callback, object state, CancellationToken cancellation) =>
-        cancellation.UnsafeRegister(callback, state);
+    public static CancellationTokenRegistration Register(Action<object?> callback, object state, CancellationToken cancellationToken) =>
+        cancellationToken.UnsafeRegister(callback, state);
 
     public static void Unregister(CancellationTokenRegistration registration) => registration.Dispose();
 }

@@ -52,6 +52,12 @@ public readonly record struct Member(
     /// <summary>Votes in the half that stays: the only one of a configuration that is not joint.</summary>
     public bool IsVoter => Role is MembershipRole.Voter or MembershipRole.Joining;
 
+    /// <inheritdoc cref="MemberAttributes.Witness"/>
+    public bool IsWitness => (Attributes & MemberAttributes.Witness) != 0;
+
+    /// <inheritdoc cref="MemberAttributes.Promotable"/>
+    public bool IsPromotable => (Attributes & MemberAttributes.Promotable) != 0;
+
     /// <summary>Votes in the half that goes; in a configuration that is not joint that says nothing.</summary>
     public bool WasVoter => Role is MembershipRole.Voter or MembershipRole.Leaving or MembershipRole.Demoting;
 

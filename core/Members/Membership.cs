@@ -43,6 +43,7 @@ public sealed class Membership : IEquatable<Membership>
 
         _removed = [.. (removed ?? []).TakeLast(byte.MaxValue)];
         HasPromotable = _members.Any(member => member.Attributes.HasFlag(MemberAttributes.Promotable));
+        HasWitness = _members.Any(member => member.IsWitness);
         IsInitial = isInitial;
         History = history;
         Losses = losses;
@@ -77,6 +78,8 @@ public sealed class Membership : IEquatable<Membership>
     /// <summary>A learner waits for its promotion.</summary>
     internal bool HasPromotable { get; }
 
+    internal bool HasWitness { get; }
+
     /// <summary>Whose majority decides; in ascending order of id. In a joint configuration the new half.</summary>
     public ReadOnlySpan<NodeId> Voters => _voters;
 
@@ -91,6 +94,8 @@ public sealed class Membership : IEquatable<Membership>
 
     /// <summary>Whether a node votes, in either half.</summary>
     public bool IsVoter(NodeId node) => Named(node).Role != MembershipRole.Learner;
+
+    public bool IsWitness(NodeId node) => HasWitness && Named(node).IsWitness;
 
     public bool IsMember(NodeId node) => !Named(node).Id.IsNone;
 

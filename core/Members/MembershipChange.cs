@@ -48,7 +48,7 @@ public enum MembershipStatus : byte
     /// <summary>A learner that is to become a voter is too far behind, or has not been heard from.</summary>
     NotCaughtUp = 6,
 
-    /// <summary>No voter would be left.</summary>
+    /// <summary>No voter would be left, or witnesses would be a majority.</summary>
     NoVoterLeft = 7,
 
     /// <summary>A node is named twice or has no id.</summary>

@@ -36,6 +36,10 @@ internal static class MembershipChanges
         }
 
         if (!members.Values.Any(member => member.IsVoter)) return MembershipStatus.NoVoterLeft;
+
+        // Every quorum has a full copy (W3).
+        int witnesses = members.Values.Count(member => member is { IsVoter: true, IsWitness: true });
+        if (witnesses >= Membership.MajorityOf(members.Values.Count(member => member.IsVoter))) return MembershipStatus.NoVoterLeft;
         var changed = before.With(members.Values, removed);
         if (votersChanged == 1) changed = changed.Completed();
         if (changed.Members.SequenceEqual(before.Members)) return MembershipStatus.Unchanged;

@@ -45,3 +45,6 @@ public enum MembershipStage : byte
 /// <param name="Peer">The node that it is about; none: this node.</param>
 public sealed record MembershipEvent(
     MembershipStage Stage, Membership Membership, long Index, NodeIdentity Known = default, NodeId Peer = default) : NodeEvent;
+
+/// <summary>Other members are known to be committed than before, or more is known of them. Told in a node's first pass too.</summary>
+public sealed record MembersCommitted(Membership Membership) : NodeEvent;

@@ -34,7 +34,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         ArgumentNullException.ThrowIfNull(raft);
         Member? member = raft.Membership.Find(node);
         Member? listed = raft.Listed.Find(node);
-        bool staysLearner = member is { Attributes: MemberAttributes.ReadOnly } || listed is { IsVoter: false, Attributes: not MemberAttributes.Promotable };
+        bool staysLearner = member is { Attributes: MemberAttributes.ReadOnly } || listed is { IsVoter: false, IsPromotable: false };
         bool hasAddress = member is not null || listed is not null || raft.SaidBy(node).Address is not null;
         return new Replacement(node, hasAddress, becomesVoter: member is { IsVoter: true } || !staysLearner, mayBeNew: member is not null);
     }
@@ -68,7 +68,8 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
     {
         _before ??= raft.Membership.Find(node);
         string? address = target == MembershipTarget.Learner ? Address ?? raft.SaidBy(node).Address ?? (_before ?? raft.Listed.Find(node))?.Address : null;
-        MembershipStatus status = raft.ChangeMembership([new MembershipChange(node, target, address, _before?.Attributes ?? default)], now);
+        MemberAttributes attributes = _before?.Attributes ?? (raft.Listed.Named(node).Attributes & MemberAttributes.Witness);
+        MembershipStatus status = raft.ChangeMembership([new MembershipChange(node, target, address, attributes)], now);
         switch (status)
         {
             case MembershipStatus.Proposed:

@@ -61,6 +61,10 @@ public sealed partial class Node
         {
             Answer(target, CommandStatus.StorageFull, default);
         }
+        else if (_raft.IsLeader && !_applier.CanApply(payload.Span))
+        {
+            Answer(target, CommandStatus.Malformed, default);
+        }
         else if (_raft.Propose(kind, payload, now, out LogPosition position))
         {
             _proposals.Enqueue(new Proposal(position, target, payload.Length));

@@ -33,7 +33,8 @@ public sealed partial class Node
     /// </summary>
     public long DoubtIndex { get; private set; }
 
-    private bool IsInDoubt => DoubtIndex > 0 || _raft.IsAbandoned;
+    /// <summary>The state may not be what the cluster has at that index, so nothing is served.</summary>
+    private bool IsInDoubt => DoubtIndex > 0 || _raft.IsAbandoned || _raft.IsWitness;
 
     /// <summary>What a voter has last reported to this leader; false: nothing in this term, or this node does not lead.</summary>
     public bool TryGetReportedDigest(NodeId peer, out long index, out ulong digest)
@@ -91,7 +92,7 @@ public sealed partial class Node
     /// <summary>The leader tells its digest; or a follower does that has been told that it differs from a majority, and asks.</summary>
     private void OnDigestNotice(NodeId from, in DigestNotice notice)
     {
-        if (notice.Term != _raft.Term) return;
+        if (notice.Term != _raft.Term || _raft.IsWitness) return;
         if (from != _raft.Leader || _raft.IsLeader)
         {
             if (_applier.TryGetDigest(notice.Index, out ulong asked)) Report(from, notice.Index, asked);
@@ -114,7 +115,7 @@ public sealed partial class Node
     private void AnswerWaitingNotice()
     {
         _unansweredIndex = long.MaxValue;
-        if (_unanswered.Term == _raft.Term && !_raft.IsLeader && !_raft.Leader.IsNone) Compare(_unanswered);
+        if (_unanswered.Term == _raft.Term && !_raft.IsLeader && !_raft.Leader.IsNone && !_raft.IsWitness) Compare(_unanswered);
     }
 
     private void Compare(in DigestNotice notice)

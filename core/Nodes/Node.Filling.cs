@@ -70,6 +70,7 @@ public sealed partial class Node
     private void OnFillRequest(NodeId from, in FillRequest request)
     {
         if (!LogFill.TryAnswer(request, _raft.Log, _pieces, FillBytesMax, _fillEntries, out LogPosition previous)) return;
+        if (_fillEntries.Exists(entry => entry.Kind == EntryKind.Omitted)) return;
         _sender.Send(from, new FillAnswer(request.Anchor, previous, _fillEntries.Count), new(CollectionsMarshal.AsSpan(_fillEntries)));
         _fillEntries.Clear();
     }
@@ -77,7 +78,7 @@ public sealed partial class Node
     private void OnFillAnswer(NodeId from, in FillAnswer answer, ReadOnlySpan<Entry> entries, TimeSpan now)
     {
         StopFillingIfReplaced(_raft.Effects.Persist);
-        if (_fill is not { } fill || _raft.RefusesMembers(from, entries)) return;
+        if (_fill is not { } fill || _raft.RefusesMembers(from, entries) || _raft.RefusesOmitted(from, entries)) return;
         TakeForEarlierGaps(from, answer, entries);
         switch (fill.Take(answer, entries, _raft.Log))
         {

@@ -1,3 +1,4 @@
+using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Primitives;
@@ -10,6 +11,7 @@ public sealed partial class Node
     private readonly Stack<PersistBatch> _spareBatches = new();
     private readonly Queue<(long Ticket, PersistBatch Batch)> _submitted = new();
     private readonly HeldPromises _held = new();
+    private Membership? _toldMembers;
 
     /// <summary>Messages that wait for the disk.</summary>
     internal int HeldPromises => _held.Count;
@@ -47,6 +49,8 @@ public sealed partial class Node
         Invariant.Holds(AppliedIndex <= _raft.CommitIndex, "what is applied is committed", AppliedIndex, _raft.CommitIndex);
         Invariant.Holds(_raft.Log.Base.Index <= AppliedIndex, "what has left the log is applied (K3)", _raft.Log.Base, AppliedIndex);
         SettledIndex = AppliedIndex;
+        Membership committed = _raft.MembershipAt(_raft.CommitIndex);
+        if (committed != _toldMembers && !committed.IsInitial) _ports.Observer.OnEvent(new MembersCommitted(_toldMembers = committed));
     }
 
     private void SubmitPersist(Effects effects)

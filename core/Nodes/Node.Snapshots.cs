@@ -13,6 +13,9 @@ public sealed partial class Node
     /// <summary>A snapshot that is due by the log's bytes has to cover this part of their limit.</summary>
     private const int BytesWorthwhile = 4;
 
+    /// <summary>A witness's snapshot costs next to nothing, so its log stays short.</summary>
+    private const int WitnessEntriesMax = 256;
+
     private readonly SnapshotPolicy _snapshotPolicy;
     private bool _isSaving;
     private long _appliedBytes;
@@ -135,6 +138,7 @@ public sealed partial class Node
         if (!_snapshotPolicy.IsEnabled) return;
         long since = AppliedIndex - _raft.Snapshot.Last.Index;
         if (since >= _snapshotPolicy.EntriesMax || (since > 0 && _raft.Log.Bytes > _raft.LogBytesMax && IsWorthwhile)) SaveSnapshot();
+        else if (since >= WitnessEntriesMax && _applier.LacksData) SaveSnapshot();
         else if (since > 0 && _raft.IsRoomShort && IsWorthItsRoom) SaveSnapshot();
         else if (IsOutOfRoom && _now >= _nextForRoomAt) MakeRoom();
     }
@@ -205,7 +209,8 @@ public sealed partial class Node
 
     private void Install(SnapshotResult.Received received, TimeSpan now)
     {
-        bool replaces = _raft.OnSnapshotReceived(received.Snapshot, received.Restore.Membership, now);
+        bool replaces = _raft.OnSnapshotReceived(received.Snapshot, received.Restore.Membership, now, received.Restore.LacksData);
+        if (_raft.IsWitness) Gate.Hide();
         if (!replaces)
         {
             received.Restore.Dispose();

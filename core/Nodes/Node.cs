@@ -74,6 +74,7 @@ public sealed partial class Node
         _raft = new RaftNode(
             start.Id, start.Restore?.Membership ?? start.Membership, start.Options.Raft, start.HardState, start.Log, random, now, start.Snapshot,
             start.Options.Snapshots, start.Recovery, start.Directory, start.Listed ?? start.Membership, start.Committed);
+        _raft.LacksData |= _applier.LacksData;
         _raft.FollowTime(_applier.Time, now);
         _addresses = new AddressBook(_raft, ports.Network, guestTime: _options.Raft.ElectionTimeoutMax * 10);
         _addresses.Refresh(now);

@@ -1,6 +1,7 @@
 using DEngine.Core.Members;
 using DEngine.Core.Raft;
 using DEngine.Core.Replication;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Orders;
 
@@ -30,6 +31,11 @@ internal sealed class LearnerPromotion(RaftNode raft, RaftOptions options)
         }
 
         Membership before = raft.Membership;
+
+        // Witnesses wait until they would be fewer than the servers: before that they add no safety, and one more node that must not fail.
+        NodeId[] voters = [.. before.Voters, .. _changes.Where(change => change.Target == MembershipTarget.Voter).Select(change => change.Node)];
+        if (2 * voters.Count(before.IsWitness) >= voters.Length)
+            _changes.RemoveAll(change => change.Target == MembershipTarget.Voter && before.IsWitness(change.Node));
         if (_changes.Count > 0 && raft.ChangeMembership([.. _changes], now) == MembershipStatus.Proposed)
             raft.Effects.Events.Add(new ChangeProposed([.. _changes], Order: null, before));
     }

@@ -54,7 +54,7 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, MessageS
     private JoinProbe OwnProbe(ulong id)
     {
         Member own = raft.Listed.Named(raft.Id);
-        return new JoinProbe(id, own.Address, own.Attributes == MemberAttributes.ReadOnly, own.IsVoter || own.Attributes == MemberAttributes.Promotable);
+        return new JoinProbe(id, own.Address, own.Attributes == MemberAttributes.ReadOnly, own.IsVoter || own.IsPromotable, own.IsWitness || raft.LacksData);
     }
 
     private OrderAnswer Decide(ServedOrder served, MemberOrder order, TimeSpan now)

@@ -31,6 +31,8 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
 
     private OrderAnswer Done => new(OrderStatus.Done, raft.Id);
 
+    private bool IsOnlyServer => raft.Membership.Voters.ToArray().All(voter => voter == raft.Id || raft.Membership.IsWitness(voter));
+
     public void OnReached(in JoinProbe probe, NodeIdentity directory) => (_reached, _reachedDirectory) = (probe, directory);
 
     /// <summary>The leader is confirmed, its members are committed, and nothing else is under way.</summary>
@@ -63,10 +65,11 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
         if (_reached.Address != address) return new OrderAnswer(OrderStatus.OtherAddress, node, _reached.Address);
 
         // The answer may have come over another address. A leader cannot try its own: the next one does.
-        if (node == raft.Id && !raft.IsAlone) return StepDown(now);
+        if (node == raft.Id && !IsOnlyServer) return StepDown(now);
         if (node != raft.Id && !addresses.Try(node, address)) return new OrderAnswer(OrderStatus.NotHeard, node, address);
         if (known is { IsVoter: var isVoter }) return Propose(order, [new(node, isVoter ? MembershipTarget.Voter : MembershipTarget.Learner, address)], now);
         MemberAttributes attributes = _reached.IsReadOnly ? MemberAttributes.ReadOnly : _reached.IsPromotable ? MemberAttributes.Promotable : default;
+        if (_reached.IsWitness) attributes |= MemberAttributes.Witness;
         return Propose(order, [new MembershipChange(node, MembershipTarget.Learner, address, attributes)], now);
     }
 
@@ -103,11 +106,12 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
     {
         if (node == raft.Id) return Done;
         if (!raft.Membership.IsVoter(node)) return new OrderAnswer(raft.Membership.IsMember(node) ? OrderStatus.NotVoter : OrderStatus.NotMember, node);
+        if (raft.Membership.IsWitness(node)) return new OrderAnswer(OrderStatus.Witness, node);
         return new OrderAnswer(HandOver(voter => voter == node, now) ? OrderStatus.Begun : OrderStatus.NotHeard, node);
     }
 
     private OrderAnswer StepDown(TimeSpan now) =>
-        new(raft.IsAlone ? OrderStatus.LastVoter : HandOver(static _ => true, now) ? OrderStatus.Begun : OrderStatus.Busy);
+        new(IsOnlyServer ? OrderStatus.LastVoter : HandOver(static _ => true, now) ? OrderStatus.Begun : OrderStatus.Busy);
 
     private bool HandOver(Func<NodeId, bool> mayLead, TimeSpan now) =>
         raft.FindSuccessor(voter => mayLead(voter) && IsHeard(voter)) is { IsNone: false } successor && raft.TransferLeadership(successor, now);

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
@@ -17,6 +18,7 @@ namespace DEngine.Core.Output;
 internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook? addresses = null)
 {
     private readonly FrameBuffer _frame = new();
+    private readonly List<Entry> _omitted = [];
 
     /// <summary>The append that the frame holds; default: it holds something else. No leader changes its log within its term, so its bytes stay.</summary>
     private AppendRequest _framed;
@@ -36,6 +38,9 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
         AppendRequest framed = default;
         switch (message)
         {
+            case AppendRequest append when raft.ProgressOf(to) is { IsWitness: true }:
+                attachment = WithoutData(append);
+                break;
             case AppendRequest append:
                 framed = append;
                 if (append != _framed) attachment = EntriesOf(append);
@@ -57,6 +62,18 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
         ref readonly DirectoryStamp stamp = ref raft.Stamp;
         if (stamp != _saidOfDirectory) network.SetDirectory(_saidOfDirectory = stamp);
         network.Send(to, _frame.WrittenSpan);
+    }
+
+    private Attachment WithoutData(scoped in AppendRequest append)
+    {
+        _omitted.Clear();
+        for (int i = 1; i <= append.EntryCount; i++)
+        {
+            Entry entry = raft.Log[append.Previous.Index + i];
+            _omitted.Add(entry.Kind == EntryKind.Membership ? entry : entry with { Kind = EntryKind.Omitted, Payload = default });
+        }
+
+        return new Attachment(CollectionsMarshal.AsSpan(_omitted));
     }
 
     private Attachment EntriesOf(scoped in AppendRequest append)

@@ -23,6 +23,7 @@ public sealed partial class RaftNode
         bool isShorter = request.LastLog < Log.Last && request.LastLog >= MembershipPosition;
         if (isShorter && !ProtectsLeader() && IsAddressed(request.Voter)) _election.OnShorterCandidate();
         Effects.Outbox.Send(from, new PreVoteResponse(granted ? request.Term : Term, granted, request.Candidate));
+        if (IsWitness && request.LastLog < Log.Last && !ProtectsLeader()) Effects.Outbox.Send(from, Notice(RecoveryStep.Witnessed, 0, Log.Last));
         if (!granted) TellIfNoMember(from, request.Candidate);
     }
 
@@ -88,7 +89,7 @@ public sealed partial class RaftNode
     /// one is a learner, as far as it knows, and the other knows it as a voter, it may be that no voter can be elected: so it campaigns, whether it has a vote
     /// or not (tests/scenarios/learner-is-ahead.scenario).
     /// </summary>
-    private bool IsNeeded => _election.IsNeeded && Counts && IsMember;
+    private bool IsNeeded => _election.IsNeeded && Counts && IsMember && !IsWitness;
 
     /// <summary>Whether a leader was heard from so recently that no other node may be elected.</summary>
     internal bool ProtectsLeader() => Role == Role.Leader || _election.HasRecentLeader(_now);
@@ -162,6 +163,8 @@ public sealed partial class RaftNode
         Leader = Id;
         _commitment.BeginTerm(firstIndex: Log.LastIndex + 1);
         _lease.BeginTerm();
+        _tenure.Begin(_now, _options.ElectionTimeoutMin);
+        _witnessFeed.BeginTerm(firstIndex: Log.LastIndex + 1);
         _heartbeat.Begin(_now);
         _progress.Clear();
         UpdatePeers();

@@ -39,6 +39,7 @@ public sealed partial class RaftNode
             return;
         }
 
+        if (RefusesOmitted(from, entries)) return;
         AppendMissing(entries);
         LogPosition matched = entries.IsEmpty ? request.Previous : entries[^1].Position;
         OnMatched(matched.Index);

@@ -36,7 +36,7 @@ public sealed partial class RaftNode
     /// other voters may lack the newest configurations, and then no node that has these votes for them (thesis §4.2.2; seeds 5126, 4646). After a restart a
     /// node knows least of what is committed.
     /// </summary>
-    private bool MayCampaign => !IsExcluded && !IsOfOtherCluster && _memberships.IsAnyFrom(CommitIndex, IsVoterOf);
+    private bool MayCampaign => !IsWitness && !IsExcluded && !IsOfOtherCluster && _memberships.IsAnyFrom(CommitIndex, IsVoterOf);
 
     /// <summary>The configuration that was in effect at an index, which is not before the newest snapshot.</summary>
     public Membership MembershipAt(long index) => _memberships.At(index);
@@ -111,6 +111,7 @@ public sealed partial class RaftNode
     private void OnAppended(in Entry entry)
     {
         _clusterClock.Follow(entry.Stamp.Time, _now);
+        LacksData |= entry.Kind == EntryKind.Omitted;
         if (entry.Kind != EntryKind.Membership) return;
         _memberships.Append(entry);
         OnMembershipChanged();

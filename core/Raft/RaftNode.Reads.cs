@@ -1,3 +1,4 @@
+using DEngine.Core.Elections;
 using DEngine.Core.Reads;
 using DEngine.Core.Replication;
 using DEngine.Protocol.Identity;
@@ -12,6 +13,7 @@ public sealed partial class RaftNode
 
     private readonly ConfirmationRounds _rounds = new();
     private readonly LeaderLease _lease = new();
+    private readonly Tenure _tenure = new();
     private readonly ReadQueue _reads = new();
 
     /// <summary>When this leader's lease ends, as of the last confirmation; null without one.</summary>
@@ -61,6 +63,16 @@ public sealed partial class RaftNode
         return HoldsLeaseAt(_now);
     }
 
+    /// <summary>Until when no other node has a <see cref="Tenure"/>, whatever happens; null: this node has none now.</summary>
+    public TimeSpan? TenureUntil(TimeSpan now)
+    {
+        if (!HasCommittedInTerm) return null;
+        if (MembershipIndex > CommitIndex) return _tenure.Until(now);
+        if (IsAlone) _tenure.Renew(now, ShortestProtection);
+        else if (_rounds.TryGetStart(ConfirmedRound, out TimeSpan confirmedAt)) _tenure.Renew(confirmedAt, ShortestProtection);
+        return _tenure.Until(now);
+    }
+
     /// <summary>Whether a read may be served by lease at an instant, as far as is known now. Changes nothing.</summary>
     public bool HoldsLeaseAt(TimeSpan instant)
     {
@@ -106,7 +118,10 @@ public sealed partial class RaftNode
     /// The configured duration, or what the shortest protection among the members allows: their election timeouts may differ, as while a configuration is being
     /// changed (R3).
     /// </summary>
-    private TimeSpan LeaseDuration
+    private TimeSpan LeaseDuration =>
+        RaftOptions.LeaseUnder(ShortestProtection) is var allowed && allowed < _options.LeaseDuration ? allowed : _options.LeaseDuration;
+
+    private TimeSpan ShortestProtection
     {
         get
         {
@@ -117,8 +132,7 @@ public sealed partial class RaftNode
                 if (!said.Directory.IsNone) shortest = Math.Min(shortest, said.ProtectsMs);
             }
 
-            TimeSpan allowed = RaftOptions.LeaseUnder(TimeSpan.FromMilliseconds(shortest));
-            return allowed < _options.LeaseDuration ? allowed : _options.LeaseDuration;
+            return TimeSpan.FromMilliseconds(shortest) is var others && others < _options.ElectionTimeoutMin ? others : _options.ElectionTimeoutMin;
         }
     }
 

@@ -1,5 +1,6 @@
 using DEngine.Core.Recovery;
 using DEngine.Core.Replication;
+using DEngine.Core.Witnesses;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
@@ -85,6 +86,9 @@ public sealed partial class RaftNode
                 break;
             case RecoveryStep.Contradiction:
                 OnContradiction(from, notice);
+                break;
+            case RecoveryStep.Witnessed:
+                if (Leader.IsNone && notice.Last > Log.Last) Effects.Events.Add(new WitnessEvent(WitnessStage.Ahead, from, notice.Last.Index));
                 break;
             case RecoveryStep.Report:
                 Effects.Outbox.Send(from, Report(RecoveryStep.Answer, notice.Id));

@@ -156,13 +156,14 @@ public sealed partial class RaftNode
             return;
         }
 
-        while (peer.Next <= Log.LastIndex && !peer.Inflight.IsFull) SendNextEntries(peer);
+        while (peer.Next <= LastToSend(peer) && !peer.Inflight.IsFull) SendNextEntries(peer);
     }
 
     private void SendNextEntries(PeerProgress peer)
     {
         Invariant.Holds(peer.Next >= Log.FirstIndex, "what a peer needs is in memory", peer.Next, Log.FirstIndex);
         int count = Log.CountFitting(peer.Next, _options.AppendEntriesMax, _options.AppendBytesMax, out long bytes);
+        if (peer.IsWitness) count = (int)Math.Clamp(LastToSend(peer) + 1 - peer.Next, 0, count);
         SendAppend(peer, count, bytes);
     }
 

@@ -51,7 +51,7 @@ public sealed partial class RaftNode
     {
         if (Snapshot.IsNone) return;
         long transferIndex = Role == Role.Leader ? _progress.OldestTransferIndex : long.MaxValue;
-        bool keepsLeast = IsRoomShort || Log.Bytes > LogBytesMax;
+        bool keepsLeast = LacksData || IsRoomShort || Log.Bytes > LogBytesMax;
         if (_compaction.Compact(Log, Snapshot.Last.Index, transferIndex, appliedIndex, keepsLeast)) Effects.Persist.DropBefore = Log.FirstIndex;
     }
 
@@ -87,19 +87,21 @@ public sealed partial class RaftNode
     /// <param name="snapshot">Which.</param>
     /// <param name="membership">In effect at its end; null: it does not say.</param>
     /// <param name="now">The instant at which it was.</param>
+    /// <param name="lacksData">It is for a witness.</param>
     /// <returns>
     /// True when the state must be replaced by the snapshot's; else the log itself leads, or has led, to the same state, or the snapshot is not taken over.
     /// </returns>
-    public bool OnSnapshotReceived(SnapshotId snapshot, Membership? membership, TimeSpan now)
+    public bool OnSnapshotReceived(SnapshotId snapshot, Membership? membership, TimeSpan now, bool lacksData = false)
     {
         AdvanceTo(now);
         LogPosition last = snapshot.Last;
-        if (!IsVouchedFor(snapshot))
+        if (!IsVouchedFor(snapshot) || (lacksData && (IsLeader || RefusesOmitted(Leader))))
         {
             Effects.Snapshots.Add(new SnapshotRequest.Remove(snapshot));
             return false;
         }
 
+        LacksData |= lacksData;
         if (last.Index > Snapshot.Last.Index) Snapshot = snapshot;
         bool replaces = last.Index > CommitIndex && !Log.Contains(last);
         if (replaces) RestartLog(last, membership ?? Membership);
@@ -139,7 +141,7 @@ public sealed partial class RaftNode
         if (Role != Role.Leader || read.Term != Term) return false;
         if (_progress.Find(read.Peer) is not { Transfer: { } transfer } peer || transfer.Snapshot != read.Snapshot) return false;
         if (count == read.Length) return true;
-        if (Snapshot != read.Snapshot) peer.BeginTransfer(Snapshot);
+        if (Snapshot != read.Snapshot) BeginTransfer(peer);
         return false;
     }
 
@@ -165,9 +167,9 @@ public sealed partial class RaftNode
     {
         Invariant.Holds(!Snapshot.IsNone, "what was dropped is in a snapshot (K2)", peer.Next, Log.FirstIndex);
         bool goesOn = peer.Transfer is { } current && current.Snapshot.Last.Index >= Log.Base.Index;
-        if (!goesOn) peer.BeginTransfer(Snapshot);
+        if (!goesOn) BeginTransfer(peer);
         while (_sender.TryBeginRead(peer.Transfer!, _now, out long offset, out int length))
-            Effects.Snapshots.Add(new SnapshotRequest.Read(peer.Id, Term, peer.Transfer!.Snapshot, offset, length));
+            Effects.Snapshots.Add(new SnapshotRequest.Read(peer.Id, Term, peer.Transfer!.Snapshot, offset, length, peer.Transfer.InMemory));
     }
 
     /// <summary>When more of a snapshot may be sent; null when none waits for that.</summary>

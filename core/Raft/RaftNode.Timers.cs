@@ -64,6 +64,7 @@ public sealed partial class RaftNode
         if (!IsAlone && BusySince is { } since && GivesUpOnDisk(_now - since)) return;
         if (_now >= _transfer.Deadline) _transfer.End();
         if (_now < _heartbeat.Deadline) return;
+        FeedWitnesses();
         HandOverIfOthersHaveRoom();
         BroadcastHeartbeat();
         _heartbeat.Advance(_now);

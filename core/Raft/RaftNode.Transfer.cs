@@ -39,7 +39,7 @@ public sealed partial class RaftNode
     }
 
     /// <summary>A voter, and not one that a change under way takes the vote from: that may be over before the target is caught up (seed 2064).</summary>
-    private bool MayTakeOver(PeerProgress peer) => peer.Counts && Membership.Find(peer.Id) is { IsVoter: true };
+    private bool MayTakeOver(PeerProgress peer) => peer.Counts && Membership.Find(peer.Id) is { IsVoter: true, IsWitness: false };
 
     /// <summary>The voter that may take over and is furthest along; none: there is none, or this node does not lead.</summary>
     /// <param name="isReachable">Which peers are considered; null: all.</param>

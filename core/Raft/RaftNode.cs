@@ -83,6 +83,7 @@ public sealed partial class RaftNode
         for (long index = snapshot.Last.Index + 1; index <= log.LastIndex; index++)
         {
             if (log[index].Kind == EntryKind.Membership) _memberships.Append(log[index]);
+            LacksData |= log[index].Kind == EntryKind.Omitted;
             _clusterClock.Follow(log[index].Stamp.Time, now);
         }
 
@@ -142,6 +143,7 @@ public sealed partial class RaftNode
     public void FinishPass(TimeSpan now)
     {
         AdvanceTo(now);
+        if (IsWitness && Role is Role.PreCandidate or Role.Candidate) BecomeFollower(Term, NodeId.None);
         if (IsOfOtherCluster && Role != Role.Follower) BecomeFollower(Term, NodeId.None);
         if (Role == Role.Leader)
         {
@@ -149,7 +151,7 @@ public sealed partial class RaftNode
             StartRoundForNewReads();
             foreach (PeerProgress peer in Peers) SendAppends(peer);
             SendCommitNotices();
-            _progress.RemoveDeparted(_now);
+            _progress.RemoveDeparted(_now, keepsWitnesses: !Effects.Outbox.IsEmpty);
             StepDownIfRemoved();
         }
 
@@ -178,6 +180,7 @@ public sealed partial class RaftNode
         Invariant.Holds(Log.Last.Term <= Term, "no entry is of a term that was not reached", Log.Last, Term);
         if (Role != Role.Leader) return;
         Invariant.Holds(Leader == Id, "a leader knows that it leads", Leader, Id);
+        Invariant.Holds(!LacksData, "a leader has the data of its entries (W1)");
         _progress.CheckInvariants(Membership, Log.LastIndex);
     }
 

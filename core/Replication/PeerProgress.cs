@@ -26,6 +26,9 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
 {
     public NodeId Id { get; } = id;
 
+    /// <summary>The peer is sent no data.</summary>
+    public bool IsWitness { get; set; }
+
     /// <summary>Highest index that the peer is known to hold durably, as the leader has it.</summary>
     public long Match { get; private set; }
 
@@ -195,13 +198,13 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     }
 
     /// <summary>The peer needs a snapshot before anything else.</summary>
-    public void BeginTransfer(SnapshotId snapshot)
+    public void BeginTransfer(SnapshotId snapshot, ReadOnlyMemory<byte> inMemory = default)
     {
         Invariant.Holds(!snapshot.IsNone, "a peer is sent a snapshot that there is (K2)", snapshot, Next);
         State = ReplicationState.Snapshot;
         Inflight.Clear();
         ProbeSentAt = null;
-        Transfer = new SnapshotTransfer(snapshot);
+        Transfer = new SnapshotTransfer(snapshot) { InMemory = inMemory };
     }
 
     /// <summary>Records what was sent: <paramref name="lastIndex"/> is the index of the last entry of the message.</summary>

@@ -65,6 +65,7 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
 
             // Another change of the members does not give a peer its lost directory back.
             if (known.KnownAs != member.Identity) known.Identify(known.KnownAs = member.Identity);
+            known.IsWitness = member.IsWitness;
             peers.Add(known);
         }
 
@@ -82,12 +83,14 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
     public void Clear() => _peers = [];
 
     /// <summary>Forgets members that have left, and have heard so or are silent.</summary>
-    public void RemoveDeparted(TimeSpan now)
+    /// <param name="now">The instant.</param>
+    /// <param name="keepsWitnesses">Messages have yet to leave, and it must be known which of them go without data.</param>
+    public void RemoveDeparted(TimeSpan now, bool keepsWitnesses = false)
     {
         int kept = 0;
         foreach (PeerProgress peer in _peers)
         {
-            if (!HasDeparted(peer, now)) _peers[kept++] = peer;
+            if (!HasDeparted(peer, now) || (keepsWitnesses && peer.IsWitness)) _peers[kept++] = peer;
         }
 
         if (kept < _peers.Length) Array.Resize(ref _peers, kept);
@@ -97,6 +100,9 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
     /// <param name="membership">Whose quorum.</param>
     /// <param name="own">What this node itself counts for.</param>
     public long MatchedByQuorum(Membership membership, long own) => ReachedByQuorum(membership, own, static peer => peer.CountedMatch);
+
+    /// <summary>The same without the witnesses.</summary>
+    public long MatchedByServers(Membership membership, long own) => ReachedByQuorum(membership, own, static peer => peer.IsWitness ? 0 : peer.CountedMatch);
 
     /// <summary>The latest confirmation round that a quorum has answered.</summary>
     public long ConfirmedByQuorum(Membership membership, long own) => ReachedByQuorum(membership, own, static peer => peer.ConfirmedRound);

@@ -18,6 +18,9 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
 
     public SnapshotId Snapshot { get; } = snapshot;
 
+    /// <summary>All its bytes; empty: they are on the disk.</summary>
+    public ReadOnlyMemory<byte> InMemory { get; init; }
+
     /// <summary>What the peer has said that it has.</summary>
     public long Confirmed { get; private set; }
 

@@ -12,23 +12,25 @@ namespace DEngine.Core.Snapshots;
 /// </summary>
 public sealed class SnapshotCapture : IDisposable
 {
-    private readonly SessionCapture _sessions;
-    private readonly IStateCapture _state;
+    private readonly SessionCapture? _sessions;
+    private readonly IStateCapture? _state;
     private readonly ArrayBufferWriter<byte> _piece = new();
     private readonly ulong _applied;
     private readonly ulong _stateDigest;
     private readonly TimeSpan _time;
     private StateHash _sessionsHash;
     private bool _hasEnded;
+    private bool _isMarkDue;
     private Membership? _membership;
 
     internal SnapshotCapture(
-        LogPosition last, Membership? membership, SessionCapture sessions, IStateCapture state, ulong applied, ulong stateDigest, TimeSpan time)
+        LogPosition last, Membership? membership, SessionCapture? sessions, IStateCapture? state, ulong applied, ulong stateDigest, TimeSpan time)
     {
         Last = last;
         _membership = membership is { IsInitial: false } ? membership : null;
         _sessions = sessions;
         _state = state;
+        _isMarkDue = state is null;
         _applied = applied;
         _stateDigest = stateDigest;
         _time = time;
@@ -39,6 +41,10 @@ public sealed class SnapshotCapture : IDisposable
 
     /// <summary>Position of the last entry whose effect is in it.</summary>
     public LogPosition Last { get; }
+
+    /// <summary>What a witness keeps in place of a snapshot.</summary>
+    internal static SnapshotCapture WithoutData(LogPosition last, Membership? membership) =>
+        new(last, membership, null, null, 0, 0, TimeSpan.Zero) { Level = membership?.Level ?? default };
 
     /// <summary>Writes the next piece; false, with nothing written, when there are no more.</summary>
     /// <exception cref="StateDivergedException">The state is not what its own digest says: something other than a command has changed it.</exception>
@@ -53,10 +59,17 @@ public sealed class SnapshotCapture : IDisposable
             return true;
         }
 
+        section = SnapshotSection.Omitted;
+        if (_isMarkDue)
+        {
+            _isMarkDue = false;
+            return true;
+        }
+
         section = SnapshotSection.Sessions;
         if (WriteSessions(output)) return true;
         section = SnapshotSection.State;
-        if (_state.WriteNext(output)) return true;
+        if (_state is not null && _state.WriteNext(output)) return true;
         if (_hasEnded) return false;
         section = SnapshotSection.Digest;
         new SnapshotDigest(_applied, _stateDigest, _sessionsHash.Value(), _time).Write(output);
@@ -65,12 +78,12 @@ public sealed class SnapshotCapture : IDisposable
     }
 
     /// <summary>Lets go of the state.</summary>
-    public void Dispose() => _state.Dispose();
+    public void Dispose() => _state?.Dispose();
 
     private bool WriteSessions(IBufferWriter<byte> output)
     {
         _piece.ResetWrittenCount();
-        if (!_sessions.WriteNext(_piece)) return false;
+        if (_sessions is null || !_sessions.WriteNext(_piece)) return false;
         _sessionsHash.Add(_piece.WrittenSpan);
         output.Write(_piece.WrittenSpan);
         return true;

@@ -24,7 +24,8 @@ public abstract record SnapshotRequest
     /// <param name="Snapshot">Which.</param>
     /// <param name="Offset">From where.</param>
     /// <param name="Length">How many bytes; 0 asks the peer how much it has.</param>
-    public sealed record Read(NodeId Peer, long Term, SnapshotId Snapshot, long Offset, int Length) : SnapshotRequest;
+    /// <param name="InMemory">The whole snapshot; empty: it is on the disk.</param>
+    public sealed record Read(NodeId Peer, long Term, SnapshotId Snapshot, long Offset, int Length, ReadOnlyMemory<byte> InMemory = default) : SnapshotRequest;
 
     /// <summary>
     /// Keep a part of a snapshot that the leader has sent. Answered by <see cref="SnapshotResult.Stored"/>, or, when nothing is missing any more, by

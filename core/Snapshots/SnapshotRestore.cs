@@ -34,6 +34,9 @@ public sealed class SnapshotRestore : IDisposable
     internal SnapshotDigest Digest =>
         _digest ?? throw new InvalidDataException("A snapshot ends without a digest of what it holds: another version wrote it. Start with that version.");
 
+    /// <summary>The snapshot is a witness's: it has a position and members, and no state.</summary>
+    public bool LacksData { get; private set; }
+
     /// <summary>Why the snapshot is of no use here; null: nothing is known against it.</summary>
     public string? Problem { get; private set; }
 
@@ -53,6 +56,9 @@ public sealed class SnapshotRestore : IDisposable
             case SnapshotSection.State:
                 State.Read(piece);
                 break;
+            case SnapshotSection.Omitted:
+                LacksData = true;
+                break;
             case SnapshotSection.Digest:
                 ReadDigest(piece);
                 break;
@@ -70,7 +76,7 @@ public sealed class SnapshotRestore : IDisposable
     private void ReadDigest(ReadOnlySpan<byte> piece)
     {
         if (!SnapshotDigest.TryRead(piece, out SnapshotDigest digest)) throw new InvalidDataException("A snapshot's digest is not 32 bytes long: another version wrote it.");
-        if (digest.State != State.StateDigest)
+        if (digest.State != State.StateDigest && !LacksData)
         {
             throw new InvalidDataException(
                 $"A snapshot says that its state comes to {digest.State:x16}, and it comes to {State.StateDigest:x16}: the node that wrote it had damaged memory. "

@@ -19,4 +19,7 @@ public enum SnapshotSection : byte
 
     /// <summary>The members at its end (<see cref="MembershipFormat"/>), in front of everything else.</summary>
     Membership = 5,
+
+    /// <summary>Empty, in place of sessions and state: the snapshot is a witness's.</summary>
+    Omitted = 6,
 }

@@ -146,7 +146,8 @@ public sealed class SnapshotWork(
         SnapshotBytes bytes = SnapshotBytes.Rent(read.Length);
         try
         {
-            if (read.Length > 0) bytes.Shorten(storage.Read(read.Snapshot, read.Offset, bytes.Span));
+            if (!read.InMemory.IsEmpty) read.InMemory.Span.Slice((int)read.Offset, read.Length).CopyTo(bytes.Span);
+            else if (read.Length > 0) bytes.Shorten(storage.Read(read.Snapshot, read.Offset, bytes.Span));
             return new SnapshotResult.BytesRead(read, bytes);
         }
         catch (StorageDamagedException problem)

@@ -52,6 +52,9 @@ public sealed class Applier
     /// <summary>The digest as it was at an index; false when that is too long ago, or was before the snapshot that this node began with.</summary>
     public bool TryGetDigest(long index, out ulong digest) => _digests.TryGet(index, out digest);
 
+    /// <summary>An entry or a snapshot has come without its data, as to a witness: the state is not that of <see cref="Applied"/> (W1).</summary>
+    public bool LacksData { get; private set; }
+
     /// <summary>How many sessions are open; at most <see cref="SessionOptions.SessionsMax"/>.</summary>
     public int SessionCount => _sessions.Count;
 
@@ -73,9 +76,17 @@ public sealed class Applier
         return status;
     }
 
+    /// <summary>Whether this node could apply a command, if it were committed.</summary>
+    internal bool CanApply(ReadOnlySpan<byte> payload) =>
+        !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) || _stateMachine.CanApply(envelope.Command);
+
+    private ApplyContext Context => new(Applied.Index, Applied.Term, Time);
+
     private ApplyStatus Execute(in Entry entry, out ReadOnlySpan<byte> reply)
     {
         reply = default;
+        LacksData |= entry.Kind == EntryKind.Omitted;
+        if (LacksData) return ApplyStatus.Applied;
         switch (entry.Kind)
         {
             case EntryKind.Noop:
@@ -104,6 +115,7 @@ public sealed class Applier
     /// <param name="membership">In effect where this is; null: the snapshot does not say.</param>
     /// <param name="level">The cluster's feature level, where the membership does not say it.</param>
     public SnapshotCapture Capture(Membership? membership = null, FeatureLevel level = default) =>
+        LacksData ? SnapshotCapture.WithoutData(Applied, membership) :
         new(Applied, membership, _sessions.Capture(), _stateMachine.Capture(), _digests.Newest, _stateMachine.StateDigest, Time)
         {
             Level = membership?.Level ?? level,
@@ -124,6 +136,7 @@ public sealed class Applier
         _sessions = restore.Sessions;
         _stateMachine.Restore(restore.State, last.Index);
         Applied = last;
+        LacksData = restore.LacksData;
         Time = digest.Time;
         _digests.Restart(last.Index, digest.Applied);
     }
@@ -170,7 +183,7 @@ public sealed class Applier
         if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return ApplyStatus.Malformed;
         if (envelope.SessionId == 0)
         {
-            _stateMachine.Apply(index, envelope.Command, _reply);
+            _stateMachine.Apply(Context, envelope.Command, _reply);
             reply = _reply.WrittenSpan;
             return ApplyStatus.Applied;
         }
@@ -189,7 +202,7 @@ public sealed class Applier
             return status;
         }
 
-        _stateMachine.Apply(index, envelope.Command, _reply);
+        _stateMachine.Apply(Context, envelope.Command, _reply);
         session!.OwnReplies().Remember(envelope.Sequence, fingerprint, _reply.WrittenSpan);
         reply = _reply.WrittenSpan;
         return ApplyStatus.Applied;

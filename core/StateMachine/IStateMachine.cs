@@ -12,10 +12,13 @@ public interface IStateMachine
     /// Applies one committed command. Writes the reply for the client into <paramref name="reply"/> (kept in the client's session, so keep it short).
     /// A command that makes no sense is answered in the reply, never by an exception: it would stop every replica.
     /// </summary>
-    /// <param name="index">Index of the entry: strictly increasing, and the revision of what it changes.</param>
+    /// <param name="context">Index, term and time of the entry, and where events go.</param>
     /// <param name="command">Valid during the call only.</param>
     /// <param name="reply">Where the reply goes; owned by the caller.</param>
-    void Apply(long index, ReadOnlySpan<byte> command, IBufferWriter<byte> reply);
+    void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply);
+
+    /// <summary>Asked by a leader before a command enters the log; false refuses it. It must not depend on the state.</summary>
+    bool CanApply(ReadOnlySpan<byte> command) => true;
 
     /// <summary>
     /// Ends a run of <see cref="Apply"/> calls: from now on readers may see everything up to <paramref name="appliedIndex"/>. Also called for entries that

@@ -40,4 +40,7 @@ public enum StateMachineKind
 
     /// <summary>Keys in memory, values on FASTER in files, for state larger than memory; rebuilt from snapshot and log at start.</summary>
     Faster,
+
+    /// <summary>No key-value store: only the application's own state machines.</summary>
+    None,
 }

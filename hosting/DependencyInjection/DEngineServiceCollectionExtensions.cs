@@ -1,12 +1,12 @@
 using DEngine;
 using DEngine.Configuration;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
 using DEngine.DependencyInjection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -61,6 +61,49 @@ public static class DEngineServiceCollectionExtensions
         return Add(services);
     }
 
+    /// <summary>Adds an engine, and a state machine under the name of its class: see <see cref="AddDEngineStateMachine"/>.</summary>
+    /// <inheritdoc cref="AddDEngine(IServiceCollection, IConfiguration)"/>
+    public static IServiceCollection AddDEngine<TStateMachine>(this IServiceCollection services, IConfiguration configuration)
+        where TStateMachine : class, IStateMachine => services.AddDEngine(configuration).AddDEngineStateMachine<TStateMachine>(typeof(TStateMachine).Name);
+
+    /// <summary>Adds an engine, and a state machine under the name of its class: see <see cref="AddDEngineStateMachine"/>.</summary>
+    /// <inheritdoc cref="AddDEngine(IServiceCollection, string)"/>
+    public static IServiceCollection AddDEngine<TStateMachine>(this IServiceCollection services, string configPath)
+        where TStateMachine : class, IStateMachine => services.AddDEngine(configPath).AddDEngineStateMachine<TStateMachine>(typeof(TStateMachine).Name);
+
+    /// <summary>Adds an engine, and a state machine under the name of its class: see <see cref="AddDEngineStateMachine"/>.</summary>
+    /// <inheritdoc cref="AddDEngine(IServiceCollection, Action{DEngineOptions})"/>
+    public static IServiceCollection AddDEngine<TStateMachine>(this IServiceCollection services, Action<DEngineOptions> configure)
+        where TStateMachine : class, IStateMachine => services.AddDEngine(configure).AddDEngineStateMachine<TStateMachine>(typeof(TStateMachine).Name);
+
+    /// <summary>
+    /// Adds a state machine to the engine of <c>AddDEngine</c>. Its <see cref="IReplicated{TMachine}"/> can be injected, also as a keyed service by its name.
+    /// </summary>
+    /// <param name="services">The application's. The state machine's constructor may ask for them, but not for the engine.</param>
+    /// <param name="name">1 to 64 letters, digits, '_', '-' and '.'. It is in the log, so it is the same on every node, and for good.</param>
+    public static IServiceCollection AddDEngineStateMachine<TStateMachine>(this IServiceCollection services, string name)
+        where TStateMachine : class, IStateMachine
+    {
+        _ = MachineName.ToPrefix(name);
+        services.AddSingleton(new MachineRegistration(name, typeof(TStateMachine)));
+        services.TryAddSingleton(provider => Handle(provider, null));
+        return services.AddKeyedSingleton(name, (provider, _) => Handle(provider, name));
+
+        static IReplicated<TStateMachine> Handle(IServiceProvider provider, string? name) =>
+            new HostedReplicated<TStateMachine>(provider.GetRequiredService<EngineHost>(), name);
+    }
+
+    /// <summary>
+    /// Runs a service on one instance of the application, the leader. Its token is cancelled before another instance starts it, unless the process stands
+    /// still: see <see cref="Leadership"/>. Each run has a new instance and a scope of its own. One that throws is logged and started again.
+    /// </summary>
+    public static IServiceCollection AddLeaderHostedService<TService>(this IServiceCollection services)
+        where TService : BackgroundService
+    {
+        services.TryAddScoped(_ => new Leadership());
+        return services.AddHostedService<LeaderService<TService>>();
+    }
+
     /// <summary>Adds a check that is healthy while the node is ready (<see cref="EmbeddedEngine.GetReadinessAsync"/>); needs <c>AddDEngine</c>.</summary>
     /// <param name="builder">The application's.</param>
     /// <param name="name">Of the check.</param>
@@ -78,13 +121,9 @@ public static class DEngineServiceCollectionExtensions
     {
         services.AddOptions<DEngineOptions>().ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<DEngineOptions>, OptionsValidator>());
-        services.TryAddSingleton(provider => new EngineHost(
-            provider.GetRequiredService<IOptions<DEngineOptions>>(),
-            provider.GetService<ConfigurationFileSource>(),
-            provider.GetService<EngineServices>(),
-            provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance));
-        services.AddSingleton<IHostedService>(provider => provider.GetRequiredService<EngineHost>());
-        services.AddSingleton(provider => provider.GetRequiredService<EngineHost>().Engine);
+        services.TryAddSingleton<EngineHost>();
+        services.AddHostedService(provider => provider.GetRequiredService<EngineHost>());
+        services.AddSingleton(provider => provider.GetRequiredService<EngineHost>().StartNow());
         services.AddSingleton<IKeyValueClient>(provider => new HostedClient(provider.GetRequiredService<EngineHost>()));
         return services;
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
@@ -16,6 +17,7 @@ internal sealed class EngineClient : IKeyValueClient
 
     private readonly PendingWrite.Spares _writes = new();
     private readonly PendingRead.Spares _reads = new();
+    private readonly PendingProposal.Spares _proposals = new();
     private readonly NodeLoop _loop;
     private readonly IKeyValueReader _store;
     private readonly KeyValueRequests _requests;
@@ -48,32 +50,37 @@ internal sealed class EngineClient : IKeyValueClient
         _metrics = metrics;
     }
 
+    public bool HasStore { get; init; } = true;
+
+    public ReadConsistency ConsistencyOf(ReadConsistency? asked) => _consistencyOf(asked);
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellation = default)
+    public async ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
     {
-        KeyValueReply reply = await WriteAsync(_requests.Put(key.Span, value.Span), cancellation).ConfigureAwait(false);
+        KeyValueReply reply = await WriteAsync(_requests.Put(key.Span, value.Span), cancellationToken).ConfigureAwait(false);
         return reply.Revision;
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation = default)
+    public async ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default)
     {
-        KeyValueReply reply = await WriteAsync(_requests.Delete(key.Span), cancellation).ConfigureAwait(false);
+        KeyValueReply reply = await WriteAsync(_requests.Delete(key.Span), cancellationToken).ConfigureAwait(false);
         return new ConditionalResult(reply.Succeeded, reply.Revision);
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<ConditionalResult> CompareAndSwapAsync(
-        ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, CancellationToken cancellation = default)
+        ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
     {
-        KeyValueReply reply = await WriteAsync(_requests.CompareAndSwap(key.Span, expected, value.Span), cancellation).ConfigureAwait(false);
+        KeyValueReply reply = await WriteAsync(_requests.CompareAndSwap(key.Span, expected, value.Span), cancellationToken).ConfigureAwait(false);
         return new ConditionalResult(reply.Succeeded, reply.Revision);
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<KeyValueEntry?> GetAsync(
-        ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellation = default)
+        ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
     {
+        ThrowUnlessStore();
         _requests.CheckKey(key.Span);
         ReadConsistency asked = _consistencyOf(consistency);
         try
@@ -84,7 +91,7 @@ internal sealed class EngineClient : IKeyValueClient
                 return record is null ? null : ToEntry(record);
             }
 
-            await ConfirmAsync(asked, cancellation).ConfigureAwait(false);
+            await ConfirmAsync(asked, cancellationToken).ConfigureAwait(false);
             return _store.TryGet(key.Span, out record) ? ToEntry(record) : null;
         }
         catch (ObjectDisposedException)
@@ -98,10 +105,11 @@ internal sealed class EngineClient : IKeyValueClient
         ReadOnlyMemory<byte>? after = null,
         int limit = 1000,
         ReadConsistency? consistency = null,
-        CancellationToken cancellation = default)
+        CancellationToken cancellationToken = default)
     {
+        ThrowUnlessStore();
         _requests.CheckScan(prefix.Span, after.GetValueOrDefault().Span, limit);
-        await ConfirmAsync(_consistencyOf(consistency), cancellation).ConfigureAwait(false);
+        await ConfirmAsync(_consistencyOf(consistency), cancellationToken).ConfigureAwait(false);
         var records = new List<KeyValueRecord>(Math.Min(limit, 64));
         try
         {
@@ -115,40 +123,42 @@ internal sealed class EngineClient : IKeyValueClient
     }
 
     /// <summary>Completes when the published state is recent enough for such a read.</summary>
-    public ValueTask ConfirmAsync(ReadConsistency consistency, CancellationToken cancellation)
+    public ValueTask ConfirmAsync(ReadConsistency consistency, CancellationToken cancellationToken)
     {
         _metrics.CountRead(consistency);
         if (_loop.Admits(consistency)) return ValueTask.CompletedTask;
         if (consistency != ReadConsistency.Eventual) ThrowIfRefused();
-        return ConfirmByLoopAsync(consistency, cancellation);
+        return ConfirmByLoopAsync(consistency, cancellationToken);
     }
 
     /// <summary>Completes when this node has applied what was committed when this was called: the question of a health check, which is no read.</summary>
-    public ValueTask CatchUpAsync(CancellationToken cancellation) =>
-        _loop.Admits(ReadConsistency.Lease) ? ValueTask.CompletedTask : ConfirmByLoopAsync(ReadConsistency.Lease, cancellation);
+    public ValueTask CatchUpAsync(CancellationToken cancellationToken) =>
+        _loop.Admits(ReadConsistency.Lease) ? ValueTask.CompletedTask : ConfirmByLoopAsync(ReadConsistency.Lease, cancellationToken);
 
     private static KeyValueEntry ToEntry(KeyValueRecord record) => new(record.Key, record.Value, record.ModifyRevision);
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask ConfirmByLoopAsync(ReadConsistency consistency, CancellationToken cancellation)
+    private async ValueTask ConfirmByLoopAsync(ReadConsistency consistency, CancellationToken cancellationToken)
     {
+        using Activity? activity = EngineActivities.Start("dengine.read")?.SetTag("dengine.consistency", consistency.ToString());
         TimeSpan deadline = _clock.Now + _timeout;
         while (true)
         {
-            cancellation.ThrowIfCancellationRequested();
+            cancellationToken.ThrowIfCancellationRequested();
             PendingRead pending = _reads.Take();
             PostResult posted = _loop.TrySubmitRead(pending, consistency);
             if (posted != PostResult.Accepted) pending.GiveBack();
             ThrowUnlessAccepted(posted);
-            ReadStatus? status = await pending.WaitAsync(cancellation).ConfigureAwait(false);
-            if (status is not { } answered) throw new OperationCanceledException(cancellation);
+            ReadStatus? status = await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
+            if (status is not { } answered) throw new OperationCanceledException(cancellationToken);
+            EngineActivities.End(activity, answered, ReadStatus.Ready);
             if (answered == ReadStatus.NoLeader) ThrowIfRefused();
             switch (ReadRetry.After(answered, isElsewhere: false, deadline, _clock.Now))
             {
                 case ReadStep.Done:
                     return;
                 case ReadStep.Again:
-                    await Task.Delay(ReadRetryInterval, cancellation).ConfigureAwait(false);
+                    await Task.Delay(ReadRetryInterval, cancellationToken).ConfigureAwait(false);
                     break;
                 case ReadStep.Failed:
                     throw answered switch
@@ -165,27 +175,51 @@ internal sealed class EngineClient : IKeyValueClient
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellation)
+    private async ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
-        cancellation.ThrowIfCancellationRequested();
+        ThrowUnlessStore();
+        using Activity? activity = EngineActivities.Start("dengine.write");
+        cancellationToken.ThrowIfCancellationRequested();
         ThrowIfRefused();
         PendingWrite pending = _writes.Take();
         PostResult posted = _loop.TrySubmitOperation(pending, command, _clock.Now + _timeout);
         if (posted != PostResult.Accepted) pending.GiveBack();
         ThrowUnlessAccepted(posted);
-        WriteResult result = await pending.WaitAsync(cancellation).ConfigureAwait(false);
-        return result.Outcome switch
-        {
-            OperationOutcome.Applied when result.Reply.Status == KeyValueStatus.Ok => result.Reply,
-            OperationOutcome.Applied or OperationOutcome.Malformed => throw new InvalidRequestException("The store could not read the command."),
-            OperationOutcome.NoLeader => throw NotTaken("write"),
-            OperationOutcome.Overloaded => throw new OverloadedException("Too many writes are waiting in the cluster."),
-            OperationOutcome.StorageFull => throw new StorageFullException(StorageFullException.WhatToDo),
-            OperationOutcome.Unknown when result.IsCancelled => throw new UnknownOutcomeException(
-                "The caller stopped waiting: the write may have happened, or may still.", new OperationCanceledException(cancellation)),
-            OperationOutcome.Unknown => throw new UnknownOutcomeException("No answer came in time: the write may have happened, or may still."),
-            _ => throw new InvariantViolationException($"unknown outcome {result.Outcome}"),
-        };
+        WriteResult result = await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
+        EngineActivities.End(activity, result.Outcome, OperationOutcome.Applied);
+        if (result is { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.Ok }) return result.Reply;
+        throw ErrorOf(result.Outcome, "the key-value store", result.IsCancelled, cancellationToken);
+    }
+
+    /// <summary>The same for a named state machine.</summary>
+    public async ValueTask<byte[]> ProposeAsync(string name, CommandBuffer command, CancellationToken cancellationToken)
+    {
+        using Activity? activity = EngineActivities.Start("dengine.propose")?.SetTag("dengine.state_machine", name);
+        cancellationToken.ThrowIfCancellationRequested();
+        ThrowIfRefused();
+        PendingProposal pending = _proposals.Take();
+        ThrowUnlessAccepted(_loop.TrySubmitOperation(pending, command, _clock.Now + _timeout));
+        (OperationOutcome outcome, byte[]? reply) = await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
+        EngineActivities.End(activity, outcome, OperationOutcome.Applied);
+        return outcome == OperationOutcome.Applied ? reply! : throw ErrorOf(outcome, $"the state machine \"{name}\"", reply is null, cancellationToken);
+    }
+
+    private DEngineException ErrorOf(OperationOutcome outcome, string target, bool isCancelled, CancellationToken cancellationToken) => outcome switch
+    {
+        OperationOutcome.Applied or OperationOutcome.Malformed =>
+            new InvalidRequestException($"The leader lacks {target}, or cannot read this command for it. Run the same version of the application on every node."),
+        OperationOutcome.NoLeader => NotTaken("write"),
+        OperationOutcome.Overloaded => new OverloadedException("Too many writes are waiting in the cluster."),
+        OperationOutcome.StorageFull => new StorageFullException(StorageFullException.WhatToDo),
+        OperationOutcome.Unknown when isCancelled => new UnknownOutcomeException(
+            "The caller stopped waiting: the write may have happened, or may still.", new OperationCanceledException(cancellationToken)),
+        OperationOutcome.Unknown => new UnknownOutcomeException("No answer came in time: the write may have happened, or may still."),
+        _ => throw new InvariantViolationException($"unknown outcome {outcome}"),
+    };
+
+    private void ThrowUnlessStore()
+    {
+        if (!HasStore) throw new InvalidRequestException("This node has no key-value store: storage.state_machine is \"none\".");
     }
 
     private static void ThrowUnlessAccepted(PostResult posted)

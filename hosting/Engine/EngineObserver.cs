@@ -15,7 +15,7 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Engine;
 
 /// <summary>Turns what happens in the node and on its connections into log lines and changes of leader.</summary>
-internal sealed class EngineObserver(uint node, ILoggerFactory loggers, LeaderBoard leaders, EngineMetrics metrics, MembersLog members, string dataDirectory)
+internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterBoard board, EngineMetrics metrics, MembersLog members, string dataDirectory)
     : INodeObserver, ITransportObserver
 {
     private readonly ILogger _roles = loggers.CreateLogger(EngineLog.RolesCategory);
@@ -45,6 +45,9 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, LeaderBo
                 break;
             case MembershipEvent membership:
                 OnMembership(membership);
+                break;
+            case MembersCommitted committed:
+                board.Set(committed.Membership);
                 break;
             case RefusedWord refused:
                 OnRefused(refused);
@@ -79,7 +82,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, LeaderBo
             EngineLog.Follows(_roles, node, change.Leader.Value, change.Term);
         _followed = (change.Leader, change.Term);
         if (!change.Leader.IsNone) _missing = null;
-        leaders.Set(change.Leader, change.Term);
+        board.Set(change.Leader, change.Term);
     }
 
     private void OnRefused(RefusedWord refused)
@@ -179,7 +182,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, LeaderBo
         switch (result)
         {
             case SnapshotResult.Saved { Snapshot: var saved }:
-                EngineLog.SnapshotSaved(_engine, node, saved.Last.Index, saved.Bytes);
+                if (!metrics.IsWitness) EngineLog.SnapshotSaved(_engine, node, saved.Last.Index, saved.Bytes);
                 break;
             case SnapshotResult.NotSaved:
                 EngineLog.SnapshotNotSaved(_engine, node, dataDirectory);

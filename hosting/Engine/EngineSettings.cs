@@ -27,6 +27,9 @@ internal static class EngineSettings
     private const long BytesPerMegabyte = 1_000_000;
     private const int ScrubPieceBytes = 256 << 10;
 
+    /// <summary>An entry takes some 50 bytes there.</summary>
+    private static readonly WriteAheadLogOptions WitnessLog = new() { SegmentBytes = 16 << 10, ZeroAheadBytes = 4 << 10, RecycledSegmentsMax = 0 };
+
     public static NodeOptions ToNode(DEngineOptions options) => new()
     {
         Raft = new RaftOptions
@@ -69,7 +72,7 @@ internal static class EngineSettings
         InboxItemsMax = Math.Max(1024, (int)Math.Min(4_000_000L, (long)options.Backpressure.MaxPendingWrites + options.Backpressure.MaxPendingReads)),
     };
 
-    public static WriteAheadLogOptions ToLog(DEngineOptions options, long machineRun) => new()
+    public static WriteAheadLogOptions ToLog(DEngineOptions options, long machineRun) => (IsWitness(options) ? WitnessLog : new()) with
     {
         AcknowledgesUnsynced = options.Persistence.Strategy == PersistenceStrategy.MemFirst,
         BootId = machineRun,
@@ -98,11 +101,14 @@ internal static class EngineSettings
     public static Membership ToInitialMembers(DEngineOptions options) => new(
         options.Cluster.InitialCluster.Select(member => new Member(
             new NodeId(member.Id), member.Role == MemberRole.Voter ? MembershipRole.Voter : MembershipRole.Learner,
-            Attributes: ToAttributes(member), Address: ToAddress(member.Address))),
+            Attributes: ToAttributes(member) | (member.Witness ? MemberAttributes.Witness : default), Address: ToAddress(member.Address))),
         isInitial: true);
 
     /// <summary>The one spelling in which addresses are compared; null: this is none.</summary>
     public static string? ToAddress(string text) => NodeAddress.TryParse(text, out NodeAddress address) ? address.ToString() : null;
+
+    private static bool IsWitness(DEngineOptions options) =>
+        options.Cluster.InitialCluster.Any(member => member.Witness && member.Id == options.Cluster.NodeId);
 
     private static MemberAttributes ToAttributes(ClusterMember member) => (member.Role, member.Status) switch
     {

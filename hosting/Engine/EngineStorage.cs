@@ -9,6 +9,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Primitives;
+using DEngine.StateMachines;
 using DEngine.Storage;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Faster.KeyValue;
@@ -29,14 +30,16 @@ internal sealed class EngineStorage : IDisposable
     private TimeSpan _protection;
     private TimeSpan _remembered;
 
-    private EngineStorage(IDisk disk, DirectoryLife life, ILogStorage log, string description, IStateMachine stateMachine)
+    private EngineStorage(IDisk disk, DirectoryLife life, ILogStorage log, string description, IStateMachine? store, HostedMachines machines)
     {
         _disk = disk;
         Life = life;
         Log = log;
         Snapshots = new SnapshotFiles(disk);
         Description = description;
-        StateMachine = stateMachine;
+        Machines = machines;
+        StateMachine = machines.Beside(store);
+        Reader = (IKeyValueReader?)store ?? new KeyValueStore();
     }
 
     public ILogStorage Log { get; }
@@ -49,8 +52,10 @@ internal sealed class EngineStorage : IDisposable
     /// <summary>What commands are applied to.</summary>
     public IStateMachine StateMachine { get; }
 
-    /// <summary>The same, for readers.</summary>
-    public IKeyValueReader Reader => (IKeyValueReader)StateMachine;
+    /// <summary>The key-value store among them, for readers; an empty one if it is left out.</summary>
+    public IKeyValueReader Reader { get; }
+
+    public HostedMachines Machines { get; }
 
     /// <summary>Which directory it is, in which of its lives.</summary>
     public DirectoryLife Life { get; }
@@ -68,14 +73,17 @@ internal sealed class EngineStorage : IDisposable
     public NodeRecovery Recovery { get; private set; } = null!;
 
     /// <param name="options">Which storage, and where.</param>
-    /// <param name="machineRun">Names the present run of the machine.</param>
+    /// <param name="services">The application's state machines, and the present run of the computer.</param>
     /// <exception cref="WrongDirectoryException">The directory is another node's or another cluster's. Nothing has been changed.</exception>
     /// <exception cref="IOException">The directory is in use, damaged, holds a log of another kind, or cannot be read.</exception>
     /// <exception cref="InvalidDataException">The snapshot is of another version, or of a cluster with other session options.</exception>
-    public static EngineStorage Open(DEngineOptions options, long machineRun)
+    public static EngineStorage Open(DEngineOptions options, EngineServices services)
     {
         string directory = DirectoryOf(options);
-        EngineStorage storage = options.Storage.Log == LogStorageKind.Memory ? InMemory(options, directory) : OnDisk(options, directory, machineRun);
+        var machines = new HostedMachines(services);
+        EngineStorage storage = options.Storage.Log == LogStorageKind.Memory
+            ? InMemory(options, directory, machines)
+            : OnDisk(options, directory, services.MachineRun, machines);
         try
         {
             NodeRecovery found = NodeRecovery.Read(storage.Log, storage.Snapshots, storage.StateMachine, EngineSettings.ToNode(options).Sessions);
@@ -152,14 +160,14 @@ internal sealed class EngineStorage : IDisposable
     }
 
     /// <summary>Nothing of it outlives the process; snapshots keep the log from growing all the same.</summary>
-    private static EngineStorage InMemory(DEngineOptions options, string directory)
+    private static EngineStorage InMemory(DEngineOptions options, string directory, HostedMachines machines)
     {
         var disk = new MemoryDisk();
         return new EngineStorage(
-            disk, BeginLife(disk, options, directory), new MemoryLog(), Describe(options, "log in memory"), MakeStateMachine(options, directory));
+            disk, BeginLife(disk, options, directory), new MemoryLog(), Describe(options, "log in memory"), MakeStore(options, directory), machines);
     }
 
-    private static EngineStorage OnDisk(DEngineOptions options, string directory, long machineRun)
+    private static EngineStorage OnDisk(DEngineOptions options, string directory, long machineRun, HostedMachines machines)
     {
         var disk = new RealDisk(directory);
         try
@@ -178,7 +186,7 @@ internal sealed class EngineStorage : IDisposable
                     MachineNote = new MachineNote(MachineNote.Memory, life.Directory),
                 });
             string description = $"{(isFaster ? "log on FASTER" : "log")} in {disk.DirectoryPath}";
-            return new EngineStorage(disk, life, log, Describe(options, description), MakeStateMachine(options, directory));
+            return new EngineStorage(disk, life, log, Describe(options, description), MakeStore(options, directory), machines);
         }
         catch
         {
@@ -187,9 +195,12 @@ internal sealed class EngineStorage : IDisposable
         }
     }
 
-    private static IStateMachine MakeStateMachine(DEngineOptions options, string directory) => options.Storage.StateMachine == StateMachineKind.Faster
-        ? new FasterKeyValueStore(Path.Combine(directory, StateDirectory))
-        : new KeyValueStore();
+    private static IStateMachine? MakeStore(DEngineOptions options, string directory) => options.Storage.StateMachine switch
+    {
+        StateMachineKind.Faster => new FasterKeyValueStore(Path.Combine(directory, StateDirectory)),
+        StateMachineKind.Memory => new KeyValueStore(),
+        _ => null,
+    };
 
     private static string Describe(DEngineOptions options, string log) =>
         options.Storage.StateMachine == StateMachineKind.Faster ? $"{log}, state on FASTER" : log;

@@ -1,6 +1,7 @@
 using DEngine.Core.Members;
 using DEngine.Core.Orders;
 using DEngine.Core.Output;
+using DEngine.Core.Witnesses;
 using DEngine.Network;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;
@@ -22,12 +23,13 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private readonly ILogger _engine = loggers.CreateLogger(EngineLog.EngineCategory);
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<(NodeId, OrderStatus)> _failures = new(TimeSpan.FromMinutes(1));
+    private readonly Throttle<WitnessStage> _witnessed = new(TimeSpan.FromMinutes(1));
     private bool _isLearner = !(recovered ?? listed).IsVoter(self);
     private bool _isToldOfGrowth;
     private long _term;
     private volatile string? _whyNotJoined = recovered is null && !listed.IsVoter(self) ? "This node is asking the members of its initial_cluster to let it join." : null;
 
-    /// <summary>Why this node is not a member at its address yet; null: it is, as far as it knows. Any thread.</summary>
+    /// <summary>Why this node is not a member at its address yet, or cannot be elected; null: nothing is known. Any thread.</summary>
     public string? WhyNotJoined => _whyNotJoined;
 
     /// <summary>At the start: says where the file is out of date in a way that matters.</summary>
@@ -50,6 +52,9 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
                 _term = change.Term;
                 if (!change.Leader.IsNone) _whyNotJoined = null;
                 break;
+            case WitnessEvent witness:
+                OnWitness(witness);
+                break;
             case MembershipEvent { Stage: MembershipStage.InEffect, Membership: var members }:
                 OnMembers(members);
                 break;
@@ -65,6 +70,23 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
                 if (_failures.IsDue((order.Node, answer.Status), _clock.Now, out _)) NotJoined(_engine, self.Value, order.Node.Value, order.Address, reason);
                 break;
         }
+    }
+
+    private void OnWitness(WitnessEvent happened)
+    {
+        uint peer = happened.Peer.Value;
+        string text = happened.Stage switch
+        {
+            WitnessStage.ReliedOn =>
+                "A server is down or behind, so a witness counts in its place: this node may hold the only full copy of new writes. Bring that server back",
+            WitnessStage.Relieved => "No witness counts in place of a server any more",
+            WitnessStage.Ahead => $"Node {peer}, a witness, has seen entries up to {happened.Index}, which this node lacks: only a server that has them can lead. Start that server. "
+                + "If its data is gone, so is the only full copy of those writes: `dengine recover` goes on with what this node has.",
+            _ => $"Node {peer} takes this node for a witness, and sends no data. Say witness = true in this node's own entry of initial_cluster, or remove it and let it join anew",
+        };
+        if (happened.Stage == WitnessStage.Ahead) _whyNotJoined = text;
+        if (happened.Peer.IsNone || _witnessed.IsDue(happened.Stage, _clock.Now, out _))
+            OfWitness(_engine, happened.Stage == WitnessStage.Relieved ? LogLevel.Information : LogLevel.Warning, self.Value, text);
     }
 
     private void OnMembers(Membership members)
@@ -92,6 +114,9 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
         _ when proposed.Before.IsMember(change.Node) => $"Moving node {change.Node.Value} to {change.Address}",
         _ => $"Adding node {change.Node.Value} at {change.Address} as a learner",
     };
+
+    [LoggerMessage(EventId = 86, Message = "[Node {Node}] {Text}")]
+    private static partial void OfWitness(ILogger logger, LogLevel level, uint node, string text);
 
     [LoggerMessage(80, LogLevel.Information, "🎊 NODE {Node} PROMOTED TO VOTER!")]
     private static partial void Promoted(ILogger logger, uint node);

@@ -18,7 +18,8 @@ internal sealed class NodeCondition(
         $"stop the node, say `dengine reset` with its configuration, start it, and say `dengine replace {node}`. Where no leader can be elected, reset nothing and see docs/recovery.md";
 
     /// <summary>Why all but eventual reads is refused at once: waiting here does not help, and another node may serve. Null: requests are taken.</summary>
-    public string? WhyRefused => counters[NodeNumber.DoubtIndex] is > 0 and var doubt ? Doubt(doubt) : OfStanding(counters.Standing) ?? WhyNobodyCanLead;
+    public string? WhyRefused =>
+        counters[NodeNumber.DoubtIndex] is > 0 and var doubt ? Doubt(doubt) : OfStanding(counters.Standing) ?? WhyNobodyCanLead ?? OfWitness;
 
     /// <summary>Why requests would be refused or kept waiting, as far as this node can know alone. Null: its leader has to be asked.</summary>
     public string? WhyNotReady => WhyRefused ?? (IsRecovering ? Recovering : leader() is null ? NoLeader : null);
@@ -35,6 +36,8 @@ internal sealed class NodeCondition(
             + $"a moment. Only if its log is gone for good, as when it runs on an empty directory, add `--give-up {holder}` to the order."
         : $"Nothing was given up: node {holder} has the longest log that is known, which ends at entry {last}, and this order would give it up. If it is a voter, start it. "
         + $"If it is a learner, save its data first (docs/recovery.md). Only if that log is gone for good, or not wanted, add `--give-up {holder}` to the order.";
+
+    private string? OfWitness => counters[NodeNumber.Witness] == 0 ? null : "This node is a witness: it votes, and has no data. Ask another node.";
 
     private bool IsRecovering => counters.Recovery != RecoveryReason.None;
 

@@ -27,7 +27,8 @@ internal static class OrderText
             OrderStatus.NotMember or OrderStatus.NotJoined => $"Node {node} is not a member; `dengine cluster` lists them.",
             OrderStatus.NotVoter => $"Node {node} is a learner, and cannot lead: name a voter.",
             OrderStatus.ReadOnly => $"Node {node} is a read-only learner. To have it vote, remove it, start it with status = 0, and say `dengine join {node}`.",
-            OrderStatus.LastVoter => "No other voter is left: add and promote one first.",
+            OrderStatus.LastVoter => "Too few voters with data would be left: add and promote another one first.",
+            OrderStatus.Witness => $"Node {node} is a witness, and cannot lead: name a voter with data.",
             OrderStatus.NumberTaken =>
                 $"Node {node} is a member already, at {answer.Address}. Give a new node a node_id of its own. If the member has moved with its data, stop it at the old address, start it at the new one, and say "
                 + $"`dengine join {node} --address HOST:PORT`; if it has lost its data, say `dengine replace {node}`.",

@@ -45,11 +45,11 @@ internal abstract class PendingAnswer<TSelf, TResult, TThreads> : IValueTaskSour
         _core.OnCompleted(continuation, state, token, flags);
 
     /// <summary>After the loop has taken the request on; it will decide, or has decided.</summary>
-    public ValueTask<TResult> WaitAsync(CancellationToken cancellation)
+    public ValueTask<TResult> WaitAsync(CancellationToken cancellationToken)
     {
         // The token is read first: the registration may run at once.
         short version = _core.Version;
-        if (cancellation.CanBeCanceled) _registration = TThreads.Register(static state => ((TSelf)state!).Cancel(), this, cancellation);
+        if (cancellationToken.CanBeCanceled) _registration = TThreads.Register(static state => ((TSelf)state!).Cancel(), this, cancellationToken);
         return new ValueTask<TResult>(this, version);
     }
 
@@ -126,4 +126,12 @@ internal sealed class PendingRead : PendingAnswer<PendingRead, ReadStatus?, Real
     protected override ReadStatus? Cancelled => null;
 
     void IReadReceiver.OnReadResult(ReadStatus status) => Decide(status);
+}
+
+/// <summary>A command for an application's state machine that waits. No reply: the caller has cancelled.</summary>
+internal sealed class PendingProposal : PendingAnswer<PendingProposal, (OperationOutcome Outcome, byte[]? Reply), RealThreads>, IOperationReceiver
+{
+    protected override (OperationOutcome, byte[]?) Cancelled => (OperationOutcome.Unknown, null);
+
+    void IOperationReceiver.OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply) => Decide((outcome, reply.ToArray()));
 }

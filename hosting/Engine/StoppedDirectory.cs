@@ -4,9 +4,11 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
+using DEngine.StateMachines;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Faster.Log;
 using DEngine.Storage.Snapshots;
@@ -22,18 +24,23 @@ internal static class StoppedDirectory
 {
     private const string HardStateName = "hard-state";
 
+    private static readonly string[] Prefixes = ["identity", HardStateName, "wal-", "snapshot-", "faster-log.", LostLogNote.Name];
+
+    /// <summary>Whether a node makes files or directories of such a name in its directory.</summary>
+    public static bool IsOfNode(string name) => name == "state" || Prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
+
     /// <summary>Reads the newest snapshot and the whole log behind it. The last entries may not have been committed: no other node is left to say so.</summary>
     /// <param name="directory">The node's: db_root_dir and its id.</param>
-    /// <param name="isOfNode">Whether a node makes files of such a name.</param>
     /// <param name="beside">A path beside which the copy is made, under a new name, and removed; needs as much room as the directory takes.</param>
     /// <param name="receive">Told the bytes of the snapshot, in order; valid during the call.</param>
+    /// <param name="services">With the application's state machines; null: there are none.</param>
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
     /// <exception cref="IOException">
     /// There is nothing in the directory, a node runs on it, it cannot be read, or there is no room for the copy.
     /// </exception>
-    public static string Read(string directory, Func<string, bool> isOfNode, string beside, Action<ReadOnlyMemory<byte>> receive)
+    public static string Read(string directory, string beside, Action<ReadOnlyMemory<byte>> receive, EngineServices? services = null)
     {
-        string[] files = Directory.Exists(directory) ? [.. Directory.EnumerateFiles(directory).Where(path => isOfNode(Path.GetFileName(path)))] : [];
+        string[] files = Directory.Exists(directory) ? [.. Directory.EnumerateFiles(directory).Where(path => IsOfNode(Path.GetFileName(path)))] : [];
         if (files.Length == 0)
             throw new IOException($"{directory} is not the data directory of a node: that is db_root_dir and the node's id, such as db/1");
         string scratch = Directory.CreateDirectory($"{beside}.copy-{Path.GetRandomFileName()}").FullName;
@@ -47,7 +54,7 @@ internal static class StoppedDirectory
             }
 
             using RealDisk copy = new(scratch);
-            return Read(copy, receive);
+            return Read(copy, receive, services);
         }
         finally
         {
@@ -55,7 +62,7 @@ internal static class StoppedDirectory
         }
     }
 
-    private static string Read(RealDisk disk, Action<ReadOnlyMemory<byte>> receive)
+    private static string Read(RealDisk disk, Action<ReadOnlyMemory<byte>> receive, EngineServices? services)
     {
         // Without a segment there is no log to open, and the snapshots are all that is left.
         if (!disk.List().Any(name => name.StartsWith("wal-", StringComparison.Ordinal) && name.EndsWith(".log", StringComparison.Ordinal)))
@@ -65,7 +72,7 @@ internal static class StoppedDirectory
             ? new FasterLogStorage(disk)
             : new WriteAheadLog(disk, new WriteAheadLogOptions { Owner = WriteAheadLog.OwnerOf(disk), IsForReading = true, BootId = MachineRun.Id });
         using SnapshotFiles snapshots = new(disk);
-        KeyValueStore store = new();
+        using StateMachineSet store = new HostedMachines(services).Beside(new KeyValueStore());
         Core.StateMachine.Sessions.SessionOptions sessions = new();
         NodeRecovery found = NodeRecovery.Read(log, snapshots, store, sessions);
         Applier applier = new(store, sessions);
@@ -74,6 +81,8 @@ internal static class StoppedDirectory
         while (applier.AppliedIndex < found.Log.LastIndex)
             _ = applier.Apply(found.Log[applier.AppliedIndex + 1], out _);
         applier.Publish();
+        if (applier.LacksData)
+            throw new IOException(BackupRestore.OfWitness);
         if (applier.AppliedIndex == 0)
             throw new IOException("There is no entry in the directory, and nothing to save.");
         Send(snapshots, Write(snapshots, applier, found.Members?.Level ?? default), receive);

@@ -15,6 +15,7 @@ internal sealed partial class ClientConnection
     private const int SendBytes = 256 << 10;
 
     private readonly List<KeyValueRecord> _scanned = [];
+    private MemberEndpoint[]? _toldMembers;
 
     private ClientRead RentRead(ulong id)
     {
@@ -84,6 +85,8 @@ internal sealed partial class ClientConnection
     private FrameBuffer Gather(out int answers)
     {
         FrameBuffer frames = _answers.Take(out answers);
+        if (_watchesMembers && _services.Members.Current is var members && members != _toldMembers)
+            MessageEncoder.Write(frames, new ClientMembers(_toldMembers = members));
         while (frames.Length < SendBytes && _answers.TryTakeRead(out ClientRead? read))
         {
             if (!Serve(read, frames))

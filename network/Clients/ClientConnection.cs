@@ -23,6 +23,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     private readonly int _answerBytesMax;
     private readonly AnswerExchange<ClientRead, RealThreads> _answers;
     private bool _isDirty;
+    private volatile bool _watchesMembers;
 
     /// <param name="socket">Greeted already; the caller's to dispose of.</param>
     /// <param name="services">What requests need.</param>
@@ -47,6 +48,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         }
         finally
         {
+            if (_watchesMembers) _services.Members.Changed -= _answers.Wake;
             _answers.Close();
             _socket.Dispose();
             await writing.ConfigureAwait(false);
@@ -112,6 +114,14 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         _answers.Wake();
     }
 
+    private void WatchMembers()
+    {
+        if (_watchesMembers || FrameFormat.PayloadBytesMax(_answerBytesMax) < ClientMembers.ExtraBytesMax) return;
+        _watchesMembers = true;
+        _services.Members.Changed += _answers.Wake;
+        _answers.Wake();
+    }
+
     private void AnswerHere(ulong id, CommandStatus status)
     {
         _answers.Add(new ClientResult(id, status, _services.Loop.Counters.Leader), default);
@@ -121,6 +131,8 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     private readonly struct RequestHandler(ClientConnection connection) : IClientRequestHandler
     {
         public void OnClientCommand(in ClientCommand message, ReadOnlySpan<byte> payload) => connection.OnCommand(message.Id, message.Kind, payload);
+
+        public void OnClientWatchMembers() => connection.WatchMembers();
 
         public void OnClientGet(in ClientGet message, ReadOnlySpan<byte> key)
         {
@@ -144,7 +156,10 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
 /// <param name="MayPropose">Whether a command may enter the log: well-formed, and within the limits of keys and values.</param>
 /// <param name="ConsistencyOf">What a read gets that asks for this: itself, or the configured policy where requests may not choose.</param>
 public sealed record ClientServices(
-    NodeLoop Loop, IKeyValueReader Store, CommandGuard MayPropose, Func<ReadConsistency, ReadConsistency> ConsistencyOf);
+    NodeLoop Loop, IKeyValueReader Store, CommandGuard MayPropose, Func<ReadConsistency, ReadConsistency> ConsistencyOf)
+{
+    public MemberList Members { get; init; } = new();
+}
 
 /// <summary>Whether a client's command may enter the log. Any thread.</summary>
 public delegate bool CommandGuard(EntryKind kind, ReadOnlySpan<byte> payload);

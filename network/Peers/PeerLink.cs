@@ -132,16 +132,16 @@ internal sealed class PeerLink
     /// <summary>Dials, sends, and dials again until stopped.</summary>
     public async Task RunAsync()
     {
-        CancellationToken cancellation = _stopping.Token;
+        CancellationToken cancellationToken = _stopping.Token;
         _backoff = _options.RedialMin;
-        while (!cancellation.IsCancellationRequested)
+        while (!cancellationToken.IsCancellationRequested)
         {
-            if (await TryAddressesAsync(cancellation).ConfigureAwait(false)) _backoff = _options.RedialMin;
-            if (cancellation.IsCancellationRequested) return;
+            if (await TryAddressesAsync(cancellationToken).ConfigureAwait(false)) _backoff = _options.RedialMin;
+            if (cancellationToken.IsCancellationRequested) return;
             try
             {
                 // Jitter, so that nodes that lost each other at the same instant do not meet again and again at the same instant.
-                await _nudge.WaitAsync(_backoff * (0.5 + Random.Shared.NextDouble()), cancellation).ConfigureAwait(false);
+                await _nudge.WaitAsync(_backoff * (0.5 + Random.Shared.NextDouble()), cancellationToken).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {
@@ -153,27 +153,28 @@ internal sealed class PeerLink
     }
 
     /// <summary>True when the peer had accepted a connection at one of its addresses.</summary>
-    private async Task<bool> TryAddressesAsync(CancellationToken cancellation)
+    private async Task<bool> TryAddressesAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<string> addresses = _addresses;
         foreach (string text in addresses)
         {
             _address = text;
             if (addresses != _addresses) break;
-            if (NodeAddress.TryParse(text, out NodeAddress address) && await TryRunConnectionAsync(address, cancellation).ConfigureAwait(false)) return true;
+            if (NodeAddress.TryParse(text, out NodeAddress address) && await TryRunConnectionAsync(address, cancellationToken).ConfigureAwait(false))
+                return true;
         }
 
         return false;
     }
 
     /// <summary>One connection, from dialling to its end; true when the peer had accepted it.</summary>
-    private async Task<bool> TryRunConnectionAsync(NodeAddress address, CancellationToken cancellation)
+    private async Task<bool> TryRunConnectionAsync(NodeAddress address, CancellationToken cancellationToken)
     {
         bool accepted = false;
         int greeting = _frames.Greeting;
         try
         {
-            (Socket socket, ServerHello answer) = await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellation)
+            (Socket socket, ServerHello answer) = await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellationToken)
                 .ConfigureAwait(false);
             using (socket)
             {
@@ -187,12 +188,12 @@ internal sealed class PeerLink
 
                 _answer = answer;
                 _answeredAt = _address;
-                await SendUntilLostAsync(socket, greeting, cancellation).ConfigureAwait(false);
+                await SendUntilLostAsync(socket, greeting, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
-            if (!cancellation.IsCancellationRequested && _frames.Greeting == greeting) ReportLost(accepted, error.Message);
+            if (!cancellationToken.IsCancellationRequested && _frames.Greeting == greeting) ReportLost(accepted, error.Message);
         }
         finally
         {
@@ -204,19 +205,19 @@ internal sealed class PeerLink
         return accepted;
     }
 
-    private async Task SendUntilLostAsync(Socket socket, int greeting, CancellationToken cancellation)
+    private async Task SendUntilLostAsync(Socket socket, int greeting, CancellationToken cancellationToken)
     {
-        using var sending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var sending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _sending = sending;
         if (!_frames.TryOpen(greeting)) return;
         _observer.OnPeerConnected(Peer, _address);
         _wasReported = false;
         _refusals.Clear();
-        using CancellationTokenRegistration stop = cancellation.Register(static state => ((PeerLink)state!)._frames.Wake(), this);
+        using CancellationTokenRegistration stop = cancellationToken.Register(static state => ((PeerLink)state!)._frames.Wake(), this);
         Task closed = WatchCloseAsync(socket);
         try
         {
-            while (!cancellation.IsCancellationRequested && !closed.IsCompleted && _frames.IsOpen)
+            while (!cancellationToken.IsCancellationRequested && !closed.IsCompleted && _frames.IsOpen)
             {
                 await _frames.WaitAsync().ConfigureAwait(false);
                 while (_frames.TryTake(out ReadOnlyMemory<byte> frames)) await TcpSockets.SendAllAsync(socket, frames, sending.Token).ConfigureAwait(false);
@@ -229,7 +230,7 @@ internal sealed class PeerLink
             await closed.ConfigureAwait(false);
         }
 
-        if (!cancellation.IsCancellationRequested && _frames.Greeting == greeting) ReportLost(wasConnected: true, "closed by the other side");
+        if (!cancellationToken.IsCancellationRequested && _frames.Greeting == greeting) ReportLost(wasConnected: true, "closed by the other side");
     }
 
     /// <summary>The peer sends nothing on this connection, so whatever comes is its end.</summary>

@@ -16,7 +16,7 @@ public sealed partial class ClientRouter
     private readonly IClientPort _port;
     private readonly SessionClient _session;
     private readonly Dialer _dialer;
-    private readonly bool _hasOthers;
+    private bool _hasOthers;
     private readonly UnansweredAttempts _unanswered = new();
     private long _connection;
     private TimeSpan _lastHeard;
@@ -64,6 +64,13 @@ public sealed partial class ClientRouter
     {
         if (_isStopped) _port.Complete(id, OperationOutcome.NoLeader, default);
         else _session.Submit(id, command, deadline, now);
+    }
+
+    /// <summary>There are so many endpoints from now on.</summary>
+    internal void SetEndpoints(int count)
+    {
+        _hasOthers = count > 1;
+        _dialer.Resize(count);
     }
 
     /// <summary>A dialled node has greeted.</summary>

@@ -11,7 +11,7 @@ internal sealed class Dialer
 
     private readonly ClientRouterOptions _options;
     private readonly IClientPort _port;
-    private readonly NodeId[] _nodes;
+    private NodeId[] _nodes;
     private readonly List<Dial> _dials = [];
     private DeterministicRandom _random;
     private long _lastConnection;
@@ -65,7 +65,7 @@ internal sealed class Dialer
     {
         int won = _dials.FindIndex(dial => dial.Connection == connection);
         if (won < 0) return false;
-        _nodes[_dials[won].Endpoint] = node;
+        if (_dials[won].Endpoint < _nodes.Length) _nodes[_dials[won].Endpoint] = node;
         foreach (Dial dial in _dials)
         {
             if (dial.Connection != connection) _port.HangUp(dial.Connection);
@@ -90,6 +90,12 @@ internal sealed class Dialer
 
     /// <summary>A node has answered: whatever failed before is over.</summary>
     public void OnHeard() => _failures = 0;
+
+    public void Resize(int endpoints)
+    {
+        Array.Resize(ref _nodes, endpoints);
+        _next %= endpoints;
+    }
 
     /// <summary>Lets everything go.</summary>
     public void Stop()

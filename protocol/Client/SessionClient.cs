@@ -290,7 +290,8 @@ public sealed partial class SessionClient
                 Finish(operation, OperationOutcome.Applied, reply);
                 break;
             case CommandStatus.Malformed:
-                Finish(operation, OperationOutcome.Malformed, default);
+                // An earlier attempt may have met a node with other limits or state machines.
+                Finish(operation, operation.MayBeApplied ? OperationOutcome.Unknown : OperationOutcome.Malformed, default);
                 break;
             case CommandStatus.Unknown:
                 operation.MayBeApplied = true;

@@ -14,6 +14,9 @@ public enum EntryKind : byte
     /// <summary>Opens a client session; its identity is the index at which this entry is applied.</summary>
     RegisterSession = 3,
 
-    /// <summary>The members from here on (<c>ConfigurationFormat</c>): in effect as soon as it is in a log.</summary>
+    /// <summary>The members from here on (<c>MembershipFormat</c>): in effect as soon as it is in a log.</summary>
     Membership = 4,
+
+    /// <summary>Empty: what a witness keeps in place of any entry but <see cref="Membership"/>.</summary>
+    Omitted = 5,
 }

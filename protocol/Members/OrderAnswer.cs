@@ -44,7 +44,7 @@ public enum OrderStatus : byte
     /// <summary>Refused: the learner is never to vote.</summary>
     ReadOnly = 35,
 
-    /// <summary>Refused: no other voter is left.</summary>
+    /// <summary>Refused: no other voter with data is left, or witnesses would be a majority.</summary>
     LastVoter = 36,
 
     /// <summary>Refused: a member has the number, at the address that the answer names.</summary>
@@ -58,6 +58,9 @@ public enum OrderStatus : byte
 
     /// <summary>Refused: the node has been removed, and only an operator adds it again.</summary>
     WasRemoved = 40,
+
+    /// <summary>Refused: a witness cannot lead.</summary>
+    Witness = 41,
 }
 
 /// <summary>What a node says about an order.</summary>

@@ -31,6 +31,9 @@ public enum RecoveryStep : byte
 
     /// <summary>To a leader: I hold as committed, up to <see cref="RecoveryNotice.Last"/>, what your log has given up (Y6). I do not count.</summary>
     Abandoned = 6,
+
+    /// <summary>From a witness to a candidate: I have witnessed entries up to <see cref="RecoveryNotice.Last"/>, which you lack and I cannot give.</summary>
+    Witnessed = 7,
 }
 
 /// <summary>What nodes say to one another about a recovery (docs/recovery.md).</summary>

@@ -17,4 +17,7 @@ public interface IClientRequestHandler
     /// <param name="hasAfter">Whether to begin behind <paramref name="after"/> rather than at the prefix.</param>
     /// <param name="after">Last key of the page before; empty unless <paramref name="hasAfter"/>.</param>
     void OnClientScan(in ClientScan message, ReadOnlySpan<byte> prefix, bool hasAfter, ReadOnlySpan<byte> after);
+
+    /// <summary>Receives a <see cref="ClientWatchMembers"/>.</summary>
+    void OnClientWatchMembers();
 }

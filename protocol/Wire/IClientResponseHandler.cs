@@ -14,4 +14,7 @@ public interface IClientResponseHandler
 
     /// <summary>Receives a <see cref="ClientScanResult"/>; as many records as the header says, all verified.</summary>
     void OnClientScanResult(in ClientScanResult message, ScanRecords records);
+
+    /// <summary>Receives a <see cref="ClientMembers"/>.</summary>
+    void OnClientMembers(in ClientMembers message);
 }

@@ -21,6 +21,9 @@ public sealed partial class MessageDecoder
             case MessageKind.ClientGet:
                 if (TryRead(ref body, out ClientGet get)) handler.OnClientGet(get, body.Attached);
                 return body.Error;
+            case MessageKind.ClientWatchMembers:
+                if (TryRead(ref body, out ClientWatchMembers _)) handler.OnClientWatchMembers();
+                return body.Error;
             case MessageKind.ClientScan:
                 return OnClientScan(ref body, ref handler);
             default:
@@ -42,6 +45,9 @@ public sealed partial class MessageDecoder
                 return body.Error;
             case MessageKind.ClientGetResult:
                 if (TryRead(ref body, out ClientGetResult got)) handler.OnClientGetResult(got, body.Attached);
+                return body.Error;
+            case MessageKind.ClientMembers:
+                if (TryRead(ref body, out ClientMembers members)) handler.OnClientMembers(members);
                 return body.Error;
             case MessageKind.ClientScanResult:
                 return OnClientScanResult(ref body, ref handler);

@@ -90,6 +90,9 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.ClientScan"/> with prefix and after-key, client to node.</summary>
     ClientScan = 66,
 
+    /// <summary><see cref="Messages.ClientWatchMembers"/>, client to node.</summary>
+    ClientWatchMembers = 67,
+
     /// <summary><see cref="Messages.ClientResult"/> with the reply, node to client.</summary>
     ClientResult = 80,
 
@@ -98,6 +101,9 @@ public enum MessageKind : byte
 
     /// <summary><see cref="Messages.ClientScanResult"/> with its records, node to client.</summary>
     ClientScanResult = 82,
+
+    /// <summary><see cref="Messages.ClientMembers"/>, node to client.</summary>
+    ClientMembers = 83,
 }
 
 /// <summary>What a node must know of a message before it reads it.</summary>

@@ -43,6 +43,9 @@ public sealed class NodeNumber
     public static readonly NodeNumber DoubtIndex = new(
         "doubt_index", "Entry at which this node and another differ, undecided; 0: none", static node => node.DoubtIndex, metric: "state_doubt_index");
 
+    /// <summary>1 at a witness, else 0.</summary>
+    public static readonly NodeNumber Witness = new("witness", "1 if this node is a witness", static node => node.Raft.IsWitness ? 1 : 0);
+
     /// <summary>Commands that wait.</summary>
     public static readonly NodeNumber PendingWrites = new("pending_writes", "Writes that wait", static node => node.PendingWrites);
 

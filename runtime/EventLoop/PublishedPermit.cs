@@ -1,4 +1,4 @@
-using DEngine.Core.Nodes;
+using DEngine.Core.Reads;
 
 namespace DEngine.Runtime.EventLoop;
 

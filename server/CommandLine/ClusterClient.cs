@@ -42,26 +42,26 @@ internal sealed class ClusterClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    public Task<ClusterReply> GetAsync(string pathAndQuery, CancellationToken cancellation) =>
-        SendAsync(HttpMethod.Get, pathAndQuery, null, mayRepeat: true, receive: null, cancellation);
+    public Task<ClusterReply> GetAsync(string pathAndQuery, CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Get, pathAndQuery, null, mayRepeat: true, receive: null, cancellationToken);
 
-    public Task<ClusterReply> PostAsync(string path, byte[] json, CancellationToken cancellation) =>
-        SendAsync(HttpMethod.Post, path, json, mayRepeat: false, receive: null, cancellation);
+    public Task<ClusterReply> PostAsync(string path, byte[] json, CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Post, path, json, mayRepeat: false, receive: null, cancellationToken);
 
     /// <summary>An order that goes on where it was when it is given again: it is, until it is over or the time is.</summary>
-    public Task<ClusterReply> PostUntilDoneAsync(string path, byte[] json, CancellationToken cancellation) =>
-        SendAsync(HttpMethod.Post, path, json, mayRepeat: true, receive: null, cancellation);
+    public Task<ClusterReply> PostUntilDoneAsync(string path, byte[] json, CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Post, path, json, mayRepeat: true, receive: null, cancellationToken);
 
     /// <summary>
     /// Asks for what may be large: it is handed on as it comes, and the time allowed is that between two pieces. An answer of status 200 has no body then.
     /// </summary>
     /// <exception cref="UnreachableException">Also when the connection broke off in the middle.</exception>
-    public Task<ClusterReply> DownloadAsync(string path, Action<ReadOnlyMemory<byte>> receive, CancellationToken cancellation) =>
-        SendAsync(HttpMethod.Get, path, null, mayRepeat: true, receive, cancellation);
+    public Task<ClusterReply> DownloadAsync(string path, Action<ReadOnlyMemory<byte>> receive, CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Get, path, null, mayRepeat: true, receive, cancellationToken);
 
     /// <exception cref="UnreachableException">No certain answer in time; the message names the node and says what to do.</exception>
     private async Task<ClusterReply> SendAsync(
-        HttpMethod method, string path, byte[]? json, bool mayRepeat, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellation)
+        HttpMethod method, string path, byte[]? json, bool mayRepeat, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
     {
         long start = Stopwatch.GetTimestamp();
         string last = "", refusal = "";
@@ -77,14 +77,14 @@ internal sealed class ClusterClient : IDisposable
                 throw refusal.Length == 0 ? Unreachable(last) : new UnreachableException($"not done within {_timeout.TotalSeconds:0.#} s: {refusal}");
 
             (ClusterReply? reply, string failure, TryEnd end) = _endpoints.Count > 1
-                ? await TryAsync(endpoint, HttpMethod.Get, "/healthz", null, tries.PatienceWith(now), null, cancellation).ConfigureAwait(false)
+                ? await TryAsync(endpoint, HttpMethod.Get, "/healthz", null, tries.PatienceWith(now), null, cancellationToken).ConfigureAwait(false)
                 : (null, "", TryEnd.Answered);
 
             // What hangs is left alone while it is certain that nothing was sent to it.
             if (end != TryEnd.Answered)
                 end = TryEnd.NotSent;
             else
-                (reply, failure, end) = await TryAsync(endpoint, method, path, json, _timeout - now, receive, cancellation).ConfigureAwait(false);
+                (reply, failure, end) = await TryAsync(endpoint, method, path, json, _timeout - now, receive, cancellationToken).ConfigureAwait(false);
             if (reply is { } answered && IsWorthRepeating(answered, path, method == HttpMethod.Post && mayRepeat, ref hint, ref failure))
             {
                 end = TryEnd.Refused;
@@ -103,7 +103,7 @@ internal sealed class ClusterClient : IDisposable
                 case TryStep.Unknown:
                     throw new UnreachableException($"{failure}: it may or may not have happened; read it back before you repeat it");
                 case TryStep.AgainLater:
-                    await Task.Delay(Pause, cancellation).ConfigureAwait(false);
+                    await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
                     break;
                 case TryStep.Again:
                     break;
@@ -116,9 +116,9 @@ internal sealed class ClusterClient : IDisposable
 
     private async Task<(ClusterReply? Reply, string Failure, TryEnd End)> TryAsync(
         NodeAddress endpoint, HttpMethod method, string path, byte[]? json, TimeSpan left, Action<ReadOnlyMemory<byte>>? receive,
-        CancellationToken cancellation)
+        CancellationToken cancellationToken)
     {
-        using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(left);
         using JsonBody? content = json is null ? null : new JsonBody(json);
         try
@@ -128,7 +128,7 @@ internal sealed class ClusterClient : IDisposable
             using HttpResponseMessage response = await _http.SendAsync(request, wait, timeout.Token).ConfigureAwait(false);
             if (receive is not null && response.StatusCode == HttpStatusCode.OK)
             {
-                await ReceiveAsync(endpoint, response, receive, timeout, cancellation).ConfigureAwait(false);
+                await ReceiveAsync(endpoint, response, receive, timeout, cancellationToken).ConfigureAwait(false);
                 return (new ClusterReply(response.StatusCode, []), "", TryEnd.Answered);
             }
 
@@ -139,7 +139,7 @@ internal sealed class ClusterClient : IDisposable
         {
             return (null, $"{endpoint} cannot be reached", TryEnd.NotSent);
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested && content is { IsSent: false })
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && content is { IsSent: false })
         {
             return (null, $"{endpoint} did not take the connection in time", TryEnd.NotSent);
         }
@@ -147,7 +147,7 @@ internal sealed class ClusterClient : IDisposable
         {
             return (null, $"{endpoint} broke the connection off", TryEnd.Broken);
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             return (null, $"{endpoint} gave no answer in time", TryEnd.Broken);
         }
@@ -155,7 +155,7 @@ internal sealed class ClusterClient : IDisposable
 
     private async Task ReceiveAsync(
         NodeAddress endpoint, HttpResponseMessage response, Action<ReadOnlyMemory<byte>> receive, CancellationTokenSource timeout,
-        CancellationToken cancellation)
+        CancellationToken cancellationToken)
     {
         byte[] buffer = new byte[128 << 10];
         try
@@ -174,7 +174,7 @@ internal sealed class ClusterClient : IDisposable
         {
             throw new UnreachableException($"{endpoint} broke the connection off in the middle; nothing is left of what had come. Try again, or another node");
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new UnreachableException($"{endpoint} sent nothing for {_timeout.TotalSeconds:0.#} s, in the middle; nothing is left of what had come");
         }

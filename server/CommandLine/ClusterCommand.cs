@@ -25,7 +25,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
     /// <summary>Name, description, arguments.</summary>
     protected abstract Command Define();
 
-    protected abstract Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation);
+    protected abstract Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken);
 
     /// <summary>Prints an answer of status 200 for people.</summary>
     /// <returns>The exit code.</returns>
@@ -34,12 +34,12 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
     /// <summary>The exit code of an answer of status 200; for --json, where the answer itself is printed.</summary>
     protected virtual int Judge(byte[] body) => ExitCode.Done;
 
-    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         try
         {
             using ClusterClient cluster = _options.Open(parsed);
-            ClusterReply reply = await AskAsync(cluster, parsed, cancellation).ConfigureAwait(false);
+            ClusterReply reply = await AskAsync(cluster, parsed, cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK)
                 return Refused(reply, _options.IsJson(parsed));
             if (!_options.IsJson(parsed))

@@ -9,18 +9,18 @@ internal sealed class DemoCommand(Terminal terminal)
     public Command Build()
     {
         Command command = new("demo", "Three nodes in one process: elect, write, lose the leader, fail over, read back; explains itself");
-        command.SetAction((_, cancellation) => RunAsync(cancellation));
+        command.SetAction((_, cancellationToken) => RunAsync(cancellationToken));
         return command;
     }
 
-    private async Task<int> RunAsync(CancellationToken cancellation)
+    private async Task<int> RunAsync(CancellationToken cancellationToken)
     {
         try
         {
             await using Demonstration demonstration = new(terminal.Out);
-            return await demonstration.RunAsync(cancellation).ConfigureAwait(false) ? ExitCode.Done : ExitCode.No;
+            return await demonstration.RunAsync(cancellationToken).ConfigureAwait(false) ? ExitCode.Done : ExitCode.No;
         }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             return terminal.Fail(ExitCode.Done, "demo: interrupted; everything is cleaned up");
         }

@@ -17,9 +17,9 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
     private ClusterMember[] _members = [];
 
     /// <summary>False when something that had been acknowledged was not there in the end.</summary>
-    public async Task<bool> RunAsync(CancellationToken cancellation)
+    public async Task<bool> RunAsync(CancellationToken cancellationToken)
     {
-        using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(Patience);
         CancellationToken ct = patience.Token;
 
@@ -103,7 +103,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
         {
             for (int i = 0; i < Writes; i++)
             {
-                KeyValueEntry? entry = await _running[node].Client.GetAsync(Key(prefix, i), cancellation: ct).ConfigureAwait(false);
+                KeyValueEntry? entry = await _running[node].Client.GetAsync(Key(prefix, i), cancellationToken: ct).ConfigureAwait(false);
                 wrong += entry?.ValueText == Value(prefix, i) ? 0 : 1;
             }
         }
@@ -129,7 +129,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
                 LogDir = Path.Combine(_directory.FullName, "logs"),
             },
         };
-        _running[id] = await EmbeddedEngine.StartAsync(options, cancellation: ct).ConfigureAwait(false);
+        _running[id] = await EmbeddedEngine.StartAsync(options, cancellationToken: ct).ConfigureAwait(false);
     }
 
     private void Say(string step, string text) => output.WriteLine($"{step,-19} {text}");

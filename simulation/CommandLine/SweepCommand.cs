@@ -23,17 +23,19 @@ internal static class SweepCommand
             HelpName = "FILE",
         };
         var joining = new Option<bool>("--joining") { Description = "Run only those of the seeds in which nodes join and operators give orders; not with --coverage." };
-        var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.") { seeds, jobs, stopAtFirst, coverage, corpus, joining };
+        var witnesses = new Option<bool>("--witnesses") { Description = "Run only those of the seeds that have a witness; not with --coverage." };
+        var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.") { seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses };
         command.Validators.Add(result =>
         {
-            if (result.GetValue(joining) && (result.GetValue(coverage) || result.GetValue(corpus) is not null)) result.AddError("coverage is of all seeds: leave --joining out");
+            if ((result.GetValue(joining) || result.GetValue(witnesses)) && (result.GetValue(coverage) || result.GetValue(corpus) is not null))
+                result.AddError("coverage is of all seeds: leave --joining and --witnesses out");
         });
         command.SetAction(parsed =>
         {
             _ = SeedRange.TryParse(parsed.GetRequiredValue(seeds), out SeedRange range);
             string? corpusPath = parsed.GetValue(corpus);
             SweepCoverage? met = parsed.GetValue(coverage) || corpusPath is not null ? new SweepCoverage(range.First) : null;
-            var totals = new SweepTotals(met) { OnlyJoining = parsed.GetValue(joining) };
+            var totals = new SweepTotals(met) { OnlyJoining = parsed.GetValue(joining), OnlyWitnesses = parsed.GetValue(witnesses) };
             int code = Run(range, parsed.GetValue(jobs), parsed.GetValue(stopAtFirst), totals, parsed.InvocationConfiguration.Output);
             if (met is null) return code;
             return Report(met, corpusPath, parsed.InvocationConfiguration) ? code : ExitCodes.WrongUse;

@@ -23,6 +23,8 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
     /// <summary>Seeds without <see cref="RunPlan.HasAddresses"/> are skipped.</summary>
     public bool OnlyJoining { get; init; }
 
+    public bool OnlyWitnesses { get; init; }
+
     /// <summary>Seeds that were run or skipped.</summary>
     public long Visited => Runs + Volatile.Read(ref _skipped);
 
@@ -42,7 +44,7 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
     /// <summary>Runs a seed and counts it.</summary>
     public void Run(ulong seed)
     {
-        if (OnlyJoining && !RunPlan.Draw(seed).HasAddresses)
+        if ((OnlyJoining && !RunPlan.Draw(seed).HasAddresses) || (OnlyWitnesses && RunPlan.Draw(seed).Witnesses == 0))
         {
             Interlocked.Increment(ref _skipped);
             return;

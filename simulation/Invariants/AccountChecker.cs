@@ -21,6 +21,24 @@ internal sealed class AccountChecker(SafetyChecker checker)
             throw new ViolationException($"ACC {node.Id} holds its log to be durable up to {raft.DurableIndex}, and its disk does not have that entry");
         if (!raft.IsLeader) return;
         foreach (PeerProgress peer in raft.Peers) CheckPeer(node, peer);
+        CheckCommit(raft);
+    }
+
+    /// <summary>A frame has raised a node's commit index: a follower knows its log to be the leader's that far (C3).</summary>
+    public static void OnCommitted(RaftNode raft)
+    {
+        if (!raft.IsLeader && raft.CommitIndex > raft.AgreedIndex)
+            throw new ViolationException($"ACC {raft.Id} commits up to {raft.CommitIndex}, and has compared its log with the leader's up to {raft.AgreedIndex}");
+    }
+
+    /// <summary>What a leader knows a quorum to hold, it has committed: no further message may come.</summary>
+    private static void CheckCommit(RaftNode raft)
+    {
+        if (!raft.HasCommittedInTerm || raft.CommitIndex == raft.Log.LastIndex || raft.MembershipIndex > raft.CommitIndex || raft.IsRecovering) return;
+        int holders = raft.DurableIndex > raft.CommitIndex && raft.Membership.IsVoter(raft.Id) ? 1 : 0;
+        foreach (PeerProgress peer in raft.Peers) holders += peer.CountedMatch > raft.CommitIndex && raft.Membership.IsVoter(peer.Id) ? 1 : 0;
+        if (holders > raft.Membership.Voters.Length / 2)
+            throw new ViolationException($"ACC {raft.Id} knows that {holders} voters hold entry {raft.CommitIndex + 1}, and has not committed it");
     }
 
     /// <summary>What a peer has promised in this leader's term, it holds; a later leader may have cut it.</summary>
@@ -33,6 +51,8 @@ internal sealed class AccountChecker(SafetyChecker checker)
                 $"ACC {node.Id} knows {peer.Id} to have {peer.Match} entries and sends {peer.Next} next; its own log ends at {raft.Log.Last}");
         }
 
+        if (peer is { IsReplaced: true, Transfer: not null })
+            throw new ViolationException($"ACC {node.Id} keeps a transfer to {peer.Id}, and knows that its directory is gone");
         if (peer.ConfirmedRound > raft.Round)
             throw new ViolationException($"ACC {node.Id} takes {peer.Id} to have confirmed round {peer.ConfirmedRound}; it has started {raft.Round}");
 

@@ -52,11 +52,24 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         if (!isVoter) throw new ViolationException($"MEM {node.Id} leads term {term} and has no vote; the members are {members}");
     }
 
+    /// <summary>Before a pass: a sound follower has waited in vain, and has a vote among members that may still be in effect (thesis §4.2.2).</summary>
+    public static bool MustCampaign(RaftNode raft, TimeSpan now)
+    {
+        if (raft.Role != Role.Follower || now < raft.NextDeadline || !raft.IsMember || raft.IsRecovering || raft.DurableTicket != raft.LastTicket) return false;
+        for (long index = raft.CommitIndex; index <= raft.Log.LastIndex; index++)
+        {
+            if (raft.MembershipAt(index) is var members && members.IsVoter(raft.Id) && members.IdentityOf(raft.Id) == raft.Identity) return true;
+        }
+
+        return false;
+    }
+
     /// <summary>A node tells another one to take over.</summary>
     public static void OnHandOver(Node node, NodeId target)
     {
         Membership members = node.Raft.Membership;
         if (!members.IsVoter(target)) throw new ViolationException($"MEM {node.Id} hands leadership to {target}, which has no vote; the members are {members}");
+        if (members.IsWitness(target)) throw new ViolationException($"WIT {node.Id} hands leadership to {target}, a witness");
         RaftNode raft = node.Raft;
         if (!raft.IsLeader && !members.IsVoter(node.Id) && raft.MembershipIndex > raft.CommitIndex && raft.Log.Last.Term == raft.Term)
             throw new ViolationException($"MEM {node.Id} leaves its leadership to {target}, and has not committed the members {members}");
@@ -99,6 +112,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         Membership before = leader.MembershipAt(entry.Index - 1);
         Membership next = leader.MembershipAt(entry.Index);
         if (BranchesOff(leader, entry, before, next)) return;
+        if (Majorities.Agree(next, member => member.IsWitness)) throw new ViolationException($"WIT {leader.Id} makes the witnesses a quorum of {next}");
         for (long index = entry.Index - 1; index > leader.CommitIndex; index--)
         {
             if (leader.Log[index].Kind == EntryKind.Membership)

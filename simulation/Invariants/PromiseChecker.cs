@@ -17,6 +17,8 @@ namespace DEngine.Simulation.Invariants;
 internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker directories, RottenSnapshots rotten, LimitsChecker limits)
 {
     private readonly Dictionary<(NodeIdentity Candidate, long Term), LogPosition> _candidateLogs = [];
+    private readonly HashSet<(NodeIdentity Candidate, long Term)> _invited = [];
+    private readonly WitnessChecker _witnesses = new(checker);
     private readonly MessageDecoder _decoder = new();
     private readonly LimitsChecker _limits = limits;
     private readonly Dictionary<(NodeIdentity Voter, long Term), (NodeId Node, NodeIdentity Directory)> _votes = [];
@@ -54,6 +56,8 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
     {
         if (_candidateLogs.TryGetValue((candidate, voter.Term), out LogPosition last) && last < voter.Log.Last)
             throw new ViolationException($"LC {voter.Id} votes in term {voter.Term} for a log up to {last}; its own ends at {voter.Log.Last}");
+        if (voter.ProtectsLeader() && _candidateLogs.ContainsKey((candidate, voter.Term)) && !_invited.Contains((candidate, voter.Term)))
+            throw new ViolationException($"LEASE {voter.Id} votes in term {voter.Term} while a lease may rest on its word");
     }
 
     /// <summary>A node has been elected, as it takes it.</summary>
@@ -106,7 +110,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
                 case AppendAccepted m: OnAppendAccepted(m); break;
                 case HeartbeatResponse m: OnHeartbeatResponse(m); break;
                 case TimeoutNow: MembershipChecker.OnHandOver(node, target); break;
-                case AppendRequest m: owner._limits.OnAppend(node, m, attachment.Entries); break;
+                case AppendRequest m: OnAppendRequest(m, attachment.Entries); break;
                 case SnapshotChunk m: OnSnapshotChunk(m, attachment.Bytes); break;
                 case DigestNotice m: OnDigestNotice(m); break;
                 case DigestReport m: OnDigestReport(m); break;
@@ -127,7 +131,14 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
 
             // An older image of the directory may ask in the same term.
             (NodeIdentity, long) campaign = (message.Candidate, message.Term);
+            if (message.LeadershipTransfer) owner._invited.Add(campaign);
             if (message.LastLog >= owner._candidateLogs.GetValueOrDefault(campaign)) owner._candidateLogs[campaign] = message.LastLog;
+        }
+
+        private void OnAppendRequest(in AppendRequest message, ReadOnlySpan<Entry> entries)
+        {
+            owner._limits.OnAppend(node, message, entries);
+            if (node.Raft.Membership.HasWitness) owner._witnesses.OnSent(node.Raft, target, entries);
         }
 
         private void OnVoteResponse(in VoteResponse message)
@@ -156,7 +167,8 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
 
         private void OnSnapshotChunk(in SnapshotChunk message, ReadOnlySpan<byte> bytes)
         {
-            owner.JudgeChunk(node, message, bytes);
+            WitnessChecker.OnChunk(node.Raft, target, message);
+            if (node.Raft.ProgressOf(target) is not { IsWitness: true }) owner.JudgeChunk(node, message, bytes);
             owner._limits.OnChunk(node, position, bytes.Length, now);
         }
 

@@ -176,7 +176,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
             Entry entry = log[index];
             if (!_entries.TryGetValue(entry.Position, out EntryIdentity known)) continue;
             EntryIdentity found = IdentityOf(entry, known.PreviousTerm);
-            if (found != known) throw new ViolationException($"LM {node} reads back entry {entry.Position} as {found}; it was appended as {known}");
+            if (!found.StandsFor(known)) throw new ViolationException($"LM {node} reads back entry {entry.Position} as {found}; it was appended as {known}");
         }
     }
 
@@ -193,7 +193,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
             _entries.Add(entry.Position, identity);
             if (entry.Kind == EntryKind.Membership) OnMembership(node, entry);
         }
-        else if (known != identity)
+        else if (!identity.StandsFor(known))
         {
             throw new ViolationException($"LM {node.Id}: entry {entry.Position} is {identity}, elsewhere it is {known}");
         }
@@ -333,5 +333,9 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
 
     private readonly record struct Seen(long Term, long Commit, long Applied);
 
-    private readonly record struct EntryIdentity(EntryKind Kind, uint Checksum, int Length, long PreviousTerm);
+    private readonly record struct EntryIdentity(EntryKind Kind, uint Checksum, int Length, long PreviousTerm)
+    {
+        public bool StandsFor(EntryIdentity known) =>
+            this == known || (Kind == EntryKind.Omitted && known.Kind != EntryKind.Membership && PreviousTerm == known.PreviousTerm);
+    }
 }

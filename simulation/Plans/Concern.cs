@@ -140,4 +140,7 @@ internal enum Concern
 
     /// <summary>Whether nodes have addresses and join by themselves; and, by node, what their files say.</summary>
     Joining,
+
+    /// <summary>In which runs there are witnesses, and in which an own state machine.</summary>
+    Deployment,
 }

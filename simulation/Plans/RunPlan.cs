@@ -1,5 +1,7 @@
+using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans.Regimes;
 
 namespace DEngine.Simulation.Plans;
@@ -19,6 +21,9 @@ public sealed record RunPlan
 
     /// <summary>Nodes reach each other by address only, the spares ask to join by themselves, and operators give their orders at any node.</summary>
     public bool HasAddresses { get; init; }
+
+    /// <summary>1: the third node is a witness; 2: the fifth is too.</summary>
+    public int Witnesses { get; init; }
 
     /// <summary>All directories are new: a cluster is yet to be formed. Else it has been, and nothing has happened in it since.</summary>
     public bool IsForming { get; init; }
@@ -47,6 +52,11 @@ public sealed record RunPlan
 
     /// <summary>What stays broken for good when the safety phase ends, by node; a minority of them.</summary>
     public required IReadOnlyList<Aftermath> Aftermath { get; init; }
+
+    /// <summary>Runs beside the store, and each addition carries a command for it; null: there is none.</summary>
+    internal OwnMachine? Machine { get; init; }
+
+    internal MemberAttributes AttributesOf(int position) => position is 2 or 4 && position <= 2 * Witnesses ? MemberAttributes.Witness : default;
 
     /// <summary>The options of a node.</summary>
     internal NodeOptions OptionsOf(int position)

@@ -33,9 +33,14 @@ public static class Report
             throw new FormatException(wrong.Message, wrong);
         }
 
+        return Write(scenario, page);
+    }
+
+    internal static ScenarioResult Write(Scenario scenario, TextWriter page)
+    {
         var recorder = new RunRecorder(scenario.Plan);
         ScenarioResult result = ScenarioRunner.Run(scenario, recorder);
-        Finish(recorder, result.Run, name, result.IsAsExpected ? "" : result.ToString(), page);
+        Finish(recorder, result.Run, scenario.Name, result.IsAsExpected ? "" : result.ToString(), page);
         return result;
     }
 

@@ -41,6 +41,7 @@ internal static class MembershipJudge
         foreach (SimulatedNode node in world.Nodes)
         {
             if (node.Position == leader || !IsThere(world, leader, node)) continue;
+            if (members.HasWitness && (node.IsWitness != members.IsVoter(node.Id))) continue;
             int there = 0;
             int voters = 0;
             foreach (SimulatedNode other in world.Nodes)

@@ -38,7 +38,8 @@ internal static class OrderJudge
         if (!Until(() => world.LeaderOr(-1) >= 0 && world.Members.Equals(world.Checker.CommittedMembership))) return Undone("the members are not committed");
         SimulatedNode leader = world.Nodes[world.LeaderOr(-1)];
         SimulatedNode[] voters = [.. world.Nodes.ToArray().Where(node => world.Members.IsVoter(node.Id))];
-        if (voters.Length < 3 || !voters.All(node => world.TakesPart(node) && IsWell(world, node))) return "";
+        if (voters.Length < 3 || voters.Count(node => node.IsWitness) * 2 >= voters.Length
+            || !voters.All(node => world.TakesPart(node) && IsWell(world, node))) return "";
         SimulatedNode follower = voters.Last(node => node != leader);
         world.Move(follower);
         if (!IsDone(leader, MemberOrder.Join(follower.Id, world.Addresses.Of(follower.Position)))) return Undone($"{follower.Id} does not get its new address");

@@ -42,6 +42,7 @@ internal static class Phases
 
         string stuck = Recover(world, plan);
         if (stuck.Length > 0 && world.Divergence.HasSpread) return new Ending(RunVerdict.Unrecoverable, "a wrong state has spread by snapshots");
+        if (stuck.Length > 0 && WitnessJudge.IsOnlyCopyGone(world)) return EndUnrecoverable(world, "the servers that have what a witness has seen are gone");
         if (stuck.Length > 0 && !world.IsQuorumLeft) return new Ending(RunVerdict.Unrecoverable, "disks were wiped just when their nodes became voters");
         return Ending.StuckIf(stuck);
     }
@@ -127,6 +128,7 @@ internal static class Phases
         if (plan.HasAddresses && OrderJudge.FindUndone(world, plan, quiet * 3) is { Length: > 0 } undone) return undone;
         CompareDigests(world);
         JudgeCounters(world);
+        world.Machine?.JudgeContexts();
         return JudgeHistory(world.History);
     }
 
@@ -182,7 +184,7 @@ internal static class Phases
         foreach (SimulatedNode node in world.Nodes)
         {
             bool isLinked = !world.Network.IsCut(leader.Position, node.Position) && !world.Network.IsCut(node.Position, leader.Position);
-            if (node != leader && world.TakesPart(node) && world.Members.IsVoter(node.Id) && isLinked) return node;
+            if (node != leader && !node.IsWitness && world.TakesPart(node) && world.Members.IsVoter(node.Id) && isLinked) return node;
         }
 
         return null;
@@ -264,7 +266,7 @@ internal static class Phases
         var digests = new Dictionary<long, (NodeId Node, ulong Digest)>();
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (node.Node is not { } running || node.HasGoneWrong || node.IsEstranged) continue;
+            if (node.Node is not { } running || node.HasGoneWrong || node.IsEstranged || node.LacksData) continue;
             ulong digest = running.ComputeDigest();
             if (!digests.TryAdd(running.AppliedIndex, (node.Id, digest)) && digests[running.AppliedIndex].Digest != digest)
             {
@@ -280,7 +282,7 @@ internal static class Phases
         SimulatedNode? best = null;
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (!node.IsEstranged && node.Node is { } running && running.AppliedIndex > (best?.Node?.AppliedIndex ?? -1)) best = node;
+            if (!node.IsEstranged && !node.LacksData && node.Node is { } running && running.AppliedIndex > (best?.Node?.AppliedIndex ?? -1)) best = node;
         }
 
         world.Counters.JudgeEnd(key => long.TryParse(best?.ValueOf(key), CultureInfo.InvariantCulture, out long count) ? count : 0);

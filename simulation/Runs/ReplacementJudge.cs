@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Nemesis;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
@@ -26,6 +27,10 @@ internal static class ReplacementJudge
             if (node.Node is null || node.Aftermath != Aftermath.Whole || node.Position == leader || world.Network.IsCut(leader, node.Position)) continue;
             bool hasVote = world.Members.IsVoter(node.Id) && world.TakesPart(node);
             if (!hasVote && !node.WasWiped && node.HasOwnDirectory) continue;
+
+            // The witnesses would be a majority in between: an operator has to remove one of them first (seed 2997).
+            NodeId[] others = [.. world.Members.Voters.ToArray().Where(voter => voter != node.Id)];
+            if (2 * others.Count(world.Members.IsWitness) > others.Length) continue;
             if (!node.HasOwnDirectory) world.Empty(node);
             Membership before = world.Members;
             ReplacementStep outcome = Ask(world, node, patience);

@@ -1,4 +1,5 @@
 using DEngine.Core.Log;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Scenarios;
@@ -9,7 +10,7 @@ internal sealed class Scenario
     /// <summary>What the text is called in messages: the file's name.</summary>
     public required string Name { get; init; }
 
-    public required RunPlan Plan { get; init; }
+    public required RunPlan Plan { get; set; }
 
     /// <summary>What nodes hold before they first start.</summary>
     public List<Preset> Presets { get; } = [];
@@ -25,6 +26,13 @@ internal sealed class Scenario
 
     /// <summary>The verdict that is right, such as <c>violation LIN</c>; null: passed.</summary>
     public string? ExpectedVerdict { get; set; }
+
+    /// <summary>A text says that there is an own state machine, but not which.</summary>
+    public Scenario With(OwnMachine? own)
+    {
+        Plan = Plan with { Machine = own };
+        return this;
+    }
 }
 
 /// <summary>What one node holds before it first starts.</summary>

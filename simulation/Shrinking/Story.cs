@@ -35,7 +35,8 @@ internal sealed class Story : IWorldWatcher
     public static string Tell(Candidate candidate, string remark, out RunResult run)
     {
         var story = new Story(candidate);
-        Scenario scenario = ScenarioParser.Read("shrunk", ScenarioWriter.Write(candidate.Plan, candidate.Presets, candidate.Script, []));
+        Scenario scenario = ScenarioParser.Read("shrunk", ScenarioWriter.Write(candidate.Plan, candidate.Presets, candidate.Script, []))
+            .With(candidate.Plan.Machine);
         run = ScenarioRunner.Run(scenario, story).Run;
         return story.Write(remark, run);
     }

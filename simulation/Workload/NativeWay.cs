@@ -23,6 +23,8 @@ internal sealed class NativeWay : IClientPort
     private readonly SortedDictionary<ulong, Asked> _asked = [];
     private readonly Dictionary<ulong, Asked> _attempts = [];
     private readonly TimeSpan _leaderlessMax;
+    private readonly EndpointList<int> _endpoints;
+    private readonly bool _learns;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private ulong _nextId;
     private long _answering;
@@ -36,7 +38,11 @@ internal sealed class NativeWay : IClientPort
         _world = world;
         _index = index;
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.NativeClients, index + 1, 1);
-        int endpoints = plan.NodeCount + plan.Workload.Native.DeadEndpoints;
+
+        // Where nodes have addresses, a client is given the first one only.
+        int endpoints = plan.HasAddresses ? 1 : plan.NodeCount + plan.Workload.Native.DeadEndpoints;
+        _endpoints = new EndpointList<int>([.. Enumerable.Range(0, endpoints)], static (one, other) => one == other);
+        _learns = plan.HasAddresses;
         ClientRouterOptions options = NativeClientPlan.RouterOf(plan);
         _leaderlessMax = endpoints > 1 ? options.LeaderlessMax : TimeSpan.MaxValue;
         _router = new ClientRouter(endpoints, options, this, random);
@@ -107,7 +113,7 @@ internal sealed class NativeWay : IClientPort
         ScheduleNext();
     }
 
-    void IClientPort.Dial(long connection, int endpoint) => _wires.Add(connection, _world.Wires.Dial(_index, connection, endpoint));
+    void IClientPort.Dial(long connection, int endpoint) => _wires.Add(connection, _world.Wires.Dial(_index, connection, _endpoints[endpoint]));
 
     void IClientPort.HangUp(long connection)
     {
@@ -180,8 +186,18 @@ internal sealed class NativeWay : IClientPort
         return true;
     }
 
+    /// <summary>The connected node names the members. When the faults are over an operator helps: every node that the client knows may have left.</summary>
+    private void LearnMembers()
+    {
+        if (_world.IsSettled)
+            _endpoints.Learn([.. Enumerable.Range(0, _world.Nodes.Length)], _router);
+        else if (Wire is { State: WireState.Open } wire && _world.Nodes[wire.Endpoint].Node is { Raft: var raft })
+            _endpoints.Learn([.. raft.MembershipAt(raft.CommitIndex).Members.ToArray().Select(member => (int)member.Id.Value - 1)], _router);
+    }
+
     private void ScheduleNext()
     {
+        if (_learns) LearnMembers();
         CheckDeadlines();
         CheckLeader();
         if (_router.NextDeadline is not { } next) return;

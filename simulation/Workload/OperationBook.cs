@@ -4,6 +4,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
 
@@ -108,7 +109,8 @@ internal sealed class OperationBook(SimulatedWorld world, int client)
                 history.InvokeAppend(client, operation.Key, HistoryValue.From(operation.Step.Value), now);
                 return WorkloadCommand.Append(key, value);
             case ClientFunction.Add:
-                return WorkloadCommand.Add(key, Encoding.UTF8.GetBytes($"add {client}-{operation.Number}"));
+                byte[] name = Encoding.UTF8.GetBytes($"add {client}-{operation.Number}");
+                return WorkloadCommand.Add(key, value.Length == 0 ? name : [.. name, WatchedMachine.Separator, .. OwnMachine.Unescape(operation.Step.Value)]);
             default:
                 throw new InvalidOperationException($"unknown function {operation.Function}");
         }

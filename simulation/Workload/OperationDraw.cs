@@ -1,5 +1,6 @@
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Scenarios.Steps;
@@ -56,6 +57,8 @@ internal sealed class OperationDraw(RunPlan plan, int client)
     {
         switch (function)
         {
+            case ClientFunction.Add when plan.Machine is { } own:
+                return OwnMachine.Escape(own.MakeCommand(new Dice(random.NextUInt64())));
             case ClientFunction.Read or ClientFunction.Scan or ClientFunction.Delete or ClientFunction.Add:
                 return "";
             case ClientFunction.Append:

@@ -238,8 +238,12 @@ internal sealed class SimulatedClient : ISessionPort
         for (int i = 0; i < _plan.NodeCount * 2; i++)
         {
             SimulatedNode node = _world.Nodes[(int)((start + i) % _plan.NodeCount)];
-            bool isWanted = (!wantsLeader || node.IsLeader) && !(wantsFollower && node.IsLeader);
-            if ((!isWanted && i < _plan.NodeCount) || (_world.IsSettled ? !_world.TakesPart(node) : node.Aftermath != Aftermath.Whole)) continue;
+            bool isWanted = (!wantsLeader || node.IsLeader) && !(wantsFollower && node.IsLeader) && !(_world.IsSettled && node.LacksData);
+
+            // A leader with one link left may have it to a witness, which forwards nothing (seed 3699).
+            bool isOnlyWay = _plan.Witnesses > 0 && node is { IsLeader: true, Aftermath: Aftermath.OneLink };
+            if ((!isWanted && i < _plan.NodeCount) || (_world.IsSettled ? !_world.TakesPart(node) && !isOnlyWay : node.Aftermath != Aftermath.Whole))
+                continue;
             _endpoint = node.Position;
             return;
         }

@@ -23,11 +23,12 @@ internal sealed class WorkloadStore : IStateMachine
     /// <summary>The newest state that has been published.</summary>
     public KeyValueView View() => _published;
 
-    public void Apply(long index, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
+        long index = context.Index;
         if (!WorkloadCommand.TryRead(command, out WorkloadCommand read))
         {
-            _store.Apply(index, command, reply);
+            _store.Apply(context, command, reply);
             _applied = index;
             return;
         }
@@ -94,7 +95,7 @@ internal sealed class WorkloadStore : IStateMachine
         KeyValueCommand put = KeyValueCommand.Put(key, value);
         Reserve(ref _command, put.Size);
         int size = put.Write(_command);
-        _store.Apply(index, _command.AsSpan(0, size), reply);
+        _store.Apply(new(index), _command.AsSpan(0, size), reply);
         _applied = index;
     }
 

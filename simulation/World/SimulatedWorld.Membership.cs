@@ -105,7 +105,8 @@ internal sealed partial class SimulatedWorld
     /// node whose disk is wiped in that instant; where others are gone too, the new members may be too few to go on.
     /// </summary>
     public bool IsQuorumLeft => Array.Exists(_nodes, node => node.Node is { Raft.Membership: var members } && !(members.IsInitial && HasForgotten(node))
-        && members.IsVoter(node.Id) && members.IsQuorum(voter => IsIntact(voter, members) && MayVoteFor(voter, node.Node.Raft.Log.Last)));
+        && !node.LacksData && members.IsVoter(node.Id)
+        && members.IsQuorum(voter => IsIntact(voter, members) && MayVoteFor(voter, node.Node.Raft.Log.Last)));
 
     private bool MayVoteFor(NodeId voter, LogPosition last) => _nodes[(int)voter.Value - 1].Node is not { Raft.Log.Last: var own } || own <= last;
 
@@ -156,7 +157,8 @@ internal sealed partial class SimulatedWorld
     private void ChangeMembership(SimulatedNode node, MembershipStep step)
     {
         if (node.PausedUntil > Queue.Now) return;
-        ChangeMembership(node, [.. step.Changes.Select(change => new MembershipChange(_nodes[change.Node].Id, change.Target, Addresses.Of(change.Node)))]);
+        ChangeMembership(node, [.. step.Changes.Select(change =>
+            new MembershipChange(_nodes[change.Node].Id, change.Target, Addresses.Of(change.Node), _plan.AttributesOf(change.Node)))]);
     }
 
     /// <summary>The order of a step, with numbers and addresses in place of positions.</summary>

@@ -1,11 +1,11 @@
 using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Nemesis;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
@@ -53,11 +53,12 @@ internal sealed partial class SimulatedWorld
         Orders = new OrderChecker(this, plan);
         var states = new CommittedStates(plan.Node.Sessions);
         Commands = new CommandBooks(states);
+        Machine = plan.Machine is { } own ? new MachineBooks(own, states) : null;
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
         Member[] members =
         [
             .. ids.SkipLast(plan.Spares)
-                .Select((id, i) => new Member(id, MembershipRole.Voter, IdentityOf(i, 0), new Incarnation(1, NonceOf(i, 0)), Address: Addresses.Of(i))),
+                .Select((id, i) => new Member(id, MembershipRole.Voter, IdentityOf(i, 0), new(1, NonceOf(i, 0)), plan.AttributesOf(i), Addresses.Of(i))),
         ];
         _formed = new Membership(members, history: FormedHistory());
         _told = new Membership(members.Select(member => member with { Identity = default, Incarnation = default }), isInitial: true);
@@ -116,6 +117,10 @@ internal sealed partial class SimulatedWorld
     public DivergenceChecker Divergence { get; }
 
     public RecoveryChecker Recoveries { get; }
+
+    public MachineBooks? Machine { get; }
+
+    public TenureChecker Tenures { get; } = new();
 
     public CounterBooks Counters { get; } = new();
 
@@ -300,6 +305,7 @@ internal sealed partial class SimulatedWorld
     {
         node.Truth.Home.Checker.OnRoleChange(node.Node!, change);
         if (change.To != Role.Leader) return;
+        if (node.LacksData) throw new ViolationException($"WIT {node.Id} leads term {change.Term}, and is a witness");
         node.Truth.Home.Promises.OnElected(node.Node!, change.Term);
         if (_plan.Clocks.IsBounded) CheckLeases(node, change.Term);
         OnMoment(node, Moment.Elected);

@@ -1,3 +1,4 @@
+using DEngine.Core.Snapshots;
 using DEngine.Protocol.Log;
 using DEngine.Storage.Disk;
 

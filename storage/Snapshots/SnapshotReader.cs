@@ -1,4 +1,5 @@
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Wal;
@@ -61,7 +62,7 @@ internal sealed class SnapshotReader
         int count = _file.Read(0, header);
         int flipped = -1;
         if (!SnapshotFormat.TryReadHeader(header[..count], out LogPosition last, out uint checksum)
-            && !(_mayRepair && SnapshotFormat.TryRepairHeader(header[..count], out last, out checksum, out flipped))) return;
+            && !(_mayRepair && SnapshotRepair.TryRepairHeader(header[..count], out last, out checksum, out flipped))) return;
         (Last, Sound, Checksum) = (last, SnapshotFormat.HeaderBytes, checksum);
         if (flipped >= 0) _repairs.Add((flipped, header[flipped]));
     }
@@ -100,7 +101,7 @@ internal sealed class SnapshotReader
         {
             uint difference = SnapshotFormat.ChecksumOf(_chunk.AsSpan(0, length), Checksum) ^ SnapshotFormat.ChecksumIn(_chunk);
             if (difference == 0) return true;
-            if (_mayRepair && SnapshotFormat.FindFlippedBit(length, difference) is >= 0 and long flip) return TryPutRight(flip, length);
+            if (_mayRepair && SnapshotRepair.FindFlippedBit(length, difference) is >= 0 and long flip) return TryPutRight(flip, length);
         }
 
         // Its length itself may have a bit turned over: with the right one everything else fits.
@@ -133,6 +134,9 @@ internal sealed class SnapshotReader
         if (!isDone) _chunk[at] ^= (byte)(1 << (int)(flip % 8));
         bool isLong = length > WriteAheadLogOptions.MendBytesMaxDefault;
         if (isLong && SnapshotFormat.SectionOf(_chunk) != SnapshotSection.State) return false;
+
+        // An application's state machine need not keep a digest that would show a wrong repair.
+        if (isLong && MachineName.Of(_chunk.AsSpan(SnapshotFormat.ChunkHeaderBytes)) is not null) return false;
         NeedsDigest |= isLong;
         _repairs.Add((Sound + at, _chunk[at]));
         return true;

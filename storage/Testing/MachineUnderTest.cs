@@ -51,7 +51,7 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
         byte[] lent = command.ToArray();
         var reply = new ArrayBufferWriter<byte>();
         reply.Write([Untouched]);
-        Machine.Apply(++Index, lent, reply);
+        Machine.Apply(new(++Index, Time: TimeSpan.FromSeconds(Index)), lent, reply);
         Array.Fill(lent, (byte)0xEE);
         ReadOnlySpan<byte> written = reply.WrittenSpan;
         Expect.That(written[0] == Untouched, $"The reply to entry {Index} overwrote what was in the writer before it.");

@@ -6,6 +6,7 @@ using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Output;
 using DEngine.Core.Persistence;
+using DEngine.Core.Reads;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
@@ -45,7 +46,7 @@ internal sealed class ClusterNode : INetwork, IPersistence, ISnapshotPort, IRepl
 
     /// <summary>Puts a value under a key, without a log.</summary>
     public static void Apply(KeyValueStore store, long index, string key, string value) =>
-        store.Apply(index, Command(key, value), new ArrayBufferWriter<byte>());
+        store.Apply(new(index), Command(key, value), new ArrayBufferWriter<byte>());
 
     public static string Value(KeyValueView view, string key) =>
         view.TryGet(Encoding.UTF8.GetBytes(key), out KeyValueRecord? record) ? Encoding.UTF8.GetString(record.Value.Span) : "";
@@ -108,7 +109,7 @@ internal sealed class ClusterNode : INetwork, IPersistence, ISnapshotPort, IRepl
 
     public void OnEvent(NodeEvent happened) => Assert.IsNotType<UndecodableFrame>(happened);
 
-    public void Apply(long index, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _store.Apply(index, command, reply);
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _store.Apply(context, command, reply);
 
     public void Publish(long appliedIndex)
     {

@@ -47,10 +47,10 @@ internal readonly struct ExploredThreads : IThreads
         Signals.GetOrCreateValue(signal).Value = true;
     }
 
-    public static CancellationTokenRegistration Register(Action<object?> callback, object state, CancellationToken cancellation)
+    public static CancellationTokenRegistration Register(Action<object?> callback, object state, CancellationToken cancellationToken)
     {
         var call = new Callback(callback, state);
-        call.Registration = cancellation.UnsafeRegister(static call => ((Callback)call!).Run(), call);
+        call.Registration = cancellationToken.UnsafeRegister(static call => ((Callback)call!).Run(), call);
         Callback.Last = call;
         return call.Registration;
     }

@@ -13,7 +13,7 @@ public sealed class PendingAnswerTests(ITestOutputHelper output)
     {
         var spares = new Answer.Spares();
         var asked = new Queue<(Answer Answer, int Request)>();
-        var cancellation = new CancellationTokenSource();
+        var cancellationToken = new CancellationTokenSource();
         int first = 0;
         int second = 0;
         int Ask(int request, CancellationToken cancel)
@@ -25,7 +25,7 @@ public sealed class PendingAnswerTests(ITestOutputHelper output)
 
         void Caller()
         {
-            first = Ask(1, cancellation.Token);
+            first = Ask(1, cancellationToken.Token);
             second = Ask(2, default);
         }
 
@@ -42,7 +42,7 @@ public sealed class PendingAnswerTests(ITestOutputHelper output)
         void Cancel()
         {
             ThreadSet.Step("cancel");
-            cancellation.Cancel();
+            cancellationToken.Cancel();
         }
 
         return new Trial([Caller, Loop, Cancel], () =>

@@ -68,7 +68,7 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
         using var directory = new TemporaryDirectory();
         using var store = new FasterKeyValueStore(directory.Path, StoreFixture.Tiny);
         for (long index = 1; index <= 100; index++)
-            store.Apply(index, Bytes(KeyValueCommand.Put([(byte)index], Enumerable.Repeat((byte)7, 900).ToArray())), new ArrayBufferWriter<byte>());
+            store.Apply(new(index), Bytes(KeyValueCommand.Put([(byte)index], Enumerable.Repeat((byte)7, 900).ToArray())), new ArrayBufferWriter<byte>());
         store.Publish(100);
         foreach (string path in Directory.GetFiles(directory.Path, "values-*"))
         {
@@ -105,7 +105,7 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
         {
             byte[] value = new byte[700];
             BitConverter.TryWriteBytes(value, round);
-            for (int key = 0; key < 8; key++) store.Apply(++index, Bytes(KeyValueCommand.Put([(byte)key], value)), new ArrayBufferWriter<byte>());
+            for (int key = 0; key < 8; key++) store.Apply(new(++index), Bytes(KeyValueCommand.Put([(byte)key], value)), new ArrayBufferWriter<byte>());
             store.Publish(index);
             if (round == 0) reading.Wait();
         }
@@ -209,8 +209,8 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
     {
         var reply = new ArrayBufferWriter<byte>();
         var otherReply = new ArrayBufferWriter<byte>();
-        one.Apply(index, command, reply);
-        other.Apply(index, command, otherReply);
+        one.Apply(new(index), command, reply);
+        other.Apply(new(index), command, otherReply);
         Assert.Equal(otherReply.WrittenSpan.ToArray(), reply.WrittenSpan.ToArray());
     }
 

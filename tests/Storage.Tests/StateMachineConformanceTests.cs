@@ -60,7 +60,7 @@ public sealed class StateMachineConformanceTests
     {
         public List<byte> State { get; private set; } = [];
 
-        public void Apply(long index, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+        public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
         {
             State.AddRange(command);
             reply.Write(command);

@@ -38,8 +38,9 @@ public sealed partial class KeyValueStore : IStateMachine, IKeyValueReader
     /// Takes a <see cref="KeyValueCommand"/>, answers with a <see cref="KeyValueReply"/>. Size limits (<see cref="KeyValueLimits"/>) are not looked at: they
     /// guard the log, may differ between versions, and must not decide what a committed entry does.
     /// </remarks>
-    public void Apply(long index, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
+        long index = context.Index;
         ArgumentNullException.ThrowIfNull(reply);
         Invariant.Holds(index > _lastApplied, "commands reach the store in order of index", index, _lastApplied);
         _lastApplied = index;

@@ -103,6 +103,10 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         }
         if (members.All(m => m.Role == MemberRole.Learner))
             ledger.ReportAcross(FieldPaths.InitialCluster, "learners only", "at least one voter (role 0, 1 or 2)");
+        if (2 * members.Count(m => m is { Role: MemberRole.Voter, Witness: true }) > members.Count(m => m.Role == MemberRole.Voter))
+            ledger.ReportAcross(FieldPaths.InitialCluster, "witnesses as a majority of the voters", "more voters with data, such as two servers and one witness");
+        if (members.Any(m => m is { Role: MemberRole.Learner, Status: MemberStatus.ReadOnly, Witness: true }))
+            ledger.ReportAcross(FieldPaths.InitialCluster, "a read-only witness", "status 0 or 2 for a witness: it has nothing to read");
     }
 
     private void CheckOwnAddress()

@@ -25,6 +25,8 @@ internal static class ConfigurationSchema
             "Learner or voter; follower, candidate and leader all mean voter."),
         new ConfigurationField<ClusterMember, MemberStatus>("status", Statuses, m => m.Status, (m, v) => m.Status = v,
             "For a learner: promoted by itself (promotable), never (read-only), or by an operator (active)."),
+        new ConfigurationField<ClusterMember, bool>("witness", new BooleanType(), m => m.Witness, (m, v) => m.Witness = v,
+            "It votes, but keeps no data and never leads."),
     ];
 
     /// <summary>Inside the table form of <c>raft.persistence.flush_policy</c>.</summary>
@@ -177,9 +179,10 @@ internal static class ConfigurationSchema
             o => o.Storage.Log, (o, v) => o.Storage.Log = v,
             "The log's storage: write-ahead log, FASTER, or memory (for tests)."),
         new ConfigurationField<DEngineOptions, StateMachineKind>(FieldPaths.StorageStateMachine,
-            new NameType<StateMachineKind>(("memory", null, StateMachineKind.Memory), ("faster", null, StateMachineKind.Faster)),
+            new NameType<StateMachineKind>(
+                ("memory", null, StateMachineKind.Memory), ("faster", null, StateMachineKind.Faster), ("none", null, StateMachineKind.None)),
             o => o.Storage.StateMachine, (o, v) => o.Storage.StateMachine = v,
-            "The state's storage: memory, or keys in memory and values in files on FASTER."),
+            "The key-value store: in memory, with its values in files on FASTER, or left out."),
         Integer("storage.scrub_mb_per_second", 0, 10_000, "MB/s",
             o => o.Storage.ScrubMbPerSecond, (o, v) => o.Storage.ScrubMbPerSecond = v,
             "How fast log and snapshots are each verified in the background; 0 turns it off."),

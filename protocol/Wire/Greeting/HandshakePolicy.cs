@@ -53,7 +53,7 @@ public static class HandshakePolicy
             ClusterId = own.ClusterId,
             Node = own.Node,
             FrameBytesMax = hello.Role == ConnectionRole.Peer ? own.PeerFrameBytesMax : own.ClientFrameBytesMax,
-            Directory = hello.Role == ConnectionRole.Peer ? own.Directory : default,
+            Directory = hello.Role == ConnectionRole.Peer ? own.Directory : new DirectoryStamp(own.Directory.Directory, default, default),
         };
     }
 

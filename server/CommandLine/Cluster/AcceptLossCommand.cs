@@ -23,9 +23,9 @@ internal sealed class AcceptLossCommand(Terminal terminal) : ClusterCommand(term
         return command;
     }
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation) =>
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
         cluster.PostAsync("/accept-loss",
-            JsonSerializer.SerializeToUtf8Bytes(new AcceptLossRequest(parsed.GetValue(_giveUp) ?? []), ApiJson.Default.AcceptLossRequest), cancellation);
+            JsonSerializer.SerializeToUtf8Bytes(new AcceptLossRequest(parsed.GetValue(_giveUp) ?? []), ApiJson.Default.AcceptLossRequest), cancellationToken);
 
     protected override int Show(ParseResult parsed, byte[] body)
     {

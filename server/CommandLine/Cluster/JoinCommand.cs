@@ -10,10 +10,10 @@ internal sealed class JoinCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override Command Define() => new("join", "Add a node as a learner, or give a member that has moved its new address") { _node, _address };
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation)
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
         var request = new JoinRequest(parsed.GetValue(_node), parsed.GetValue(_address));
-        return cluster.PostUntilDoneAsync("/join", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.JoinRequest), cancellation);
+        return cluster.PostUntilDoneAsync("/join", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.JoinRequest), cancellationToken);
     }
 
     protected override int Show(ParseResult parsed, byte[] body)

@@ -10,10 +10,10 @@ internal sealed class PromoteCommand(Terminal terminal) : ClusterCommand(termina
 
     protected override Command Define() => new("promote", "Make learners that have caught up voters, in one change") { _nodes, _remove };
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation)
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
         var request = new MembersRequest(parsed.GetValue(_nodes)!, parsed.GetValue(_remove));
-        return cluster.PostUntilDoneAsync("/promote", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.MembersRequest), cancellation);
+        return cluster.PostUntilDoneAsync("/promote", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.MembersRequest), cancellationToken);
     }
 
     protected override int Show(ParseResult parsed, byte[] body)

@@ -9,10 +9,10 @@ internal sealed class RemoveCommand(Terminal terminal) : ClusterCommand(terminal
 
     protected override Command Define() => new("remove", "Remove members, in one change; a leader hands over first") { _nodes };
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation)
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
         var request = new MembersRequest(parsed.GetValue(_nodes)!);
-        return cluster.PostUntilDoneAsync("/remove", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.MembersRequest), cancellation);
+        return cluster.PostUntilDoneAsync("/remove", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.MembersRequest), cancellationToken);
     }
 
     protected override int Show(ParseResult parsed, byte[] body)

@@ -10,9 +10,9 @@ internal sealed class ReplaceCommand(Terminal terminal) : ClusterCommand(termina
 
     protected override Command Define() => new("replace", "Let a node whose data directory was wiped come back as a new member under its number") { _node };
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation) =>
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
         cluster.PostUntilDoneAsync("/replace",
-            JsonSerializer.SerializeToUtf8Bytes(new TransferRequest(parsed.GetValue(_node)), ApiJson.Default.TransferRequest), cancellation);
+            JsonSerializer.SerializeToUtf8Bytes(new TransferRequest(parsed.GetValue(_node)), ApiJson.Default.TransferRequest), cancellationToken);
 
     protected override int Show(ParseResult parsed, byte[] body)
     {

@@ -7,8 +7,8 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
 {
     protected override Command Define() => new("cluster", "Show members, leader, term and how far each one is");
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation) =>
-        cluster.GetAsync("/cluster", cancellation);
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
+        cluster.GetAsync("/cluster", cancellationToken);
 
     protected override int Show(ParseResult parsed, byte[] body)
     {

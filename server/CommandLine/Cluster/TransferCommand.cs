@@ -13,9 +13,9 @@ internal sealed class TransferCommand(Terminal terminal) : ClusterCommand(termin
 
     protected override Command Define() => new("transfer", "Hand leadership to another node") { _node };
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation) =>
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
         cluster.PostAsync("/transfer",
-            JsonSerializer.SerializeToUtf8Bytes(new TransferRequest(parsed.GetValue(_node)), ApiJson.Default.TransferRequest), cancellation);
+            JsonSerializer.SerializeToUtf8Bytes(new TransferRequest(parsed.GetValue(_node)), ApiJson.Default.TransferRequest), cancellationToken);
 
     protected override int Show(ParseResult parsed, byte[] body)
     {

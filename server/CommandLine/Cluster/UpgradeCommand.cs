@@ -8,8 +8,8 @@ internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(termina
 {
     protected override Command Define() => new("upgrade", "Use what is new in a version, once every node runs it; there is no way back");
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation) =>
-        cluster.PostUntilDoneAsync("/upgrade", "{}"u8.ToArray(), cancellation);
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
+        cluster.PostUntilDoneAsync("/upgrade", "{}"u8.ToArray(), cancellationToken);
 
     protected override int Show(ParseResult parsed, byte[] body)
     {

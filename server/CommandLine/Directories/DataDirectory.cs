@@ -1,7 +1,6 @@
 using System.Globalization;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
-using DEngine.Engine;
 using DEngine.Server.Running;
 
 namespace DEngine.Server.CommandLine.Directories;
@@ -9,10 +8,6 @@ namespace DEngine.Server.CommandLine.Directories;
 /// <summary>The data directory of a node, for commands that work on it while the node does not run.</summary>
 internal static class DataDirectory
 {
-    private const string State = "state";
-
-    private static readonly string[] Prefixes = ["identity", "hard-state", "wal-", "snapshot-", "faster-log.", LostLogNote.Name];
-
     /// <summary>Where a configuration says that it is.</summary>
     /// <exception cref="CommandFailedException">The configuration cannot be used, or says that nothing is stored; mistakes have been written.</exception>
     public static string Of(string config, Terminal terminal) => Of(ClusterOf(config, terminal));
@@ -32,7 +27,4 @@ internal static class DataDirectory
             throw new CommandFailedException(ExitCode.WrongUse, $"{config} says storage.log = \"memory\": such a node keeps nothing on disk");
         return options.Cluster;
     }
-
-    /// <summary>Whether a node makes files or directories of such a name there.</summary>
-    public static bool IsOfNode(string name) => name == State || Prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
 }

@@ -79,7 +79,7 @@ internal sealed class RecoverCommand(Terminal terminal)
     {
         using BackupFile file = new(backup, false);
         SnapshotVerifier verifier = new();
-        missing = StoppedDirectory.Read(directory, DataDirectory.IsOfNode, backup, bytes =>
+        missing = StoppedDirectory.Read(directory, backup, bytes =>
         {
             verifier.Add(bytes.Span);
             file.Write(bytes.Span);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using DEngine.Engine;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Identity;
 
@@ -61,7 +62,7 @@ internal sealed class ResetCommand(Terminal terminal)
         {
             string name = Path.GetFileName(path);
             if (name == RealDisk.LockName) continue;
-            if (!DataDirectory.IsOfNode(name)) left.Add(name);
+            if (!StoppedDirectory.IsOfNode(name)) left.Add(name);
             else if (Directory.Exists(path)) Directory.Delete(path, recursive: true);
             else File.Delete(path);
         }

@@ -9,8 +9,8 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
 
     protected override Command Define() => new("delete", "Delete a key; exit code 1 when there was none") { _key };
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation) =>
-        cluster.PostAsync("/delete", JsonSerializer.SerializeToUtf8Bytes(new KeyRequest(parsed.GetRequiredValue(_key)), ApiJson.Default.KeyRequest), cancellation);
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
+        cluster.PostAsync("/delete", JsonSerializer.SerializeToUtf8Bytes(new KeyRequest(parsed.GetRequiredValue(_key)), ApiJson.Default.KeyRequest), cancellationToken);
 
     protected override int Show(ParseResult parsed, byte[] body)
     {

@@ -11,8 +11,8 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override Command Define() => new("get", "Read a key: its value on standard output, exit code 1 when there is no such key") { _key, _consistency };
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation) =>
-        cluster.GetAsync($"/get?key={Uri.EscapeDataString(parsed.GetRequiredValue(_key))}{ConsistencyOption.Query(parsed.GetValue(_consistency))}", cancellation);
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
+        cluster.GetAsync($"/get?key={Uri.EscapeDataString(parsed.GetRequiredValue(_key))}{ConsistencyOption.Query(parsed.GetValue(_consistency))}", cancellationToken);
 
     protected override int Show(ParseResult parsed, byte[] body)
     {

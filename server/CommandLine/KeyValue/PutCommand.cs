@@ -10,10 +10,10 @@ internal sealed class PutCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override Command Define() => new("put", "Write a key") { _key, _value };
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation) =>
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
         cluster.PostAsync("/put",
             JsonSerializer.SerializeToUtf8Bytes(new WriteRequest(parsed.GetRequiredValue(_key), parsed.GetRequiredValue(_value)), ApiJson.Default.WriteRequest),
-            cancellation);
+            cancellationToken);
 
     protected override int Show(ParseResult parsed, byte[] body)
     {

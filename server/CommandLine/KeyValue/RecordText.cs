@@ -1,4 +1,5 @@
 using System.Text;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
@@ -26,6 +27,7 @@ internal sealed class RecordText(TextWriter output, long fromIndex)
 
     private static string Content(EntryKind kind, ReadOnlySpan<byte> payload)
     {
+        if (kind == EntryKind.Omitted) return "witnessed";
         if (kind != EntryKind.Command) return kind == EntryKind.Noop ? "noop" : kind == EntryKind.Membership ? "names the members" : "opens a session";
         if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return $"{payload.Length} bytes that are no command";
         string session = envelope.SessionId == 0 ? "" : $"  session {envelope.SessionId} request {envelope.Sequence}";
@@ -34,6 +36,7 @@ internal sealed class RecordText(TextWriter output, long fromIndex)
 
     private static string Command(ReadOnlySpan<byte> bytes)
     {
+        if (MachineName.Of(bytes) is { } name) return $"a command of {bytes.Length} bytes for {name}";
         if (!KeyValueCommand.TryRead(bytes, out KeyValueCommand command)) return $"a command of {bytes.Length} bytes";
         return command.Operation switch
         {

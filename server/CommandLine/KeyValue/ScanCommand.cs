@@ -20,12 +20,12 @@ internal sealed class ScanCommand(Terminal terminal) : ClusterCommand(terminal)
     protected override Command Define() =>
         new("scan", "Read the keys that begin with PREFIX, in order: key, tab, value") { _prefix, _limit, _after, _consistency };
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation)
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
         string after = parsed.GetValue(_after) is { } key ? $"&after={Uri.EscapeDataString(key)}" : "";
         string prefix = Uri.EscapeDataString(parsed.GetValue(_prefix) ?? "");
         return cluster.GetAsync(
-            $"/scan?prefix={prefix}&limit={parsed.GetValue(_limit)}{after}{ConsistencyOption.Query(parsed.GetValue(_consistency))}", cancellation);
+            $"/scan?prefix={prefix}&limit={parsed.GetValue(_limit)}{after}{ConsistencyOption.Query(parsed.GetValue(_consistency))}", cancellationToken);
     }
 
     protected override int Show(ParseResult parsed, byte[] body)

@@ -26,11 +26,11 @@ internal sealed class SwapCommand(Terminal terminal) : ClusterCommand(terminal)
         return command;
     }
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation)
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
         string[] values = parsed.GetRequiredValue(_values);
         SwapRequest request = new(parsed.GetRequiredValue(_key), parsed.GetValue(_absent) ? null : values[0], values[^1]);
-        return cluster.PostAsync("/cas", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.SwapRequest), cancellation);
+        return cluster.PostAsync("/cas", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.SwapRequest), cancellationToken);
     }
 
     protected override int Show(ParseResult parsed, byte[] body)

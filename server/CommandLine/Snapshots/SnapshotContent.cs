@@ -1,6 +1,7 @@
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine.Server.CommandLine.Snapshots;
@@ -37,7 +38,7 @@ internal sealed class SnapshotContent
     public static SnapshotContent Read(string path)
     {
         var store = new KeyValueStore();
-        var applier = new Applier(store, new Core.StateMachine.Sessions.SessionOptions());
+        var applier = new Applier(new StateMachineSet(store), new Core.StateMachine.Sessions.SessionOptions());
         using SnapshotRestore restore = applier.BeginRestore();
         List<SnapshotChunkFound> chunks = [];
         string wrong = "";

@@ -1,11 +1,9 @@
 using System.CommandLine;
-using DEngine.Core.Snapshots;
-using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Engine;
 using DEngine.Protocol.Log;
 using DEngine.Server.CommandLine.Directories;
 using DEngine.Storage.Disk;
-using DEngine.Storage.Snapshots;
 
 namespace DEngine.Server.CommandLine.Snapshots;
 
@@ -33,7 +31,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             ThrowUnlessEmpty(directory);
             SnapshotContent content = SnapshotContent.Read(file);
             if (content.Damage.Count > 0)
-                return terminal.Fail(ExitCode.No, $"{file} is damaged, and nothing was restored: {content.Damage[0]}. 'dengine snapshot inspect' says more");
+                return terminal.Fail(ExitCode.No, $"{file} is damaged or of no use here, and nothing was restored: {content.Damage[0]}. 'dengine snapshot inspect' says more");
 
             Restore(file, directory, content.Verifier.Id);
             terminal.Out.WriteLine(
@@ -45,7 +43,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         {
             return terminal.Fail(refused.ExitCode, refused.Message);
         }
-        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             return terminal.Fail(ExitCode.WrongUse, failed.Message);
         }
@@ -63,38 +61,9 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         }
     }
 
-    /// <summary>As a node takes a leader's snapshot in: every byte is checked on its way, and the name comes when all of it is durable.</summary>
     internal static void Restore(string file, string directory, SnapshotId snapshot)
     {
-        using RealDisk disk = new(directory);
-        try
-        {
-            Receive(file, directory, snapshot, disk);
-        }
-        catch
-        {
-            // It was empty before, so that another attempt finds it as this one did.
-            foreach (string name in disk.List())
-                disk.Delete(name);
-            throw;
-        }
-    }
-
-    private static void Receive(string file, string directory, SnapshotId snapshot, RealDisk disk)
-    {
-        using SnapshotFiles files = new(disk);
-        _ = files.Open();
-        long have = files.BeginReceive(snapshot);
         using FileStream source = new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
-        source.Position = have;
-        byte[] buffer = new byte[128 << 10];
-        for (int count = source.Read(buffer); count > 0; count = source.Read(buffer))
-            files.Receive(buffer.AsSpan(0, count));
-        using SnapshotRestore restore = new Applier(new KeyValueStore(), new Core.StateMachine.Sessions.SessionOptions()).BeginRestore();
-        SnapshotCheck check;
-        do check = files.FinishReceive(restore);
-        while (check == SnapshotCheck.GoesOn);
-        if (check == SnapshotCheck.Wrong)
-            throw new IOException($"{file} has changed while it was read; nothing was restored to {directory}");
+        BackupRestore.Restore(source, snapshot, directory, new KeyValueStore());
     }
 }

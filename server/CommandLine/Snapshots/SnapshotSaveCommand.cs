@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Net;
 using System.Text.Json;
 using DEngine.Engine;
-using DEngine.Server.CommandLine.Directories;
 using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Storage.Snapshots;
 
@@ -25,7 +24,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
 
     protected override Command Define() => new("save", "Save everything in the cluster, as of one instant, to a file") { _file, _force, _consistency, _directory };
 
-    protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellation)
+    protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
         string path = parsed.GetValue(_file)!;
         try
@@ -41,7 +40,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
             string missing = "";
             ClusterReply reply = parsed.GetValue(_directory) is { } directory
                 ? Read(directory, path, Receive, out missing)
-                : await cluster.DownloadAsync($"/snapshot?{ConsistencyOption.Query(parsed.GetValue(_consistency)).TrimStart('&')}", Receive, cancellation).ConfigureAwait(false);
+                : await cluster.DownloadAsync($"/snapshot?{ConsistencyOption.Query(parsed.GetValue(_consistency)).TrimStart('&')}", Receive, cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK)
                 return reply;
 
@@ -51,7 +50,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
             file.Complete();
             return reply with { Body = Describe(path, verifier, missing) };
         }
-        catch (IOException failed)
+        catch (Exception failed) when (failed is IOException or InvalidDataException)
         {
             throw new CommandFailedException(ExitCode.WrongUse, failed.Message);
         }
@@ -76,7 +75,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
 
     private static ClusterReply Read(string directory, string path, Action<ReadOnlyMemory<byte>> receive, out string missing)
     {
-        missing = StoppedDirectory.Read(directory, DataDirectory.IsOfNode, Path.GetFullPath(path), receive);
+        missing = StoppedDirectory.Read(directory, Path.GetFullPath(path), receive);
         return new ClusterReply(HttpStatusCode.OK, []);
     }
 

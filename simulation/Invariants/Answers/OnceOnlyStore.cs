@@ -27,12 +27,13 @@ internal sealed class OnceOnlyStore(NodeId node) : IStateMachine
     /// <summary>Whether the state shows that a command has had another effect, here or where its snapshot was written.</summary>
     public bool HasGoneWrong => WrongEffect.IsIn(Inner.View());
 
-    public void Apply(long index, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
+        long index = context.Index;
         Reached?.Invoke(PassPoint.Apply);
         if (WorkloadCommand.TryRead(command, out WorkloadCommand own)) Note(index, own.Text);
         else if (KeyValueCommand.TryRead(command, out KeyValueCommand parsed) && parsed.Operation == KeyValueOperation.Put) Note(index, parsed.Value);
-        Inner.Apply(index, command, reply);
+        Inner.Apply(context, command, reply);
         if (!_isToGoWrong) return;
         _isToGoWrong = false;
         Inner.Publish(index);

@@ -57,6 +57,7 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
     {
         int position = (int)change.Node.Value - 1;
         MemberAttributes wanted = world.Addresses.OwnEntryOf(position) is { IsVoter: false } own ? own.Attributes : MemberAttributes.Promotable;
+        wanted |= plan.AttributesOf(position);
         Member? before = proposed.Before.Find(change.Node);
 
         // No other node can try the address of a lone voter.
@@ -67,7 +68,7 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
         if (proposed.Order is { Kind: OrderKind.JoinSelf } && proposed.Before.Removed.Contains(change.Node)) return "though it was removed";
         if (change is { Target: MembershipTarget.Removed, StaysOut: false }) return "and lets it come back";
         if (proposed.Order is not null) return null;
-        if (wanted != MemberAttributes.Promotable || before is not { IsVoter: false }) return "without an order";
+        if (!wanted.HasFlag(MemberAttributes.Promotable) || before is not { IsVoter: false }) return "without an order";
 
         // Where clocks jump or race, a leader may take any time for long.
         TimeSpan since = world.Queue.Now - _firstAddedAt.GetValueOrDefault(change.Node);
@@ -93,13 +94,21 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
             !members.IsJoint && change.Promoted.ToArray().All(members.IsVoter) && !change.Removed.ToArray().Any(members.IsMember),
         (OrderStatus.Done, { Kind: OrderKind.Transfer } transfer) => given.Leaders.Contains(transfer.Node),
         (OrderStatus.Done, _) => given.Leaders.Count > 1,
+        (OrderStatus.Witness, _) => members.IsWitness(answer.Node),
         (OrderStatus.NotMember, _) => !members.IsMember(answer.Node),
         (OrderStatus.NotVoter or OrderStatus.ReadOnly, _) => members.IsMember(answer.Node) && !members.IsVoter(answer.Node),
         (OrderStatus.NumberTaken or OrderStatus.AddressTaken, _) => members.Find(answer.Node)?.Address == answer.Address,
-        (OrderStatus.LastVoter, var order) => members.Voters.ToArray().Except(order.Removed.ToArray()).Count() == (order.Kind == OrderKind.Change ? 0 : 1),
+        (OrderStatus.LastVoter, var order) => IsShortOfServers(order, members),
         (OrderStatus.OtherAddress, var order) => order.Address != answer.Address,
         _ => false,
     };
+
+    private static bool IsShortOfServers(MemberOrder order, Membership members)
+    {
+        NodeId[] left = [.. members.Voters.ToArray().Union(order.Promoted.ToArray()).Except(order.Removed.ToArray())];
+        int servers = left.Count(voter => !members.IsWitness(voter));
+        return order.Kind == OrderKind.Change ? servers == 0 || servers < left.Length - servers : servers == 1;
+    }
 
     private sealed record Given(SimulatedNode Node, MemberOrder Order, PendingOrder Pending, int CommittedBefore, bool IsEstranged)
     {

@@ -44,6 +44,7 @@ internal sealed class OperationParser(RunPlan plan)
         string? expected = null;
         if (function == ClientFunction.Cas && !words.Skip("last")) expected = words.Next("what the key is expected to hold, or 'last',");
         string value = function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append ? words.Next("a value") : "";
+        if (function == ClientFunction.Add && words.Skip("proposing")) value = words.Next("a command");
         if (words.Skip("length")) value = value.PadRight((int)words.Number("length", 1, 1 << 20), '.');
         bool fromFollower = words.Skip("from");
         if (fromFollower) words.Expect("follower");

@@ -4,6 +4,7 @@ using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Storage.Wal;
 
@@ -26,8 +27,10 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("seed", p => $"{p.Seed}", (p, w) => p with { Seed = (ulong)w.Number("seed", 0, long.MaxValue) }),
         new("nodes", p => $"{p.NodeCount}", ReadNodes),
         Count("spares", p => p.Spares, (p, n) => p with { Spares = n }, 0, 8),
+        Count("witnesses", p => p.Witnesses, (p, n) => p with { Witnesses = n }, 0, 2),
         new("forming", p => p.IsForming ? "yes" : "no", (p, w) => p with { IsForming = YesNo(w) }),
         new("addresses", p => p.HasAddresses ? "yes" : "no", (p, w) => p with { HasAddresses = YesNo(w) }),
+        new("own-machine", p => p.Machine is null ? "no" : "yes", (p, w) => p with { Machine = YesNo(w) ? p.Machine ?? Ledger.Own : null }),
         Time("stale-learner", p => p.Node.Raft.StaleLearnerTimeout, (p, t) => WithRaft(p, p.Node.Raft with { StaleLearnerTimeout = t })),
         Count("learner-lag", p => (int)p.Node.Raft.LearnerLagMax, (p, n) => WithRaft(p, p.Node.Raft with { LearnerLagMax = n }), 0),
         new("clients", p => $"{p.Workload.ClientCount}", (p, w) => WithLoad(p, p.Workload with { ClientCount = (int)w.Number("number of clients", 0, 64) })),

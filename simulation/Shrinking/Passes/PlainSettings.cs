@@ -17,6 +17,7 @@ internal sealed class PlainSettings(Attempts attempts)
         Try(plain with
         {
             Seed = Best.Plan.Seed,
+            Machine = Best.Plan.Machine,
             NodeCount = Best.Plan.NodeCount,
             SafetyPhase = Best.Plan.SafetyPhase,
             Aftermath = Best.Plan.Aftermath,

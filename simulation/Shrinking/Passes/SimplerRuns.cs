@@ -22,7 +22,7 @@ internal sealed class SimplerRuns(Attempts attempts)
     /// <summary>What a scenario says of a plan is all that a scenario can keep of it.</summary>
     public static Candidate AsScenario(RunPlan plan, IReadOnlyList<Preset> presets, RunScript recording)
     {
-        Scenario said = ScenarioParser.Read("recording", ScenarioWriter.Write(plan, presets, recording, []));
+        Scenario said = ScenarioParser.Read("recording", ScenarioWriter.Write(plan, presets, recording, [])).With(plan.Machine);
         return new Candidate(said.Plan with { SafetyPhase = plan.SafetyPhase, Aftermath = plan.Aftermath }, presets, Decision.Of(recording));
     }
 

@@ -27,8 +27,9 @@ internal sealed class SimulatedAddresses(RunPlan plan)
     /// <summary>What a node's file says of the node itself. Most spares want a vote; some give an address that is not theirs.</summary>
     public Member OwnEntryOf(int position)
     {
-        var own = new Member(new NodeId((uint)position + 1), MembershipRole.Learner, Address: Of(position));
+        var own = new Member(new NodeId((uint)position + 1), MembershipRole.Learner, Attributes: plan.AttributesOf(position), Address: Of(position));
         if (position < plan.NodeCount - plan.Spares) return own with { Role = MembershipRole.Voter };
+        if (own.IsWitness) return own with { Attributes = MemberAttributes.Witness | MemberAttributes.Promotable };
         return new Draws(plan.Seed).Of(Concern.Joining, position).Next(10) switch
         {
             0 or 4 => own with { Attributes = MemberAttributes.ReadOnly },

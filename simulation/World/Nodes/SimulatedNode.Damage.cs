@@ -92,7 +92,8 @@ internal sealed partial class SimulatedNode
         try
         {
             bool isRepaired = BeginLife(copy).IsRepaired;
-            NodeRecovery found = NodeRecovery.Read(new WriteAheadLog(copy, LogOptions()), new SnapshotFiles(copy), new OnceOnlyStore(Id), _plan.Node.Sessions);
+            NodeRecovery found = NodeRecovery.Read(
+                new WriteAheadLog(copy, LogOptions()), new SnapshotFiles(copy), MachineOver(new OnceOnlyStore(Id)), _plan.Node.Sessions);
             found.Restore?.Dispose();
             string damage = found.Storage.Damage;
             int repairs = found.Storage.Repairs + (isRepaired ? 1 : 0);

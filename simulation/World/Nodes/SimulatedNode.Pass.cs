@@ -1,5 +1,7 @@
 using DEngine.Core.Nodes;
+using DEngine.Core.Raft;
 using DEngine.Protocol.Messages;
+using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.World.Nodes;
@@ -45,7 +47,11 @@ internal sealed partial class SimulatedNode : IPassPort
         TimeSpan began = _world.Queue.Now;
         _isInPass = true;
         _reached = 0;
+        bool mustCampaign = !IsWitness && MembershipChecker.MustCampaign(Running.Raft, now);
         _pass!.Run();
+        if (mustCampaign && Running.Raft.Role == Role.Follower)
+            throw new ViolationException($"LIVE {Id} lets its election timeout pass, and may be the only node that can be elected; the members are {Running.Raft.Membership}");
+        if (_plan.Clocks.IsBounded && HasOwnDirectory && _world.Queue.Now == began) _world.Tenures.Look(this, began);
         _isInPass = false;
         _isDropDue = false;
         _world.Passes.OnPass(Position, Running, applied, now);

@@ -9,6 +9,7 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.Witnesses;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;
@@ -32,6 +33,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     private SimulatedFrame? _hears;
 
+    public bool HasSaidWitnessIsAhead { get; private set; }
+
     public void OnFrame(int from, SimulatedFrame sent)
     {
         FrameResult frame = FrameParser.Parse(sent.Bytes, FrameFormat.PeerFrameBytesMax);
@@ -39,9 +42,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         HardState before = Running.Raft.HardState;
         string? reason = _world.Directories.OnArriving(this, from, sent);
         _hears = sent;
+        long committed = Running.Raft.CommitIndex;
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.LifeAt(this, from));
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
             Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);
+        if (Running.Raft.CommitIndex > committed) AccountChecker.OnCommitted(Running.Raft);
         _world.Directories.OnTaken(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
         OnInput();
     }
@@ -155,7 +160,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         // What it does not take over it has not promised anything about.
         if (result is SnapshotResult.Received received && Running.Raft.Snapshot == received.Snapshot)
             Home.Checker.OnSnapshot(Position, Id, received.Snapshot, isOwn: false);
-        if (Running.AppliedIndex != applied && !HasGoneWrong) Home.Reads.OnRestored(Id, View());
+        if (Running.AppliedIndex != applied && !HasGoneWrong && !LacksData) Home.Reads.OnRestored(Id, View());
         if (Running.AppliedIndex != applied) _world.OnMoment(this, Moment.Restored);
         OnInput();
     }
@@ -183,6 +188,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void IPersistence.Submit(PersistBatch batch)
     {
         CountEffect(PassEffect.Submission);
+        WitnessChecker.OnAppended(this, batch);
         Home.Checker.OnAppended(Running, batch);
         Home.Memberships.OnAppended(Position, Running, batch);
         Home.Recoveries.OnSubmitted(Position, Id, batch);
@@ -190,6 +196,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         RaftLog log = Running.Raft.Log;
         if (disk.FindDropped(batch, log) is { } dropped)
             throw new ViolationException($"PRM {Id} begins its log anew behind {log.Base}, which it has, and drops what follows up to {dropped}");
+        if (batch.TruncateFrom <= log.Base.Index && batch.RestartsBehind == 0)
+            throw new ViolationException($"DUR {Id} empties its log for the snapshot up to {log.Base}, and does not write down that it rests on one");
         disk.OnSubmitted(batch, log);
         if (batch.DropBefore is not null) _dropTicket = batch.Ticket;
         _worker.Submit(batch);
@@ -275,6 +283,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case ChangeProposed proposed:
                 if (!IsEstranged) _world.Orders.OnProposed(this, proposed);
                 Home.Memberships.OnAsked(Position, [.. proposed.Changes]);
+                break;
+            case WitnessEvent { Stage: WitnessStage.NotAgreed, Peer: var peer } when !IsWitness:
+                throw new ViolationException($"WIT {peer} sends entries without data to {Id}, which is no witness");
+            case WitnessEvent { Stage: WitnessStage.Ahead }:
+                HasSaidWitnessIsAhead = true;
                 break;
             case RefusedWord refused:
                 _world.OnRefused(this, refused);

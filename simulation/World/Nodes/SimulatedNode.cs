@@ -5,12 +5,14 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Persistence;
 using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Scenarios.Steps;
@@ -123,6 +125,12 @@ internal sealed partial class SimulatedNode
     /// <summary>What its disk must hold, by its own account.</summary>
     public DurableShadow Durable => Home.Checker.DiskOf(Position);
 
+    /// <summary>Its file says so.</summary>
+    public bool IsWitness => _plan.AttributesOf(Position) != default;
+
+    /// <summary>It is a witness, and runs as one.</summary>
+    public bool LacksData => IsWitness && Node is { Raft.IsWitness: true };
+
     public bool IsLeader => Node is { Raft.IsLeader: true };
 
     public TimeSpan Now => Clock.ToLocal(_world.Queue.Now);
@@ -158,7 +166,8 @@ internal sealed partial class SimulatedNode
         _truth = _truth with { Identity = life.Directory };
         var log = new WriteAheadLog(Disk, LogOptions() with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
         var files = new SnapshotFiles(Disk) { ReserveBytes = _plan.Disk.ReserveBytes, PortionBytes = _plan.Disk.PortionBytes };
-        NodeRecovery recovery = NodeRecovery.Read(log, files, _store, _plan.Node.Sessions);
+        IStateMachine machine = MachineOver(_store);
+        NodeRecovery recovery = NodeRecovery.Read(log, files, machine, _plan.Node.Sessions);
         DirectoryIdentity.OnLogOpened(Disk);
         Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, IsRotten);
         JudgeStart(recovery, wasAsStopped);
@@ -171,13 +180,13 @@ internal sealed partial class SimulatedNode
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
         _worker.Start(new WatchedLog(log, new WriteOrderChecker(Id, _worker.CountWaiting)));
-        NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), _store, life.Stamp) with { Listed = _world.FileOf(this) };
+        NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), machine, life.Stamp) with { Listed = _world.FileOf(this) };
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
         BeginPasses();
         _hasRun = true;
         _snapshots.Start(new SnapshotWork(files, SnapshotWork.RetainCount, Node.BeginRestore, _plan.Disk.Scrub, _world.Queue.Now));
         Home.Checker.Check(Position, Node);
-        if (Node.AppliedIndex > 0 && !HasGoneWrong) Home.Reads.OnRestored(Id, View());
+        if (Node.AppliedIndex > 0 && !HasGoneWrong && !LacksData) Home.Reads.OnRestored(Id, View());
         ScheduleWake();
     }
 
@@ -295,6 +304,8 @@ internal sealed partial class SimulatedNode
         _wakeAt = TimeSpan.MaxValue;
         if (Node is not null) ScheduleWake();
     }
+
+    private IStateMachine MachineOver(OnceOnlyStore store) => Home.Machine is { } books ? new WatchedMachine(Id, store, books, IsWitness) : store;
 
     private WriteAheadLogOptions LogOptions() => new()
     {

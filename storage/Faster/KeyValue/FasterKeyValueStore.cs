@@ -64,8 +64,9 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     /// <inheritdoc/>
     /// <remarks>See <see cref="KeyValueStore.Apply"/>.</remarks>
     /// <exception cref="IOException">The device failed or is full: the state can only be rebuilt.</exception>
-    public void Apply(long index, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
+        long index = context.Index;
         ArgumentNullException.ThrowIfNull(reply);
         Invariant.Holds(index > _lastApplied, "commands reach the store in order of index", index, _lastApplied);
         _lastApplied = index;

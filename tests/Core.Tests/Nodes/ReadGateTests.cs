@@ -258,10 +258,10 @@ public sealed class ReadGateTests
 
         public void OnEvent(NodeEvent happened) => Assert.IsNotType<UndecodableFrame>(happened);
 
-        public void Apply(long index, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+        public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
         {
             WhileApplying?.Invoke();
-            _store.Apply(index, command, reply);
+            _store.Apply(context, command, reply);
         }
 
         public void Publish(long appliedIndex) => _store.Publish(appliedIndex);

@@ -131,7 +131,7 @@ public sealed class AllocationTests
         BinaryPrimitives.WriteInt64BigEndian(value, _index);
         int size = KeyValueCommand.Put(key, value).Write(command);
         _reply.ResetWrittenCount();
-        _store.Apply(++_index, command[..size], _reply);
+        _store.Apply(new(++_index), command[..size], _reply);
     }
 
     /// <summary>Registers a session, then puts to one key, each acknowledging all but the last four.</summary>

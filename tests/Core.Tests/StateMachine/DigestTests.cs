@@ -216,7 +216,7 @@ public sealed class DigestTests
     /// <summary>Answers otherwise than <see cref="RecordingStateMachine"/>.</summary>
     private sealed class Answering : IStateMachine
     {
-        public void Apply(long index, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => reply.Write("another"u8);
+        public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => reply.Write("another"u8);
 
         public void Publish(long appliedIndex)
         {

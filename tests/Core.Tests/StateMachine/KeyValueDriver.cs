@@ -24,7 +24,7 @@ internal sealed class KeyValueDriver
     internal KeyValueReply RunBytes(ReadOnlySpan<byte> command)
     {
         _reply.ResetWrittenCount();
-        Store.Apply(++Index, command, _reply);
+        Store.Apply(new(++Index), command, _reply);
         Assert.True(KeyValueReply.TryRead(_reply.WrittenSpan, out KeyValueReply reply));
         Assert.Equal(Index, reply.Revision);
         return reply;

@@ -93,7 +93,7 @@ public sealed class KeyValueStoreTests
     {
         _driver.Put([1], [1]);
         _driver.Put([1], [1]);
-        Assert.Throws<InvariantViolationException>(() => _driver.Store.Apply(2, [], new System.Buffers.ArrayBufferWriter<byte>()));
+        Assert.Throws<InvariantViolationException>(() => _driver.Store.Apply(new(2), [], new System.Buffers.ArrayBufferWriter<byte>()));
         Assert.Throws<InvariantViolationException>(() => _driver.Store.Publish(1));
     }
 

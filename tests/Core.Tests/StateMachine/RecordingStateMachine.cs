@@ -11,8 +11,9 @@ internal sealed class RecordingStateMachine : IStateMachine
 
     internal long PublishedIndex { get; private set; }
 
-    public void Apply(long index, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
+        long index = context.Index;
         Applied.Add((index, command.ToArray()));
         BinaryPrimitives.WriteInt64LittleEndian(reply.GetSpan(8), index);
         reply.Advance(8);

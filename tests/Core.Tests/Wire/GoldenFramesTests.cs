@@ -64,6 +64,8 @@ public sealed class GoldenFramesTests
         Sample.Of(new ClientResult(78, CommandStatus.NoLeader, new NodeId(3)), []),
         Sample.Of(new ClientGetResult(79, ReadStatus.Ready, true, 44), "value"u8.ToArray()),
         Sample.Of(80, ReadStatus.Ready, true, 44, [("prefix1"u8.ToArray(), "one"u8.ToArray(), 12), ("prefix2"u8.ToArray(), [], 13)]),
+        Sample.Of(default(ClientWatchMembers)),
+        Sample.Of(new ClientMembers([new MemberEndpoint(new(7), "node2:9082")])),
     ];
 
     private static string GoldenPath => Path.Combine(Root, "tests", "Core.Tests", "Wire", "golden-frames.txt");

@@ -48,6 +48,10 @@ internal readonly struct RecordingHandler() : IPeerMessageHandler, IClientReques
 
     public void OnClientGetResult(in ClientGetResult message, ReadOnlySpan<byte> value) => Add(message, Convert.ToHexString(value));
 
+    public void OnClientWatchMembers() => Add(default(ClientWatchMembers), "");
+
+    public void OnClientMembers(in ClientMembers message) => Add(message, "");
+
     public void OnClientScanResult(in ClientScanResult message, ScanRecords records)
     {
         string text = "";
@@ -62,10 +66,10 @@ internal readonly struct RecordingHandler() : IPeerMessageHandler, IClientReques
 internal static class AnyDecoder
 {
     public static bool IsClientRequest(MessageKind kind) =>
-        kind is MessageKind.ClientCommand or MessageKind.ClientGet or MessageKind.ClientScan;
+        kind is MessageKind.ClientCommand or MessageKind.ClientGet or MessageKind.ClientScan or MessageKind.ClientWatchMembers;
 
     public static bool IsClientResponse(MessageKind kind) =>
-        kind is MessageKind.ClientResult or MessageKind.ClientGetResult or MessageKind.ClientScanResult;
+        kind is MessageKind.ClientResult or MessageKind.ClientGetResult or MessageKind.ClientScanResult or MessageKind.ClientMembers;
 
     public static DecodeError Decode(this MessageDecoder decoder, ReadOnlySpan<byte> frame, ref RecordingHandler handler)
     {

@@ -215,6 +215,10 @@ internal static class SampleGenerators
             from value in Bytes
             select Sample.Of(new ClientGetResult(id, status, found, found ? revision : 0), found ? value : []),
         [MessageKind.ClientScanResult] = ScanResults(),
+        [MessageKind.ClientWatchMembers] = Gen.Constant(Sample.Of(default(ClientWatchMembers))),
+        [MessageKind.ClientMembers] =
+            from count in Gen.Choose(0, ClientMembers.CountMax)
+            select Sample.Of(new ClientMembers([.. Enumerable.Range(1, count).Select(i => new MemberEndpoint(new((ulong)i), $"node{i}:9081"))])),
     };
 
     public static readonly Gen<Sample> AnyKind = Gen.OneOf(ByKind.Values);
@@ -252,7 +256,7 @@ internal static class SampleGenerators
         {
             long room = term - last.Term;
             last = new LogPosition(Math.Max(last.Term + Math.Min(room, bodies[i].TermStep), 1), last.Index + 1);
-            entries[i] = new Entry(last, bodies[i].Kind, bodies[i].Kind == EntryKind.Noop ? (byte[])[] : bodies[i].Payload);
+            entries[i] = new Entry(last, bodies[i].Kind, bodies[i].Kind is EntryKind.Noop or EntryKind.Omitted ? (byte[])[] : bodies[i].Payload);
         }
 
         return entries;

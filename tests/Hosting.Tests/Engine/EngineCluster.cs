@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using DEngine.Configuration;
+using DEngine.Core.StateMachine;
 
 namespace DEngine.Hosting.Tests.Engine;
 
@@ -32,6 +33,9 @@ internal sealed class EngineCluster : IAsyncDisposable
 
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
+    /// <summary>Of the nodes that are started from now on.</summary>
+    public Dictionary<string, Func<IStateMachine>> StateMachines { get; } = [];
+
     public RecordingLoggers Loggers { get; } = new();
 
     /// <summary>What nodes could not go on for. Empty at the end of every test that expects no such thing.</summary>
@@ -44,6 +48,17 @@ internal sealed class EngineCluster : IAsyncDisposable
     public int PortOf(int node) => _ports[node - 1];
 
     public string EndpointOf(int node) => $"127.0.0.1:{PortOf(node)}";
+
+    public string DirectoryOf(int node) => Path.Combine(_directory.FullName, "db", $"{node}");
+
+    public static async Task UntilAsync(Func<bool> isSo)
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        while (!isSo()) await Task.Delay(10, patience.Token);
+    }
+
+    public Task UntilLoggedAsync(string text) =>
+        UntilAsync(() => Loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory).Any(line => line.Contains(text, StringComparison.Ordinal)));
 
     public static async Task<EngineCluster> StartAsync(int nodes, Action<DEngineOptions>? configure = null)
     {
@@ -71,6 +86,7 @@ internal sealed class EngineCluster : IAsyncDisposable
             LoggerFactory = Loggers,
             RequestTimeout = RequestTimeout,
             MachineRun = MachineRun,
+            StateMachines = StateMachines,
             HandOverTimeout = TimeSpan.FromSeconds(30),
         };
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(options, services);

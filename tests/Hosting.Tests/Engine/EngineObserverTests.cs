@@ -15,7 +15,7 @@ public sealed class EngineObserverTests
         using var loggers = new RecordingLoggers();
         using var metrics = new EngineMetrics(2);
         var members = new MembersLog(new NodeId(2), default, new Membership(new NodeId(2)), null, loggers);
-        var observer = new EngineObserver(2, loggers, new LeaderBoard(_ => ""), metrics, members, "");
+        var observer = new EngineObserver(2, loggers, new ClusterBoard(_ => ""), metrics, members, "");
         void Tell(RecoveryStage stage, params NodeId[] missing) =>
             observer.OnEvent(new RecoveryEvent(stage, RecoveryReason.Damaged, LogPosition.Origin, LogPosition.Origin, missing));
 

@@ -54,7 +54,7 @@ public sealed class JoiningTests
         Assert.False(await first.JoinMemberAsync(2, cluster.EndpointOf(2)));
         await RefusedAsync(first.PromoteMemberAsync(2), "read-only");
         await RefusedAsync(first.TransferLeadershipAsync(2), "cannot lead");
-        await RefusedAsync(first.RemoveMemberAsync(1), "No other voter");
+        await RefusedAsync(first.RemoveMemberAsync(1), "Too few voters");
         await RefusedAsync(first.RemoveMemberAsync(7), "not a member");
         await RefusedAsync(first.ChangeMembersAsync([2], [2]), "each once");
         await RefusedAsync(first.JoinMemberAsync(3, cluster.EndpointOf(2)), "is the address of node 2");

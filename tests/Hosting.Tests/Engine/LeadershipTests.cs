@@ -120,9 +120,9 @@ public sealed class LeadershipTests
         Assert.Equal("new", (await leader.Client.GetAsync("a", ReadConsistency.Lease))!.Value.ValueText);
     }
 
-    private static async Task<LeaderInfo> FirstOfAsync(EmbeddedEngine engine, Func<LeaderChange, bool> wanted, CancellationToken cancellation)
+    private static async Task<LeaderInfo> FirstOfAsync(EmbeddedEngine engine, Func<LeaderChange, bool> wanted, CancellationToken cancellationToken)
     {
-        await foreach (LeaderChange change in engine.WatchLeaderAsync(cancellation))
+        await foreach (LeaderChange change in engine.LeaderChanges.WithCancellation(cancellationToken))
         {
             if (wanted(change)) return change.Leader!;
         }

@@ -116,7 +116,7 @@ public sealed class OneNodeTests
         using var soon = new CancellationTokenSource(TimeSpan.FromMilliseconds(50));
         await Assert.ThrowsAsync<UnknownOutcomeException>(async () => await lonely.Client.PutAsync("a", "1", soon.Token));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await lonely.Client.PutAsync("a", "1", soon.Token));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await lonely.Client.GetAsync("a", cancellation: soon.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await lonely.Client.GetAsync("a", cancellationToken: soon.Token));
         Assert.Null(await lonely.Client.GetAsync("a", ReadConsistency.Eventual));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => lonely.WaitReadyAsync(soon.Token));
     }

@@ -12,14 +12,14 @@ public sealed class GrowthTests
         using RealCluster cluster = new("[raft.snapshot]\nmax_log_entries_before_snapshot = 100\nretained_log_entries = 10", nodes: 5) { Founder = 1 };
         cluster.Start(1);
         await cluster.PutAsync("first", "1");
-        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = [cluster.Addresses[0]], RequestTimeout = RealCluster.Patience });
         using CancellationTokenSource enough = new();
         Task<int> writing = WriteAsync(client, enough.Token);
 
         await JoinAsync(cluster, 2, 3);
         Assert.Equal("1 active, 2 active, 3 active", await MembersAsync(cluster, 1));
         await cluster[1].KillAsync();
-        await cluster.LeaderAsync(other: 1);
+        await client.PutAsync("without", "node 1");
         cluster.Start(1);
         await JoinAsync(cluster, 4, 5);
         Assert.Equal(0, (await cluster.Run("promote", "4", "5")).ExitCode);

@@ -1,11 +1,10 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using DEngine.Core.Snapshots;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Storage.Snapshots;
+namespace DEngine.Core.Snapshots;
 
 /// <summary>
 /// Writes a snapshot as it is in a file (docs/snapshot-format.md), for wherever else it is to go: a backup, a connection. One after the other:

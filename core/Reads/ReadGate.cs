@@ -4,7 +4,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Core.Nodes;
+namespace DEngine.Core.Reads;
 
 /// <summary>
 /// Decides what a caller's thread may read of the published state without asking the loop, and publishes it as one number (R7). The loop sets the gate at two

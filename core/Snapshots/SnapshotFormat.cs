@@ -1,17 +1,14 @@
 using System.Buffers.Binary;
-using System.Numerics;
-using DEngine.Core.Snapshots;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
-using DEngine.Storage.Disk;
 
-namespace DEngine.Storage.Snapshots;
+namespace DEngine.Core.Snapshots;
 
 /// <summary>
 /// The bytes of a snapshot file (docs/snapshot-format.md): a header, then chunks, each with a checksum that runs on from the one before, so that a chunk in the
 /// wrong place or of another snapshot is not believed.
 /// </summary>
-internal static class SnapshotFormat
+public static class SnapshotFormat
 {
     public const int HeaderBytes = 36;
     public const int ChunkHeaderBytes = 12;
@@ -52,34 +49,6 @@ internal static class SnapshotFormat
         if (level.IsNewer) throw new InvalidDataException(level.Refusal("The snapshot"));
         last = new LogPosition(BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]));
         return true;
-    }
-
-    /// <summary>Puts a header right in which one bit has turned over.</summary>
-    /// <param name="bytes">The header; put right, if that can be done.</param>
-    /// <param name="last">Where its last entry is.</param>
-    /// <param name="checksum">The header's.</param>
-    /// <param name="at">The byte that was wrong.</param>
-    public static bool TryRepairHeader(Span<byte> bytes, out LogPosition last, out uint checksum, out int at)
-    {
-        (last, checksum, at) = (default, 0, -1);
-        if (bytes.Length < HeaderBytes) return false;
-        uint difference = Crc32C.Compute(bytes[..32]) ^ BinaryPrimitives.ReadUInt32LittleEndian(bytes[32..]);
-        if (difference == 0) return false;
-        long flip = BitOperations.IsPow2(difference) ? (32 * 8) + BitOperations.TrailingZeroCount(difference) : FlippedBit.Find(32, difference);
-        if (flip < 0) return false;
-        at = (int)(flip / 8);
-        bytes[at] ^= (byte)(1 << (int)(flip % 8));
-        return TryReadHeader(bytes, out last, out checksum);
-    }
-
-    /// <summary>Which bit of a chunk has turned over, counted from its first byte on; -1: none alone.</summary>
-    public static long FindFlippedBit(int chunkLength, uint difference)
-    {
-        if (BitOperations.IsPow2(difference)) return (8 * 8) + BitOperations.TrailingZeroCount(difference);
-
-        // The checksum covers length and section, skips itself, and goes on with the payload.
-        long found = FlippedBit.Find(chunkLength - sizeof(uint), difference);
-        return found < 8 * 8 ? found : found + (sizeof(uint) * 8);
     }
 
     /// <summary>Fills in the header of a chunk whose payload is in place behind it; gives the checksum.</summary>

@@ -1,0 +1,24 @@
+namespace DEngine.Core.Elections;
+
+/// <summary>
+/// The time in which a leader may do work that no two nodes may do at once (E5). When a quorum confirms a round, no later leader had been elected at the
+/// round's start. The tenure reaches less than an election timeout beyond that start, and each leader waits a whole one before its own begins. Unlike a lease,
+/// this holds through a transfer of leadership.
+/// </summary>
+internal sealed class Tenure
+{
+    /// <summary>The rest of the timeout is for clocks that drift and timers that fire late.</summary>
+    private const double Share = 0.75;
+
+    private TimeSpan _from;
+    private TimeSpan _until;
+
+    public void Begin(TimeSpan electedAt, TimeSpan electionTimeout) => (_from, _until) = (electedAt + electionTimeout, electedAt);
+
+    /// <param name="roundStartedAt">Of a round that a quorum has confirmed.</param>
+    /// <param name="shortestTimeout">The shortest election timeout among the members.</param>
+    public void Renew(TimeSpan roundStartedAt, TimeSpan shortestTimeout) => _until = roundStartedAt + (shortestTimeout * Share);
+
+    /// <summary>Until when it holds; null: not now.</summary>
+    public TimeSpan? Until(TimeSpan now) => now >= _from && now < _until ? _until : null;
+}

@@ -1,0 +1,144 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Hashing;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using DEngine.Core.StateMachine.Json;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine;
+
+/// <summary>
+/// A state machine that is one function over an immutable state. Commands, replies and snapshots are JSON. A snapshot is built in memory and must stay below
+/// 2 GB; for more, implement <see cref="IStateMachine"/>. See docs/state-machines.md.
+/// </summary>
+/// <typeparam name="TState">Records, immutable collections and plain values, all the way down.</typeparam>
+/// <typeparam name="TCommand">Every later version must be able to read it: it stays in the log.</typeparam>
+/// <typeparam name="TReply">Less than 32 KiB as JSON.</typeparam>
+public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
+{
+    /// <summary>Begins the reply to a command that has failed. No JSON does.</summary>
+    private const byte Failed = (byte)'!';
+
+    private readonly JsonTypeInfo<TState> _stateJson;
+    private readonly JsonTypeInfo<TCommand> _commandJson;
+    private readonly JsonTypeInfo<TReply> _replyJson;
+    private readonly TState _initial;
+    private Version _applied;
+    private volatile Version _published;
+
+    /// <param name="initial">The state before the first command; the same on every node.</param>
+    /// <param name="json">How the three types are written, such as the options of a source-generated context; null: by reflection.</param>
+    /// <exception cref="NotSupportedException">A part of the state can be changed in place, or would be missing from a snapshot.</exception>
+    protected JsonStateMachine(TState initial, JsonSerializerOptions? json = null)
+    {
+        json = StateShape.Strict(json);
+        _stateJson = (JsonTypeInfo<TState>)json.GetTypeInfo(typeof(TState));
+        _commandJson = (JsonTypeInfo<TCommand>)json.GetTypeInfo(typeof(TCommand));
+        _replyJson = (JsonTypeInfo<TReply>)json.GetTypeInfo(typeof(TReply));
+        StateShape.Check(_stateJson);
+        _published = _applied = new Version(_initial = initial);
+    }
+
+    /// <summary>The newest published state of this node. Any thread.</summary>
+    public TState State => _published.State;
+
+    /// <summary>A command as it enters the log: its JSON, and the CRC-32C of that. Any thread.</summary>
+    /// <exception cref="JsonException">It could not be read back.</exception>
+    /// <exception cref="NotSupportedException">Its type cannot be read back; a derived one needs a <see cref="JsonDerivedTypeAttribute"/>.</exception>
+    public byte[] Encode(TCommand command)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        byte[] json = JsonSerializer.SerializeToUtf8Bytes(command, _commandJson);
+        TCommand read = JsonSerializer.Deserialize(json, _commandJson)!;
+        if (_commandJson.Kind == JsonTypeInfoKind.Object && read.GetType() != command.GetType())
+            throw new NotSupportedException($"{command.GetType().Name} would be applied as {read.GetType().Name}: name it in a [JsonDerivedType] of that type.");
+        byte[] bytes = [.. json, 0, 0, 0, 0];
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(json.Length), Crc32C.Compute(json));
+        return bytes;
+    }
+
+    /// <summary>Reads the reply to a command. Any thread.</summary>
+    /// <param name="bytes">As they were written.</param>
+    /// <param name="failure">The name of the exception that the command has thrown; null: it has been applied.</param>
+    public TReply? DecodeReply(ReadOnlySpan<byte> bytes, out string? failure)
+    {
+        failure = bytes is [Failed, ..] ? Encoding.UTF8.GetString(bytes[1..]) : null;
+        return failure is null ? JsonSerializer.Deserialize(bytes, _replyJson) : default;
+    }
+
+    /// <inheritdoc/>
+    public bool CanApply(ReadOnlySpan<byte> command)
+    {
+        try
+        {
+            return IsWhole(command) && Decode(command) is not null;
+        }
+        catch (InvalidDataException)
+        {
+            return false;
+        }
+    }
+
+    /// <inheritdoc/>
+    /// <exception cref="InvalidDataException">Another version of the application has written the command, and this one cannot read it (U1).</exception>
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    {
+        if (!IsWhole(command))
+        {
+            reply.Write([Failed, .. "FormatException"u8]);
+            return;
+        }
+
+        TCommand read = Decode(command);
+        try
+        {
+            (TState next, TReply answer) = Apply(_applied.State, read, context);
+            reply.Write(JsonSerializer.SerializeToUtf8Bytes(answer, _replyJson));
+            _applied = new Version(next);
+        }
+        catch (Exception failure) when (IsSameEverywhere(failure))
+        {
+            // Nodes compare their replies, and the text of an exception may differ between two versions of .NET.
+            reply.Write([Failed, .. Encoding.UTF8.GetBytes(failure.GetType().Name)]);
+            context.Events?.OnFailed(context.Index, failure);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Publish(long appliedIndex) => _published = _applied;
+
+    /// <inheritdoc/>
+    public IStateCapture Capture() => new JsonCapture<TState>(State, _stateJson);
+
+    /// <inheritdoc/>
+    public IStateRestore BeginRestore() => new JsonRestore<TState>(_initial, _stateJson);
+
+    /// <inheritdoc/>
+    public void Restore(IStateRestore restore, long appliedIndex) => _published = _applied = new Version(((JsonRestore<TState>)restore).State);
+
+    /// <inheritdoc/>
+    public ulong ComputeDigest() => XxHash3.HashToUInt64(JsonSerializer.SerializeToUtf8Bytes(_applied.State, _stateJson));
+
+    internal TCommand Decode(ReadOnlySpan<byte> command) => StateShape.Read(command[..^sizeof(uint)], _commandJson, "A command in the log");
+
+    /// <summary>
+    /// Computes the next state and the reply, from the arguments alone. It runs on the loop thread of every node, and again after a restart. If it throws, the
+    /// state stays as it was and the proposer gets an error.
+    /// </summary>
+    protected abstract (TState State, TReply Reply) Apply(TState state, TCommand command, ApplyContext context);
+
+    /// <summary>The checksum tells garbage, which is answered, from a command of another version, which must not be skipped.</summary>
+    private static bool IsWhole(ReadOnlySpan<byte> command) =>
+        command.Length > sizeof(uint) && BinaryPrimitives.ReadUInt32LittleEndian(command[^sizeof(uint)..]) == Crc32C.Compute(command[..^sizeof(uint)]);
+
+    /// <summary>The other failures are of this process or its installation. They stop the node.</summary>
+    private static bool IsSameEverywhere(Exception failure) => failure is not (OutOfMemoryException or IOException or TypeLoadException
+        or TypeInitializationException or MemberAccessException or BadImageFormatException or ObjectDisposedException or TimeoutException
+        or OperationCanceledException or InsufficientExecutionStackException);
+
+    /// <summary>One reference, so that a reader never sees half of a state that is a struct.</summary>
+    private sealed record Version(TState State);
+}

@@ -1,0 +1,22 @@
+using DEngine;
+using DEngine.Protocol.Messages;
+using Jobs;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+builder.Services.AddDEngine<JobQueue>(args.FirstOrDefault("node.toml"));
+using IHost host = builder.Build();
+await host.StartAsync();
+
+IReplicated<JobQueue> queue = host.Services.GetRequiredService<IReplicated<JobQueue>>();
+await queue.ProposeAsync(new Enqueue("send the invoice"));
+await queue.ProposeAsync(new Enqueue("water the plants"));
+if (await queue.ProposeAsync(new Claim("ada", TimeSpan.FromSeconds(30))) is { } job)
+{
+    Console.WriteLine($"ada does job {job.Id}: {job.Text}");
+    await queue.ProposeAsync(new Finish("ada", job.Id));
+}
+
+Console.WriteLine($"waiting: {await queue.ReadAsync(ReadConsistency.Linearizable, local => local.State.Jobs.Count)}");
+await host.StopAsync();

@@ -1,0 +1,88 @@
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.StateMachines;
+
+/// <summary>One of the application's state machines, and the watchers of its events.</summary>
+internal sealed partial class HostedMachine(string name, Func<IStateMachine> create, ILogger log) : IStateMachineObserver
+{
+    private const int EventsWaitingMax = 16_384;
+
+    private readonly Lock _gate = new();
+    private readonly List<Channel<StateMachineEvent>> _watchers = [];
+    private volatile bool _hasEnded;
+
+    public string Name { get; } = name;
+
+    public byte[] Prefix { get; } = MachineName.ToPrefix(name);
+
+    public IStateMachine Machine { get; } = create();
+
+    public bool HasEnded => _hasEnded;
+
+    public IAsyncEnumerable<StateMachineEvent> Watch(CancellationToken cancellationToken)
+    {
+        Channel<StateMachineEvent> channel = Channel.CreateBounded<StateMachineEvent>(EventsWaitingMax);
+        lock (_gate)
+        {
+            if (_hasEnded) channel.Writer.Complete();
+            else _watchers.Add(channel);
+        }
+
+        return ReadAsync(channel, cancellationToken);
+    }
+
+    public void OnEvent(StateMachineEvent emitted)
+    {
+        lock (_gate)
+        {
+            for (int i = _watchers.Count - 1; i >= 0; i--)
+            {
+                if (_watchers[i].Writer.TryWrite(emitted)) continue;
+                _watchers[i].Writer.TryComplete(Lost($"This watcher has fallen {EventsWaitingMax} events behind"));
+                _watchers.RemoveAt(i);
+            }
+        }
+    }
+
+    public void OnRestored() => EndWatchers("This node has caught up by a snapshot, which holds no events");
+
+    public void OnFailed(long index, Exception failure) => Failed(log, failure, Name, index);
+
+    public void End()
+    {
+        _hasEnded = true;
+        EndWatchers(null);
+    }
+
+    private void EndWatchers(string? whyLost)
+    {
+        lock (_gate)
+        {
+            foreach (Channel<StateMachineEvent> watcher in _watchers) watcher.Writer.TryComplete(whyLost is null ? null : Lost(whyLost));
+            _watchers.Clear();
+        }
+    }
+
+    private async IAsyncEnumerable<StateMachineEvent> ReadAsync(
+        Channel<StateMachineEvent> channel, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        try
+        {
+            await foreach (StateMachineEvent emitted in channel.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false)) yield return emitted;
+        }
+        finally
+        {
+            lock (_gate) _watchers.Remove(channel);
+            channel.Writer.TryComplete(Lost("An earlier enumeration has ended this watch"));
+        }
+    }
+
+    private static EventsLostException Lost(string why) => new($"{why}. Watch again, then read the state.");
+
+    [LoggerMessage(87, LogLevel.Warning, "The state machine {Name} has thrown at entry {Index}; that command has changed nothing")]
+    private static partial void Failed(ILogger logger, Exception failure, string name, long index);
+}

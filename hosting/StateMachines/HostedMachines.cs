@@ -1,0 +1,35 @@
+using System.Runtime.CompilerServices;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Engine;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace DEngine.StateMachines;
+
+/// <summary>New instances of the application's state machines.</summary>
+internal sealed class HostedMachines
+{
+    /// <summary>An instance that two engines shared would have each command applied twice.</summary>
+    private static readonly ConditionalWeakTable<IStateMachine, string> Taken = [];
+
+    private readonly HostedMachine[] _all;
+
+    public HostedMachines(EngineServices? services)
+    {
+        ILogger log = new ForgivingLoggers(services?.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
+        _all = [.. services?.StateMachines.Select(named => new HostedMachine(named.Key, named.Value, log)) ?? []];
+        if (Array.Find(_all, hosted => !Taken.TryAdd(hosted.Machine, hosted.Name)) is { } used)
+            throw new InvalidOperationException($"The state machine \"{used.Name}\" has been used before: its function must make a new instance each time.");
+    }
+
+    public StateMachineSet Beside(IStateMachine? store) => new(store, _all.Select(hosted => new NamedStateMachine(hosted.Name, hosted.Machine, hosted)));
+
+    public HostedMachine Find<TMachine>(string? name) =>
+        Array.FindAll(_all, hosted => hosted.Machine is TMachine && (name is null || hosted.Name == name)) is [var only] ? only
+        : throw new InvalidOperationException(
+            $"Exactly one state machine must be a {typeof(TMachine).Name}{(name is null ? "" : $" named {name}")}. This engine has: "
+            + $"[{string.Join(", ", _all.Select(hosted => $"{hosted.Name} ({hosted.Machine.GetType().Name})"))}].");
+
+    public void EndEvents() => Array.ForEach(_all, hosted => hosted.End());
+}

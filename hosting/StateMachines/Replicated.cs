@@ -1,0 +1,35 @@
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Engine;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.StateMachines;
+
+internal sealed class Replicated<TMachine>(HostedMachine hosted, EngineClient client, int commandBytesMax) : IReplicated<TMachine>
+    where TMachine : class, IStateMachine
+{
+    public TMachine Local => (TMachine)hosted.Machine;
+
+    public async ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
+    {
+        if (command.Length > commandBytesMax)
+            throw new InvalidRequestException($"The command has {command.Length} bytes; at most {commandBytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge);
+        var buffer = new CommandBuffer(hosted.Prefix.Length + command.Length);
+        hosted.Prefix.CopyTo(buffer.Span);
+        command.Span.CopyTo(buffer.Span[hosted.Prefix.Length..]);
+        byte[] kept = await client.ProposeAsync(hosted.Name, buffer, cancellationToken).ConfigureAwait(false);
+        return NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> reply) ? reply : throw new UnknownOutcomeException(
+            $"The command has been applied, and its reply is lost: it was longer than {NamedStateMachine.ReplyBytesMax} bytes. Reply with less, and read the rest.");
+    }
+
+    public async ValueTask<TResult> ReadAsync<TResult>(
+        ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        await client.ConfirmAsync(client.ConsistencyOf(consistency), cancellationToken).ConfigureAwait(false);
+        return hosted.HasEnded ? throw new NotReadyException(NodeCondition.Stopped) : query(Local);
+    }
+
+    public IAsyncEnumerable<StateMachineEvent> WatchAsync(CancellationToken cancellationToken = default) => hosted.Watch(cancellationToken);
+}

@@ -1,0 +1,54 @@
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Wire;
+using DEngine.Protocol.Wire.Bodies;
+
+namespace DEngine.Protocol.Messages;
+
+/// <summary>Native client to any node: send a <see cref="ClientMembers"/> now, and with every change.</summary>
+public readonly record struct ClientWatchMembers : IMessage<ClientWatchMembers>
+{
+    public static MessageKind Kind => MessageKind.ClientWatchMembers;
+
+    public static ClientWatchMembers Read(ref BodyReader body) => default;
+
+    public void Write(ref BodyWriter body)
+    {
+    }
+}
+
+/// <summary>Node to native client: the committed members that serve requests.</summary>
+/// <param name="Members">At most <see cref="CountMax"/>.</param>
+public readonly record struct ClientMembers(IReadOnlyList<MemberEndpoint> Members) : IMessage<ClientMembers>
+{
+    /// <summary>A client needs no more ways into a cluster.</summary>
+    public const int CountMax = 16;
+
+    public static MessageKind Kind => MessageKind.ClientMembers;
+
+    public static int ExtraBytesMax => CountMax * (sizeof(ulong) + sizeof(ushort) + BodyReader.AddressBytesMax);
+
+    public static ClientMembers Read(ref BodyReader body)
+    {
+        var members = new MemberEndpoint[body.Byte()];
+        for (int i = 0; i < members.Length; i++) members[i] = new MemberEndpoint(body.Identity(), body.Address() ?? "");
+        body.Require(members.Length <= CountMax && Array.TrueForAll(members, member => !member.Directory.IsNone));
+        return new ClientMembers(members);
+    }
+
+    public void Write(ref BodyWriter body)
+    {
+        body.Byte((byte)Members.Count);
+        foreach (MemberEndpoint member in Members) body.Identity(member.Directory).Address(member.Address);
+    }
+
+    public bool Equals(ClientMembers other) => Members.SequenceEqual(other.Members);
+
+    public override int GetHashCode() => Members.Count;
+
+    public override string ToString() => string.Join(", ", Members);
+}
+
+/// <summary>Where a client finds a member.</summary>
+/// <param name="Directory">What the member says in its greeting. For a client, the address may lead to another cluster. None: any node will do.</param>
+/// <param name="Address">HOST:PORT.</param>
+public readonly record struct MemberEndpoint(NodeIdentity Directory, string Address);

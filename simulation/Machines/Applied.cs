@@ -1,0 +1,10 @@
+using DEngine.Core.StateMachine;
+
+namespace DEngine.Simulation.Machines;
+
+/// <summary>One command as a model sees it. A model sees each committed command once, in the order of the log, and throws if something is wrong.</summary>
+/// <param name="Context">Index, term and time of its entry.</param>
+/// <param name="Command">What a client has proposed.</param>
+/// <param name="Reply">What the state machine has answered.</param>
+/// <param name="State">What readers see after it.</param>
+public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCommand Command, TReply Reply, TState State);

@@ -1,0 +1,31 @@
+using DEngine.Core.StateMachine;
+
+namespace DEngine.Simulation.Machines;
+
+/// <summary>A state machine that runs beside the store on every simulated node, what clients ask of it, and what is right.</summary>
+/// <param name="Create">Makes an empty one.</param>
+/// <param name="MakeCommand">Draws a command.</param>
+/// <param name="CreateModel">Makes the judge of one run.</param>
+internal sealed record OwnMachine(Func<IStateMachine> Create, Func<Dice, byte[]> MakeCommand, Func<Action<Applied<IStateMachine, byte[], byte[]>>> CreateModel)
+{
+    public const string Name = "own";
+
+    /// <summary>A command as one word of a scenario. JSON stays readable.</summary>
+    public static string Escape(byte[] command) =>
+        command.Length == 0 ? "%" : string.Concat(command.Select((sign, i) => IsPlain((char)sign, i == command.Length - 1) ? $"{(char)sign}" : $"%{sign:X2}"));
+
+    /// <exception cref="FormatException">A per cent sign is followed by no hexadecimal number.</exception>
+    public static byte[] Unescape(string word)
+    {
+        List<byte> bytes = [];
+        for (int i = 0; i < word.Length; i++)
+        {
+            if (word[i] != '%') bytes.Add((byte)word[i]);
+            else if ((i += 2) < word.Length) bytes.AddRange(Convert.FromHexString(word.AsSpan(i - 1, 2)));
+        }
+
+        return [.. bytes];
+    }
+
+    private static bool IsPlain(char sign, bool isLast) => sign is > ' ' and <= '~' and not ('%' or '#') && !(isLast && sign is '.' or ',');
+}

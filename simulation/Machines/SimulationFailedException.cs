@@ -1,0 +1,19 @@
+using DEngine.Simulation.Runs;
+
+namespace DEngine.Simulation.Machines;
+
+/// <summary>A simulated run has failed. The message has the seed, the reason and the scenario.</summary>
+public sealed class SimulationFailedException : Exception
+{
+    internal SimulationFailedException(RunResult run, string scenario, string page)
+        : base($"Seed {run.Seed}: {run.Describe()}\n\n{scenario}") => (Run, Scenario, Page) = (run, scenario, page);
+
+    /// <summary>The run that has failed first.</summary>
+    public RunResult Run { get; }
+
+    /// <summary>A shorter run that fails in the same way, for <see cref="MachineSimulation.Replay"/>. Empty: the seed has not failed a second time.</summary>
+    public string Scenario { get; }
+
+    /// <summary>That run as one HTML page.</summary>
+    public string Page { get; }
+}

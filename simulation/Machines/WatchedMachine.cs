@@ -1,0 +1,87 @@
+using System.Buffers;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Workload;
+
+namespace DEngine.Simulation.Machines;
+
+/// <summary>
+/// A node's store and its own state machine, in the set that production has. A proposal travels behind the name of an addition to a counter, so the checkers of
+/// counters prove that it is applied exactly once.
+/// </summary>
+internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
+{
+    /// <summary>Between the name of the addition and the command.</summary>
+    public const byte Separator = 0;
+
+    private static readonly byte[] Prefix = MachineName.ToPrefix(OwnMachine.Name);
+
+    private readonly NodeId _node;
+    private readonly MachineBooks _books;
+    private readonly IStateMachine _own;
+    private readonly IStateMachine _set;
+    private readonly bool _isWitness;
+    private long _published;
+    private long _lastEvent;
+    private bool _hasChanged;
+
+    public WatchedMachine(NodeId node, IStateMachine store, MachineBooks books, bool isWitness)
+    {
+        (_node, _books, _own, _isWitness) = (node, books, books.Create(), isWitness);
+
+        // Every other node has one more, which is never used (U2).
+        NamedStateMachine[] unused = node.Value % 2 == 0 ? [new NamedStateMachine("unused", new Ledger())] : [];
+        _set = new StateMachineSet(store, [new NamedStateMachine(OwnMachine.Name, _own, this), .. unused]);
+    }
+
+    public ulong StateDigest => _set.StateDigest;
+
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    {
+        _set.Apply(context, command, reply);
+        if (!WorkloadCommand.TryRead(command, out WorkloadCommand read) || read.Text.IndexOf(Separator) is not (>= 0 and var at)) return;
+        byte[] proposed = read.Text[(at + 1)..].ToArray();
+        var kept = new ArrayBufferWriter<byte>();
+        _books.OnApplying(context, proposed);
+        _set.Apply(context, [.. Prefix, .. proposed], kept);
+        _books.OnApplied(_node, context, kept.WrittenMemory);
+        _hasChanged = true;
+    }
+
+    public void Publish(long appliedIndex)
+    {
+        _set.Publish(_published = appliedIndex);
+        if (_hasChanged) _books.OnPublished(_node, appliedIndex, _own);
+        _hasChanged = false;
+    }
+
+    public IStateCapture Capture() => _set.Capture();
+
+    public IStateRestore BeginRestore() => _set.BeginRestore();
+
+    public void Restore(IStateRestore restore, long appliedIndex)
+    {
+        _set.Restore(restore, appliedIndex);
+        if (!_isWitness) _books.OnPublished(_node, appliedIndex, _own);
+    }
+
+    public ulong ComputeDigest() => _set.ComputeDigest();
+
+    public void OnEvent(StateMachineEvent emitted)
+    {
+        if (emitted.Index > _published || emitted.Index < _lastEvent)
+            throw new ViolationException($"OWN {_node} tells an event of entry {emitted.Index} after one of {_lastEvent}, and has published {_published}");
+        _lastEvent = emitted.Index;
+        _books.OnPublished(_node, _published, _own);
+    }
+
+    public void OnRestored()
+    {
+    }
+
+    public void OnFailed(long index, Exception failure)
+    {
+    }
+}

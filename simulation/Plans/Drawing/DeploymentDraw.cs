@@ -1,0 +1,18 @@
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Machines;
+
+namespace DEngine.Simulation.Plans.Drawing;
+
+/// <summary>Draws in which runs there are witnesses, and in which an own state machine.</summary>
+internal static class DeploymentDraw
+{
+    public static RunPlan Draw(RunPlan plan)
+    {
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Deployment);
+        if (random.Chance(0.3) && plan.Workload.CounterCount > 0) plan = plan with { Machine = Ledger.Own };
+
+        // A witness cannot say which of two states is right. One that joins needs a file that says what it is.
+        bool mayHave = plan.NodeCount >= 3 && plan.Faults.WeightOf(FaultKind.WrongEffect) == 0 && (plan.Spares == 0 || plan.HasAddresses);
+        return mayHave && random.Chance(0.15) ? plan with { Witnesses = plan.NodeCount >= 5 && random.Chance(0.5) ? 2 : 1 } : plan;
+    }
+}

@@ -1,0 +1,127 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Named;
+
+namespace DEngine.Core.Tests.Machines;
+
+public sealed class OwnMachineTests : IStateMachineObserver
+{
+    private readonly List<string> _told = [];
+    private long _index;
+
+    [Fact]
+    public void A_command_or_a_snapshot_for_a_missing_machine_is_never_skipped()
+    {
+        using StateMachineSet has = new(new KeyValueStore(), new NamedStateMachine("ab", new Notes()));
+        using StateMachineSet lacks = new(new KeyValueStore(), new NamedStateMachine("a", new Notes()));
+        Copy(has, lacks);
+        Apply(has, For("ab", "x"));
+
+        Assert.False(lacks.CanApply(For("ab", "x")));
+        Assert.Contains("\"ab\"", Assert.Throws<InvalidDataException>(() => Apply(lacks, For("ab", "x"))).Message, StringComparison.Ordinal);
+        Assert.Contains("\"ab\"", Assert.Throws<InvalidDataException>(() => Copy(has, lacks)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Each_machine_gets_its_own_commands_and_pieces_in_whatever_order_they_were_added()
+    {
+        Notes a = new(), b = new();
+        using StateMachineSet from = new(null, new("a", new Notes()), new("b", new Notes())), to = new(null, new("b", b, this), new("a", a));
+        string large = new('x', 200_000);
+        Assert.False(NamedStateMachine.TryReadReply(Apply(from, For("a", large)), out _));
+        Assert.True(NamedStateMachine.TryReadReply(Apply(from, For("b", "small")), out _));
+        Copy(from, to);
+        Assert.Equal((large, "small", "restored"), (a.State.Single(), b.State.Single(), _told.Single()));
+    }
+
+    [Fact]
+    public void A_command_that_throws_has_no_effect_and_no_events()
+    {
+        var notes = new Notes();
+        using StateMachineSet set = new(null, new NamedStateMachine("n", notes, this));
+        notes.DecodeReply(Apply(set, For("n", "throw")).AsSpan(1), out string? failure);
+        Apply(set, For("n", "kept"));
+        Assert.Equal((nameof(InvalidOperationException), "kept"), (failure, notes.State.Single()));
+        Assert.Equal(["failed 1", "kept"], _told);
+        Assert.Throws<FileNotFoundException>(() => Apply(set, For("n", "local")));
+    }
+
+    [Fact]
+    public void A_command_of_another_version_is_refused_before_the_log_and_stops_the_node_behind_it()
+    {
+        byte[] newer = new Holder<Pair>(new(0, 0)).Encode(new(1, 2));
+        var older = new Holder<Single>(new(0));
+        Assert.False(older.CanApply(newer));
+        Assert.Throws<InvalidDataException>(() => Apply(older, newer));
+        Assert.Throws<NotSupportedException>(() => older.Encode(new Pair(1, 2)));
+    }
+
+    [Fact]
+    public void A_state_that_a_snapshot_would_not_give_back_is_refused_by_name()
+    {
+        static void Refused<T>(T state, string why) =>
+            Assert.Contains(why, Assert.Throws<NotSupportedException>(() => new Holder<T>(state)).Message, StringComparison.Ordinal);
+
+        Refused((1, new List<int>()), "state.Item2 may change in place");
+        Refused(ImmutableDictionary<string, int>.Empty, "no fixed order");
+        Refused(ImmutableList.Create(new Settable()), "state[].Count may change in place");
+        Refused(new Hidden(), "state.Count would be missing");
+        var reversed = new Holder<ImmutableSortedSet<int>>(ImmutableSortedSet.Create(Comparer<int>.Create((x, y) => y - x), 1, 2));
+        Assert.Throws<InvalidDataException>(() => Copy(reversed, reversed));
+    }
+
+    void IStateMachineObserver.OnEvent(StateMachineEvent emitted) => _told.Add(emitted.Text);
+
+    void IStateMachineObserver.OnRestored() => _told.Add("restored");
+
+    void IStateMachineObserver.OnFailed(long index, Exception failure) => _told.Add($"failed {index}");
+
+    private static byte[] For(string name, string command) => [.. MachineName.ToPrefix(name), .. new Notes().Encode(command)];
+
+    private byte[] Apply(IStateMachine machine, byte[] command)
+    {
+        var reply = new ArrayBufferWriter<byte>();
+        machine.Apply(new(++_index), command, reply);
+        machine.Publish(_index);
+        return reply.WrittenSpan.ToArray();
+    }
+
+    private void Copy(IStateMachine from, IStateMachine to)
+    {
+        using IStateCapture capture = from.Capture();
+        IStateRestore restore = to.BeginRestore();
+        for (var piece = new ArrayBufferWriter<byte>(); capture.WriteNext(piece); piece.Clear()) restore.Read(piece.WrittenSpan);
+        to.Restore(restore, _index);
+    }
+
+    private record Single(int First);
+
+    private sealed record Pair(int First, int Second) : Single(First);
+
+    private sealed class Settable
+    {
+        public int Count { get; set; }
+    }
+
+    private sealed class Hidden
+    {
+        public int Count { get; }
+    }
+
+    private sealed class Holder<T>(T initial) : JsonStateMachine<T, T, bool>(initial)
+    {
+        protected override (T, bool) Apply(T state, T command, ApplyContext context) => (command, true);
+    }
+
+    private sealed class Notes() : JsonStateMachine<ImmutableList<string>, string, string>([])
+    {
+        protected override (ImmutableList<string>, string) Apply(ImmutableList<string> state, string command, ApplyContext context)
+        {
+            context.Emit(command);
+            if (command == "local") throw new FileNotFoundException();
+            return command == "throw" ? throw new InvalidOperationException() : (state.Add(command), command);
+        }
+    }
+}

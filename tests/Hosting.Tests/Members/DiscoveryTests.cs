@@ -1,0 +1,23 @@
+using DEngine.Hosting.Tests.Engine;
+
+namespace DEngine.Hosting.Tests.Members;
+
+public sealed class DiscoveryTests
+{
+    [Fact]
+    public async Task A_client_goes_to_a_member_that_it_was_told_of_and_not_to_another_cluster_at_that_address()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        await using var client = new DEngineClient(new() { Endpoints = [cluster.EndpointOf(1)], RequestTimeout = EngineCluster.Patience });
+        await client.PutAsync("a", "1");
+        await cluster.StopNodeAsync(1);
+        Assert.Equal("1", (await client.GetAsync("a"))?.ValueText);
+
+        await cluster.StopNodeAsync(2);
+        await cluster.StopNodeAsync(3);
+        await using EngineCluster other = await EngineCluster.StartAsync(
+            1, options => options.Cluster.ListenAddress = options.Cluster.InitialCluster[0].Address = cluster.EndpointOf(2));
+        using var enough = new CancellationTokenSource(TimeSpan.FromSeconds(4));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await client.GetAsync("a", null, enough.Token));
+    }
+}

@@ -1,0 +1,91 @@
+using DEngine.Core.StateMachine;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Machines;
+using DEngine.Testing;
+using Jobs;
+using Xunit.Abstractions;
+
+namespace DEngine.Simulation.Tests.Machines;
+
+/// <summary>The example of examples/job-queue, tested as an application would.</summary>
+public sealed class JobQueueTests(ITestOutputHelper output)
+{
+    [Fact]
+    public void The_queue_keeps_the_promises_of_a_state_machine() =>
+        Assert.Equal(StateMachineConformance.Cases.Count, StateMachineConformance.RunAll(() => new QueueFixture()));
+
+    [Fact]
+    public void No_job_is_lent_twice_at_once_whatever_fails()
+    {
+        int finished = 0;
+        MachineSimulation.Of(() => new JobQueue(), Workload, () => Model() + (step => finished += step is { Command: Finish, Reply: not null } ? 1 : 0))
+            .Sweep(seeds: 25);
+        Assert.InRange(finished, 25, int.MaxValue);
+    }
+
+    [Fact]
+    public void The_deliberate_bug_is_found_and_shrunk_and_its_scenario_passes_without_it()
+    {
+        var simulation = MachineSimulation.Of(() => new ForgetfulQueue(), Workload, Model);
+        SimulationFailedException found = Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 100));
+        output.WriteLine(found.Message);
+
+        Assert.Equal("OWN", found.Run.Tag);
+        Assert.InRange(found.Scenario.Split('\n').Length, 3, 40);
+        Assert.Contains("a replica that was never restored", found.Page, StringComparison.Ordinal);
+        Assert.Equal("OWN", Assert.Throws<SimulationFailedException>(() => simulation.Replay(found.Scenario)).Run.Tag);
+        MachineSimulation.Of(() => new JobQueue(), Workload, Model).Replay(found.Scenario);
+    }
+
+    [Fact]
+    public void A_wrong_answer_that_all_nodes_agree_on_is_found_by_the_model()
+    {
+        var simulation = MachineSimulation.Of(() => new HastyQueue(), Workload, Model);
+        simulation.ShrinkEffort = 0;
+        Assert.Contains("is still lent", Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 100)).Run.Reason, StringComparison.Ordinal);
+    }
+
+    private static JobCommand Workload(Dice dice) => dice.Pick<JobCommand>(
+        new Enqueue("a job"), new Claim(dice.Pick("ada", "bob"), TimeSpan.FromSeconds(1)), new Finish(dice.Pick("ada", "bob"), dice.Next(20)));
+
+    private static Action<Applied<Backlog, JobCommand, Job?>> Model()
+    {
+        Dictionary<int, (string Worker, TimeSpan Until)> lent = [];
+        return step =>
+        {
+            if (step.Reply is not { Id: var id }) return;
+            if (step.Command is Finish finish) Assert.True(lent.Remove(id, out var last) && last.Worker == finish.Worker, $"job {id} is not this worker's");
+            if (step.Command is not Claim claim) return;
+            Assert.True(lent.GetValueOrDefault(id).Until <= step.Context.Time, $"job {id} is still lent");
+            lent[id] = (claim.Worker, step.Context.Time + claim.Duration);
+        };
+    }
+
+    /// <summary>The deliberate bug: the last number is in a field, where no snapshot has it. A restored node gives the same numbers again.</summary>
+    private sealed class ForgetfulQueue : JobQueue
+    {
+        private int _lastId;
+
+        protected override (Backlog, Job?) Apply(Backlog state, JobCommand command, ApplyContext context) =>
+            base.Apply(command is Enqueue ? state with { LastId = _lastId++ } : state, command, context);
+    }
+
+    private sealed class HastyQueue : JobQueue
+    {
+        protected override (Backlog, Job?) Apply(Backlog state, JobCommand command, ApplyContext context) =>
+            base.Apply(state, command, context with { Time = context.Time * 2 });
+    }
+
+    private sealed class QueueFixture : StateMachineFixture
+    {
+        private readonly JobQueue _codec = new();
+
+        public override IReadOnlyList<byte[]> MalformedCommands => [[], "no command"u8.ToArray()];
+
+        public override IStateMachine Create() => new JobQueue();
+
+        public override byte[] MakeCommand(ref DeterministicRandom random) => _codec.Encode(Workload(new Dice(random.NextUInt64())));
+
+        public override string ReadPublished(IStateMachine machine) => string.Join(' ', ((JobQueue)machine).State.Jobs);
+    }
+}
