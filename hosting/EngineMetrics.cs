@@ -62,6 +62,9 @@ public sealed class EngineMetrics : IDisposable
         _ = _meter.CreateObservableCounter("dengine_scrub_passes_total", () => ScrubPasses, null, "Passes over the whole log, and over all snapshots, that the scrub has finished");
         _ = _meter.CreateObservableCounter("dengine_scrub_repairs_total", () => ScrubRepairs, null, "Places found damaged while running and put right");
         _ = _meter.CreateObservableCounter("dengine_scrub_damage_total", () => ScrubDamage, null, "Segments and snapshots found damaged while running, beyond what a checksum can name");
+        _ = _meter.CreateObservableGauge("dengine_loop_inbox_length", () => Inbox.Length, null, "Arrivals that wait for the loop");
+        _ = _meter.CreateObservableCounter("dengine_loop_batches_total", () => Inbox.Batches, null, "Batches of arrivals that the loop has taken");
+        _ = _meter.CreateObservableCounter("dengine_loop_lag_seconds_total", () => Inbox.Lag.TotalSeconds, "s", "Time in which an arrival waited for the loop");
         _syncDurations = _meter.CreateHistogram<double>("dengine_disk_sync_seconds", "s", "Duration of a group commit: write and sync");
     }
 
@@ -163,6 +166,8 @@ public sealed class EngineMetrics : IDisposable
 
     /// <summary>Whether a majority of the voters was found to lack what it has acknowledged, and no loss has been accepted since.</summary>
     internal bool IsMajorityLost => Volatile.Read(ref _isMajorityLost);
+
+    private InboxLoad Inbox => _loop?.InboxLoad ?? default;
 
     internal void Attach(NodeLoop loop, Func<long> droppedFrames, Func<int> connections)
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using DEngine.Runtime.Threads;
 using DEngine.Threads;
 
@@ -14,6 +15,9 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
     private readonly Queue<InboxItem> _items = new();
     private TaskCompletionSource? _room;
     private long _frameBytes;
+    private long _waitingSince;
+    private long _batches;
+    private TimeSpan _lag;
     private bool _isClosed;
 
     /// <summary>Whether nothing waits at this moment.</summary>
@@ -22,6 +26,15 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
         get
         {
             using (_gate.Hold()) return _items.Count == 0;
+        }
+    }
+
+    /// <summary>The lag includes the present wait, so it grows while the loop hangs.</summary>
+    public InboxLoad Load
+    {
+        get
+        {
+            using (_gate.Hold()) return new InboxLoad(_items.Count, _batches, _items.Count == 0 ? _lag : _lag + Stopwatch.GetElapsedTime(_waitingSince));
         }
     }
 
@@ -68,6 +81,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
         using (_gate.Hold())
         {
             if (_items.Count == 0 && wait > TimeSpan.Zero && !_isClosed) _gate.Wait(wait);
+            if (_items.Count > 0) CountBatch();
             while (count < output.Length && _items.TryDequeue(out InboxItem item))
             {
                 _frameBytes -= item.FrameBytesHeld;
@@ -97,8 +111,17 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
         room?.SetResult();
     }
 
+    private void CountBatch()
+    {
+        long now = Stopwatch.GetTimestamp();
+        _lag += Stopwatch.GetElapsedTime(_waitingSince, now);
+        _waitingSince = now;
+        _batches++;
+    }
+
     private void Add(in InboxItem item)
     {
+        if (_items.Count == 0) _waitingSince = Stopwatch.GetTimestamp();
         _items.Enqueue(item);
         _frameBytes += item.FrameBytesHeld;
         _gate.Wake();

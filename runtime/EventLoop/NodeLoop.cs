@@ -85,6 +85,9 @@ public sealed partial class NodeLoop : IPassPort
     /// <summary>Numbers about the node, for any thread.</summary>
     public LoopCounters Counters { get; } = new();
 
+    /// <summary>What waits for the loop, and how long. Any thread.</summary>
+    public InboxLoad InboxLoad => _inbox.Load;
+
     /// <summary>Syncs of the log so far.</summary>
     public long DiskSyncs => _disk.Syncs;
 

@@ -32,6 +32,9 @@ internal sealed class RealNode : IDisposable
     public static RealNode Override(string config, string[] settings, (string Name, string Value)? environment = null) =>
         new([Path.Combine(AppContext.BaseDirectory, "dengine"), "start", $"CONFIG_PATH={config}", .. settings], environment);
 
+    /// <summary>Another program, with its arguments.</summary>
+    public static RealNode Run(params string[] command) => new(command, environment: null);
+
     /// <summary>Of the process.</summary>
     public int Id => _process.Id;
 

@@ -1,0 +1,28 @@
+namespace ThreeNodesEmbedded;
+
+/// <summary>An instance that stops fails its health checks first and keeps serving, so that the balancer sends nothing to a closed port.</summary>
+internal sealed class Drain : IHostedLifecycleService
+{
+    /// <summary>Longer than the balancer needs: three checks, 200 ms apart, in haproxy.cfg.</summary>
+    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(1);
+
+    private volatile bool _hasBegun;
+
+    public bool HasBegun => _hasBegun;
+
+    public Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        _hasBegun = true;
+        return Task.Delay(Duration, cancellationToken);
+    }
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+}
