@@ -1,0 +1,35 @@
+# Three nodes on one machine: docker compose up --build --wait
+# No node depends on another's health, because the first start needs all three.
+name: dengine
+
+x-node: &node
+  build:
+    context: ../..
+    dockerfile: examples/deployment/Dockerfile
+  restart: unless-stopped
+  stop_grace_period: 30s
+  read_only: true
+  tmpfs: [/tmp]
+  cap_drop: [ALL]
+
+services:
+  node1:
+    <<: *node
+    environment: { DENGINE__CLUSTER__NODE_ID: "1" }
+    ports: ["127.0.0.1:9081:9081", "127.0.0.1:8081:8081"]
+    volumes: ["node1:/var/lib/dengine", "./dengine.toml:/etc/dengine/dengine.toml:ro"]
+  node2:
+    <<: *node
+    environment: { DENGINE__CLUSTER__NODE_ID: "2" }
+    ports: ["127.0.0.1:9082:9081", "127.0.0.1:8082:8081"]
+    volumes: ["node2:/var/lib/dengine", "./dengine.toml:/etc/dengine/dengine.toml:ro"]
+  node3:
+    <<: *node
+    environment: { DENGINE__CLUSTER__NODE_ID: "3" }
+    ports: ["127.0.0.1:9083:9081", "127.0.0.1:8083:8081"]
+    volumes: ["node3:/var/lib/dengine", "./dengine.toml:/etc/dengine/dengine.toml:ro"]
+
+volumes:
+  node1:
+  node2:
+  node3:

@@ -1,0 +1,124 @@
+# Three nodes, dengine-1 to dengine-3. Clients connect to dengine:9081.
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: dengine }
+data:
+  dengine.toml: |
+    [cluster]
+    listen_address = "0.0.0.0:9081"
+    initial_cluster = [
+        { id = 1, address = "dengine-1.dengine-peers:9081" },
+        { id = 2, address = "dengine-2.dengine-peers:9081" },
+        { id = 3, address = "dengine-3.dengine-peers:9081" },
+    ]
+
+    [monitoring]
+    prometheus_enabled = true
+    prometheus_port = 8081
+---
+apiVersion: v1
+kind: Service
+metadata: { name: dengine-peers }
+spec:
+  clusterIP: None
+  # A node becomes ready only after its peers have reached it.
+  publishNotReadyAddresses: true
+  selector: { app: dengine }
+  ports: [{ name: node, port: 9081 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: dengine }
+spec:
+  selector: { app: dengine }
+  ports: [{ name: node, port: 9081 }]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: dengine }
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app: dengine }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: dengine }
+spec:
+  serviceName: dengine-peers
+  replicas: 3
+  # A pod's ordinal is its node's number.
+  ordinals: { start: 1 }
+  # The first start needs all voters. Updates still take one pod at a time.
+  podManagementPolicy: Parallel
+  # A restarted node waits for one election timeout before it votes.
+  minReadySeconds: 5
+  selector:
+    matchLabels: { app: dengine }
+  template:
+    metadata:
+      labels: { app: dengine }
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: dengine }
+      containers:
+        - name: dengine
+          image: dengine:0.1.0
+          env:
+            - name: DENGINE__CLUSTER__NODE_ID
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" }
+          ports:
+            - { name: node, containerPort: 9081 }
+            - { name: monitoring, containerPort: 8081 }
+          readinessProbe:
+            httpGet: { path: /readyz, port: monitoring }
+            periodSeconds: 2
+            timeoutSeconds: 2
+          # A large state takes time to read.
+          startupProbe:
+            httpGet: { path: /healthz, port: monitoring }
+            periodSeconds: 2
+            failureThreshold: 300
+          # Not /readyz: a restart does not bring a lost majority back.
+          livenessProbe:
+            httpGet: { path: /healthz, port: monitoring }
+            timeoutSeconds: 5
+            failureThreshold: 6
+          lifecycle:
+            preStop:
+              exec:
+                # A follower would forward the order and depose a healthy leader. The pause lets the Service drop this pod.
+                command:
+                  - sh
+                  - -c
+                  - curl -sf -m 2 http://127.0.0.1:8081/primary && dengine transfer --endpoints 127.0.0.1:9081 --timeout 5; sleep 3
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/dengine }
+            - { name: config, mountPath: /etc/dengine }
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - { name: config, configMap: { name: dengine } }
+        - { name: tmp, emptyDir: {} }
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 10Gi }
