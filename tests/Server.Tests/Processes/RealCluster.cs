@@ -29,8 +29,11 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
 
     public string Endpoints => string.Join(',', Addresses);
 
-    /// <summary>The node that begins alone; each other one lists it, and itself as a promotable learner. Null: all list all as voters.</summary>
+    /// <summary>The node that begins alone; each other one lists it, and itself as a learner. Null: all list all as voters.</summary>
     public int? Founder { get; set; }
+
+    /// <summary>The status of the learners that start from now on.</summary>
+    public string LearnerStatus { get; set; } = "promotable";
 
     /// <summary>The data directory of a node.</summary>
     public string DataOf(int node) => Path.Combine(_directory.FullName, "db", $"{node}");
@@ -41,7 +44,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         string config = Path.Combine(_directory.FullName, $"n{node}");
         int[] listed = Founder is { } founder ? [founder, node] : [.. Enumerable.Range(1, nodes)];
         string members = string.Join(", ", listed.Distinct().Select(
-            id => $$"""{ id = {{id}}, address = "{{Addresses[id - 1]}}"{{(id == (Founder ?? id) ? "" : ", role = 3, status = 0")}} }"""));
+            id => $$"""{ id = {{id}}, address = "{{Addresses[id - 1]}}"{{(id == (Founder ?? id) ? "" : $", role = 3, status = '{LearnerStatus}'")}} }"""));
         File.WriteAllText(config + ".toml", $"""
             [cluster]
             node_id = {node}

@@ -1,0 +1,190 @@
+using System.Diagnostics;
+using System.Text.Json;
+using DEngine.Server.CommandLine;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Processes;
+using DEngine.Server.Tests.Rounds;
+using Xunit.Abstractions;
+
+namespace DEngine.Server.Tests.Members;
+
+/// <summary>Changes of members that went wrong in other systems, on real processes. Each test names its report.</summary>
+public sealed class MembershipTests(ITestOutputHelper output)
+{
+    private const string Removed = "it has been removed";
+
+    /// <summary>kafka PR 17146, nats-server PR 7600.</summary>
+    [Fact]
+    public async Task A_removed_leader_hands_over_first_and_no_write_fails()
+    {
+        using RealCluster cluster = new(RealCluster.Quick);
+        await StartAsync(cluster, 1, 2, 3);
+        int leader = await cluster.LeaderAsync();
+        await using DEngineClient client = Connect([cluster.Addresses[leader - 1], .. cluster.Addresses.Where((_, i) => i != leader - 1)]);
+
+        int written = await RepeatDuringAsync(i => client.PutAsync($"key{i}", $"{i}").AsTask(), async () =>
+        {
+            await OrderAsync(cluster, "remove", $"{leader}");
+            await cluster.UntilLoggedAsync(leader, Removed);
+        });
+
+        Assert.Matches($"(?s)Leader → Follower.*{Removed}", cluster.LogOf(leader));
+        for (int node = 1; node <= 3; node++) Assert.False(cluster[node].HasExited);
+        await cluster[leader].KillAsync();
+        Assert.Equal(Voters([.. Enumerable.Range(1, 3).Except([leader])]), await MembersAsync(cluster, (leader % 3) + 1));
+        for (int i = 0; i < written; i++) Assert.Equal($"{i}", (await client.GetAsync($"key{i}"))?.ValueText);
+    }
+
+    /// <summary>kafka PR 20859.</summary>
+    [Fact]
+    public async Task A_removed_node_that_joins_by_itself_stays_out_until_an_operator_adds_it()
+    {
+        using RealCluster cluster = new(RealCluster.Quick, nodes: 2) { Founder = 1 };
+        await StartAsync(cluster, 1, 2);
+        await OrderAsync(cluster, "promote", "2");
+        await OrderAsync(cluster, "remove", "2");
+        for (int restart = 1; restart <= 5; restart++)
+        {
+            await cluster[2].KillAsync();
+            if (restart == 5) Directory.Delete(cluster.DataOf(2), recursive: true);
+            cluster.Start(2);
+            await UntilSaidAsync(cluster[2], "has been removed");
+            Assert.Equal(Voters(1), await MembersAsync(cluster, 1));
+        }
+
+        await OrderAsync(cluster, "join", "2", "--address", cluster.Addresses[1]);
+        await UntilSaidAsync(cluster[2], "PROMOTED TO VOTER");
+        Assert.Equal(Voters(1, 2), await MembersAsync(cluster, 1));
+    }
+
+    /// <summary>arcadedb 5275. A wiped voter counts only after <c>replace</c>, so that comes before the next wipe.</summary>
+    [Fact]
+    public async Task A_stop_a_kill_or_a_wipe_of_a_node_leaves_the_list_of_members_as_it_is()
+    {
+        using RealCluster cluster = new(RealCluster.Quick, nodes: 5);
+        await StartAsync(cluster, 1, 2, 3, 4, 5);
+        string all = Voters(1, 2, 3, 4, 5);
+        for (int node = 1; node <= 5; node++)
+        {
+            int other = (node % 5) + 1;
+            Assert.Equal(0, await cluster[node].TerminateAsync());
+            Assert.Equal(all, await MembersAsync(cluster, other));
+            await StartAsync(cluster, node);
+            await cluster[node].KillAsync();
+            Assert.Equal(all, await MembersAsync(cluster, other));
+
+            Directory.Delete(cluster.DataOf(node), recursive: true);
+            cluster.Start(node);
+            await UntilSaidAsync(cluster[node], $"dengine replace {node}");
+            Assert.Equal(all, (await MembersAsync(cluster, other)).Replace($"{node} replaced", $"{node} active", StringComparison.Ordinal));
+            await OrderAsync(cluster, "replace", $"{node}");
+            Assert.Equal(all, await MembersAsync(cluster, node));
+        }
+    }
+
+    /// <summary>tikv 4045.</summary>
+    [Fact]
+    public async Task A_transfer_to_a_learner_during_its_promotion_ends_and_reads_go_on()
+    {
+        using RealCluster cluster = new(RealCluster.Quick) { Founder = 1 };
+        await StartAsync(cluster, 1, 2);
+        await OrderAsync(cluster, "promote", "2");
+        cluster.LearnerStatus = "active";
+        await StartAsync(cluster, 3);
+        Assert.EndsWith("3 no_vote", await MembersAsync(cluster, 1), StringComparison.Ordinal);
+        await using DEngineClient client = Connect(cluster.Addresses);
+
+        await RepeatDuringAsync(_ => client.GetAsync("key").AsTask(), async () =>
+        {
+            Stopwatch watch = Stopwatch.StartNew();
+            Task promotion = OrderAsync(cluster, "promote", "3");
+            Session transfer = await cluster.Run("transfer", "3");
+            output.WriteLine($"the transfer ended after {watch.ElapsedMilliseconds} ms: {transfer.Out}{transfer.Error}");
+            await promotion;
+            if (transfer.ExitCode != 0) await OrderAsync(cluster, "transfer", "3");
+        });
+
+        await cluster.UntilLoggedAsync(3, "Became leader");
+        Assert.Equal(Voters(1, 2, 3), await MembersAsync(cluster, 3));
+    }
+
+    /// <summary>etcd 6361.</summary>
+    [Fact]
+    public async Task Nodes_that_join_a_restored_node_have_its_backup()
+    {
+        using RealCluster old = new(RealCluster.Quick, nodes: 1);
+        await StartAsync(old, 1);
+        for (int i = 0; i < 10; i++) await old.PutAsync($"key{i}", $"{i}");
+        string backup = old.DataOf(1) + ".snap";
+        await OrderAsync(old, "snapshot", "save", backup);
+
+        using RealCluster cluster = new(RealCluster.Quick) { Founder = 1 };
+        Assert.Equal(0, (await Session.Run("snapshot", "restore", backup, "--config", cluster.Configure(1))).ExitCode);
+        await StartAsync(cluster, 1, 2, 3);
+        await OrderAsync(cluster, "promote", "2", "3");
+
+        using NodeEyes eyes = new(cluster);
+        for (int node = 1; node <= 3; node++)
+            Assert.Equal(Enumerable.Range(0, 10).ToDictionary(i => $"key{i}", i => $"{i}"), await eyes.ScanAsync(node, "key"));
+        Assert.Null(await eyes.FindDifferenceAsync());
+    }
+
+    private static DEngineClient Connect(IReadOnlyList<string> endpoints) =>
+        new(new DEngineClientOptions { Endpoints = endpoints, RequestTimeout = RealCluster.Patience });
+
+    private static string Voters(params int[] nodes) => string.Join(", ", nodes.Select(node => $"{node} active"));
+
+    private static async Task StartAsync(RealCluster cluster, params int[] nodes)
+    {
+        using NodeEyes eyes = new(cluster);
+        foreach (int node in nodes) cluster.Start(node);
+        foreach (int node in nodes) await eyes.ReadyAsync(node);
+    }
+
+    /// <summary>Repeats the order while its outcome is unknown: a busy machine may take longer than a node waits.</summary>
+    private static async Task OrderAsync(RealCluster cluster, params string[] order)
+    {
+        DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
+        Session answer;
+        do answer = await cluster.Run(order);
+        while (answer.ExitCode == ExitCode.Unreachable && DateTime.UtcNow < deadline);
+        Assert.True(answer.ExitCode == 0, $"{string.Join(' ', order)}: {answer.Error}");
+    }
+
+    /// <summary>The log file has the lines of earlier runs too; the output of a process has not.</summary>
+    private static async Task UntilSaidAsync(RealNode node, string text)
+    {
+        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; !node.Said.Contains(text, StringComparison.Ordinal); await Task.Delay(20))
+            Assert.True(DateTime.UtcNow < deadline, $"the node does not say \"{text}\": {node.Said}");
+    }
+
+    /// <summary>As a node has them once it is up to date.</summary>
+    private static async Task<string> MembersAsync(RealCluster cluster, int node)
+    {
+        using NodeEyes eyes = new(cluster);
+        await eyes.ReadyAsync(node);
+        using JsonDocument shown = JsonDocument.Parse((await Session.Run("cluster", "--json", "--endpoints", cluster.Addresses[node - 1])).Out);
+        return string.Join(", ", shown.RootElement.GetProperty("members").EnumerateArray().Select(m => $"{m.GetProperty("id")} {m.GetProperty("status")}"));
+    }
+
+    /// <summary>Up to 100 requests a second before, during and after a change; their number. The longest is printed, not judged.</summary>
+    private async Task<int> RepeatDuringAsync(Func<int, Task> request, Func<Task> change)
+    {
+        await request(0);
+        Task changing = Task.Run(change);
+        int count = 1;
+        long longest = 0;
+        for (int after = 0; after < 10; after += changing.IsCompleted ? 1 : 0)
+        {
+            Task pace = Task.Delay(10);
+            Stopwatch watch = Stopwatch.StartNew();
+            await request(count++);
+            longest = Math.Max(longest, watch.ElapsedMilliseconds);
+            await pace;
+        }
+
+        await changing;
+        output.WriteLine($"the longest of {count} requests took {longest} ms");
+        return count;
+    }
+}
