@@ -12,6 +12,7 @@ FAULTS ?= kill,stop,swap,copy,rollback
 MODES ?= disk-wal,mem-wal,disk-faster,mem-faster
 HISTORY ?= artifacts/rounds.jsonl
 PACKAGES ?= artifacts/packages
+PROFILE_SECONDS ?= 10
 
 # Everything that an executable is made of; a change of any of it builds anew.
 SOURCES := $(shell find protocol core storage client runtime network hosting server simulation \
@@ -22,8 +23,8 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test tidy api format bench bench-snapshot bench-restart sweep bit-flips corpus mutants rounds clean help
-.PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster
+.PHONY: build packages test tidy api format bench bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds clean help
+.PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
 
@@ -88,22 +89,31 @@ bench: build ## load on three servers and on three embedded engines; then puts b
 bench-snapshot: build ## writers while 1 GiB is saved and installed; 10 GB of memory, 10 of disk; SNAPSHOT="--keys 400000 --seconds 10"
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- snapshot dist/dengine $(SNAPSHOT)
 
+bench-join: build ## writers while a fourth node joins and fetches 1 GiB; JOIN="--keys 400000 --seconds 10"
+	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- join dist/dengine $(JOIN)
+
 bench-restart: build ## how long nodes take to serve again with 1,000,000 entries behind their snapshot; a minute or two
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- restart dist/dengine
 
+perf-cluster: build ## records three nodes under load: artifacts/profiles/*.speedscope.json; PROFILE_SECONDS=10
+	@dotnet tool restore >/dev/null
+	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- profile dist/dengine artifacts/profiles $(PROFILE_SECONDS)
+
+console-cluster: build ## loop lag, queues, thread pool and GC of the three nodes; starts them unless they run
+tokio-console-cluster: console-cluster
 start-cluster: build ## three nodes in the foreground; Ctrl+C stops all three; STORAGE=faster
 start-node1 start-node2 start-node3: build ## one node in the foreground
 join-node4 join-node5: build ## one more node in the foreground, which joins as a learner
 promote: build ## nodes 4 and 5 become voters
 clean-log-db: ## removes the example's logs and data
 
-# What this version does not have says so there.
-start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote perf-cluster clean-log-db:
+start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote console-cluster clean-log-db:
 	@$(MAKE) --no-print-directory -C $(EXAMPLE) $@
 
 clean: ## removes what was built, and the example's logs and data
 	@if [ -f $(EXAMPLE)/Makefile ]; then $(MAKE) --no-print-directory -C $(EXAMPLE) clean-log-db; fi
 	@$(MAKE) --no-print-directory -C examples/single-node-expansion clean-log-db
+	@$(MAKE) --no-print-directory -C examples/three-nodes-embedded clean-log-db
 	rm -rf dist artifacts
 	find . -type d \( -name bin -o -name obj -o -name TestResults \) -not -path './.git/*' -prune -exec rm -rf {} +
 

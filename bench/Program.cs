@@ -21,6 +21,10 @@ switch (args)
         return await ClusterCommand.RunStalledAsync(executable, TimeSpan.FromSeconds(duration));
     case ["snapshot", string executable, .. string[] options] when SnapshotPlan.Parse(executable, options) is { } plan:
         return await ClusterCommand.UntilInterruptedAsync(stop => SnapshotCommand.RunAsync(plan, stop));
+    case ["join", string executable, .. string[] options] when SnapshotPlan.Parse(executable, options) is { } plan:
+        return await ClusterCommand.UntilInterruptedAsync(stop => JoinCommand.RunAsync(plan, stop));
+    case ["profile", string executable, string directory, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration > 0:
+        return await ClusterCommand.UntilInterruptedAsync(stop => ProfileCommand.RunAsync(executable, directory, TimeSpan.FromSeconds(duration), stop));
     case ["restart", string executable]:
         return await ClusterCommand.UntilInterruptedAsync(stop => RestartCommand.RunAsync(executable, 1_000_000, stop));
     case ["restart", string executable, string entries] when int.TryParse(entries, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count > 0:
@@ -40,6 +44,9 @@ switch (args)
             stalled EXECUTABLE [SECONDS]  of those only: writers with and without a follower that stands still, and its catching up
             snapshot EXECUTABLE [--keys N] [--value-bytes N] [--writes-per-second N] [--seconds N]
                                           writers, memory and bytes while 1 GiB is saved, and installed on a follower; fails beyond its bounds
+            join EXECUTABLE [OPTIONS]     writers while a fourth node joins and fetches 1 GiB; options as for snapshot; fails beyond its bounds
+            profile EXECUTABLE DIRECTORY SECONDS
+                                          records three servers under load with dotnet-trace, as speedscope files
             restart EXECUTABLE [ENTRIES]  how long nodes take to serve again with so many entries (1,000,000) behind their snapshot
             state                         what a key costs the two key-value stores, in bytes of memory and in time
             strategies                    puts by turns with DiskFirst and MemFirst, by flush policy: medians and their ratio

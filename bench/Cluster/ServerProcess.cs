@@ -31,6 +31,8 @@ internal sealed class ServerProcess : IDisposable
 
     public string Endpoint { get; }
 
+    public int Id => _process.Id;
+
     public TimeSpan ProcessorTime
     {
         get

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using System.Globalization;
 using DEngine.Bench.Cluster;
+using static DEngine.Bench.Snapshots.PhaseReport;
 
 namespace DEngine.Bench.Snapshots;
 
@@ -155,21 +155,9 @@ internal sealed class SnapshotCommand(SnapshotPlan plan)
         long size = _cluster.SnapshotBytes;
         Dictionary<string, Phase> phases = _load.Phases.ToDictionary(phase => phase.Name, StringComparer.Ordinal);
         double before = phases[Before].Latencies.Percentile(99).TotalMilliseconds;
-        Console.WriteLine();
-        Console.WriteLine("| phase | seconds | writes | p50 | p99 | p99 / before | longest | leader's memory, most |");
-        Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|---:|");
-        foreach (Phase phase in _load.Phases.SkipLast(1))
-        {
-            double p99 = phase.Latencies.Percentile(99).TotalMilliseconds;
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"| {phase.Name} | {phase.Duration.TotalSeconds:0.0} | {phase.Latencies.TotalCount:N0} | {phase.Latencies.Percentile(50).TotalMilliseconds:0.0} ms | {p99:0.0} ms | "
-                + $"{p99 / before:0.00} | {phase.Longest.TotalMilliseconds:0} ms | {phase.ResidentBytesMax >> 20:N0} MiB |"));
-        }
-
-        Console.WriteLine();
+        PhaseReport.Write(_load);
         NodeView leader = await LeaderAsync(cancellation);
         Console.WriteLine($"most memory: leader {_cluster.Leader.PeakResidentBytes >> 20:N0} MiB, follower while installing {_cluster.LateFollower.PeakResidentBytes >> 20:N0} MiB");
-        if (_load.Failures is { Count: > 0 } failures) Console.WriteLine($"{failures.Count:N0} writes failed, the last one because: {failures.Last}");
         bool good = Judge("p99 while the leader saves / before", phases[Saving].Latencies.Percentile(99).TotalMilliseconds / before, LatencyRatioMax);
         good &= Judge("p99 while the leader sends / before", phases[Sending].Latencies.Percentile(99).TotalMilliseconds / before, LatencyRatioMax);
         good &= Judge("p99 while the follower builds / before", phases[Building].Latencies.Percentile(99).TotalMilliseconds / before, LatencyRatioMax);
@@ -179,12 +167,5 @@ internal sealed class SnapshotCommand(SnapshotPlan plan)
         good &= Judge("writes that failed", _load.Failures.Count, 0);
         Console.WriteLine($"entries that the follower had missed of the compacted log are gone from it: it begins at {leader.FirstIndex:N0}");
         return good ? 0 : 1;
-    }
-
-    private static bool Judge(string what, double ratio, double most)
-    {
-        bool isKept = ratio <= most;
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{(isKept ? "kept  " : "BROKEN")} {what}: {ratio:0.00}, at most {most:0.0}"));
-        return isKept;
     }
 }

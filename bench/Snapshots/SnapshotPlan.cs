@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace DEngine.Bench.Snapshots;
 
-/// <summary>What <see cref="SnapshotCommand"/> does, and with how much.</summary>
+/// <summary>What <see cref="SnapshotCommand"/> and <see cref="JoinCommand"/> do, and with how much.</summary>
 /// <param name="Executable">Path of <c>dengine</c>.</param>
 /// <param name="Keys">Keys of the state; 1,000 and up.</param>
 /// <param name="ValueBytes">Bytes of each value.</param>

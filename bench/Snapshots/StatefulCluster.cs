@@ -22,7 +22,9 @@ internal sealed class StatefulCluster : IAsyncDisposable
     private readonly ServerProcess?[] _servers = new ServerProcess?[Nodes];
     private readonly CuttableProxy[] _proxies = new CuttableProxy[Nodes];
     private readonly string[] _endpoints;
+    private readonly string _members;
     private readonly StartingState _state;
+    private ServerProcess? _joiner;
     private int _leader = -1;
 
     private StatefulCluster(StartingState state)
@@ -31,8 +33,8 @@ internal sealed class StatefulCluster : IAsyncDisposable
         int[] ports = FreePorts.Take(Nodes * 2);
         _endpoints = [.. ports[..Nodes].Select(port => $"127.0.0.1:{port}")];
         for (int i = 0; i < Nodes; i++) _proxies[i] = new CuttableProxy(ports[Nodes + i], ports[i]);
-        string members = string.Join(", ", ports[Nodes..].Select((port, i) => $$"""{ id = {{i + 1}}, address = "127.0.0.1:{{port}}" }"""));
-        for (int i = 0; i < Nodes; i++) Configure(i, members);
+        _members = string.Join(", ", ports[Nodes..].Select((port, i) => $$"""{ id = {{i + 1}}, address = "127.0.0.1:{{port}}" }"""));
+        for (int i = 0; i < Nodes; i++) Configure(i, _endpoints[i], _members);
     }
 
     public string LeaderEndpoint => _endpoints[_leader];
@@ -88,8 +90,17 @@ internal sealed class StatefulCluster : IAsyncDisposable
 
     public void StartLateFollower() => Start(Late);
 
+    /// <summary>A fourth node on an empty directory, which joins and is promoted by itself. No proxy stands in front of it.</summary>
+    public ServerProcess StartJoiner()
+    {
+        string endpoint = $"127.0.0.1:{FreePorts.Take(1)[0]}";
+        Configure(Nodes, endpoint, $$"""{{_members}}, { id = {{Nodes + 1}}, address = "{{endpoint}}", role = "learner", status = "promotable" }""");
+        return _joiner = new ServerProcess(_state.Executable, ConfigOf(Nodes), endpoint);
+    }
+
     public async ValueTask DisposeAsync()
     {
+        _joiner?.Dispose();
         foreach (ServerProcess? server in _servers) server?.Dispose();
         foreach (CuttableProxy proxy in _proxies) await proxy.DisposeAsync();
         _http.Dispose();
@@ -113,10 +124,10 @@ internal sealed class StatefulCluster : IAsyncDisposable
 
     private void Start(int node) => _servers[node] = new ServerProcess(_state.Executable, ConfigOf(node), _endpoints[node]);
 
-    private void Configure(int node, string members) => File.WriteAllText(ConfigOf(node), $"""
+    private void Configure(int node, string endpoint, string members) => File.WriteAllText(ConfigOf(node), $"""
         [cluster]
         node_id = {node + 1}
-        listen_address = "{_endpoints[node]}"
+        listen_address = "{endpoint}"
         initial_cluster = [{members}]
         db_root_dir = '{Path.Combine(_directory.FullName, "db")}'
         log_dir = '{Path.Combine(_directory.FullName, "logs")}'

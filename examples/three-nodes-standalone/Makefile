@@ -9,7 +9,8 @@ STORAGE_SETTINGS := $(if $(STORAGE),DENGINE__STORAGE__LOG=$(STORAGE) DENGINE__ST
 STORAGE_SETTINGS += $(if $(filter faster,$(STORAGE)),DENGINE__RAFT__PERSISTENCE__STRATEGY=DiskFirst)
 
 .DEFAULT_GOAL := help
-.PHONY: build start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote perf-cluster clean clean-log-db help
+.PHONY: build start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean clean-log-db help
+.PHONY: perf-cluster console-cluster tokio-console-cluster
 
 build: ## builds what is missing
 	@test -x $(DENGINE) || echo "building dist/dengine; the first time takes a minute or two"
@@ -27,9 +28,13 @@ join-node4 join-node5: join-node%: build ## one more node in the foreground, whi
 promote: build ## nodes 4 and 5 become voters, in one change
 	@$(DENGINE) promote 4 5
 
-perf-cluster: ## (not in this version)
-	@echo "There is no profiling run in this version; 'make bench' at the root measures, and the nodes' /metrics show where time goes." >&2
-	@exit 2
+perf-cluster: ## records three nodes of its own under load, as speedscope files
+	@$(ROOT) perf-cluster
+
+console-cluster: build ## loop lag, queues, thread pool and GC of the three nodes; starts them unless they run
+	@$(STORAGE_SETTINGS) DENGINE=$(DENGINE) exec ./console.sh
+
+tokio-console-cluster: console-cluster
 
 clean: ## removes what was built, logs and data
 	@$(ROOT) clean
