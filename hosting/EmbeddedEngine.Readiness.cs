@@ -11,7 +11,7 @@ public sealed partial class EmbeddedEngine
 
     /// <summary>
     /// Whether this node serves: its directory counts, it lacks nothing, a leader is known, and what was committed when this was called is applied here within
-    /// 0.8 s. Health checks, <c>/readyz</c> and <see cref="WaitReadyAsync"/> all ask this.
+    /// 0.8 s. Health checks, <c>/readyz</c> and <see cref="WaitReadyAsync"/> all ask this. A witness has nothing to apply: it is ready while it can vote.
     /// </summary>
     public Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken = default) => JudgeReadinessAsync(ProbePatience, cancellationToken);
 
@@ -50,7 +50,7 @@ public sealed partial class EmbeddedEngine
         limit.CancelAfter(patience);
         try
         {
-            await _client.CatchUpAsync(limit.Token).ConfigureAwait(false);
+            if (!Metrics.IsWitness) await _client.CatchUpAsync(limit.Token).ConfigureAwait(false);
             return Leader is { } leader ? new Readiness(leader, null) : new Readiness(null, _condition.WhyNotReady ?? Behind());
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

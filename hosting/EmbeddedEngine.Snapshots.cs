@@ -54,20 +54,20 @@ public sealed partial class EmbeddedEngine
         return capture.Last.Index;
     }
 
-    /// <summary>Makes the data directory of one node of a new cluster from a backup. Do it for each node, with the same backup, before they start.</summary>
+    /// <summary>Makes the data directory of one node of a new cluster from a backup. Do it for each node but witnesses, before they start.</summary>
     /// <param name="backup">Read to its end; stays the caller's. A copy is kept beside the directory meanwhile.</param>
-    /// <param name="directory">db_root_dir and the node's id, such as db/1. Empty or absent.</param>
+    /// <param name="dbRootDir">As in the node's configuration.</param>
+    /// <param name="nodeId">The node; its directory in there is empty or absent.</param>
     /// <param name="services">With the state machines that the backup holds.</param>
     /// <param name="cancellationToken">Gives up while the stream is read.</param>
     /// <returns>Index of the last entry whose effect is in it.</returns>
     /// <exception cref="InvalidDataException">The backup is damaged, or holds a state machine that is not given. Nothing was restored.</exception>
     /// <exception cref="IOException">The directory is not empty, or cannot be written.</exception>
     public static async Task<long> RestoreSnapshotAsync(
-        Stream backup, string directory, EngineServices? services = null, CancellationToken cancellationToken = default)
+        Stream backup, string dbRootDir, uint nodeId, EngineServices? services = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(backup);
-        directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
-        Directory.CreateDirectory(Path.GetDirectoryName(directory)!);
+        string directory = Path.Combine(Directory.CreateDirectory(dbRootDir).FullName, $"{nodeId}");
         var temporary = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Options = FileOptions.DeleteOnClose };
         if (!OperatingSystem.IsWindows()) temporary.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         using var copy = new FileStream($"{directory}.restore-{Path.GetRandomFileName()}", temporary);

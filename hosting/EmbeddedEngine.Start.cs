@@ -38,7 +38,10 @@ public sealed partial class EmbeddedEngine
         TransportOptions transport = EngineSettings.ToTransport(options);
         HandshakeIdentity identity = EngineSettings.ToIdentity(options, transport);
         Membership listed = EngineSettings.ToInitialMembers(options);
-        _membersLog = new MembersLog(identity.Node, storage.Life.Directory, listed, storage.Recovery.Members, loggers);
+        _membersLog = new MembersLog(identity.Node, storage.Life.Directory, listed, storage.Recovery.Members, loggers)
+        {
+            IsMemFirst = options.Persistence.Strategy == PersistenceStrategy.MemFirst,
+        };
         var observer = _observer = new EngineObserver(NodeId, loggers, _board, Metrics, _membersLog, DataDirectory);
         _network = new PeerNetwork(identity, transport, observer, OnFatal, (peer, said) => _loop!.PostGreeting(peer, said));
         NodeStart start = storage.Recovery.Begin(identity.Node, listed, EngineSettings.ToNode(options), storage.StateMachine, storage.Life.Stamp);

@@ -207,6 +207,13 @@ public sealed class TcpPort : IAsyncDisposable
             return true;
         }
 
+        if (char.IsAsciiLetterUpper((char)first))
+        {
+            await NoHttp.AnswerAsync(socket, buffer, deadline.Token).ConfigureAwait(false);
+            Refuse(source, "it speaks HTTP, which a node inside an application does not");
+            return false;
+        }
+
         Refuse(source, $"what it sends begins with 0x{first:X2}, and so neither as HTTP does nor as nodes and native clients do");
         return false;
     }

@@ -43,7 +43,7 @@ public sealed partial class RaftNode
 
         if (now < _election.Deadline) return;
         ResetElectionTimer();
-        if (Membership.WasRemoved(Id) && !Leader.IsNone) BecomeFollower(Term, NodeId.None);
+        if ((IsWitness || Membership.WasRemoved(Id)) && !Leader.IsNone) BecomeFollower(Term, NodeId.None);
         if (_election.IsBound(now) || (!MayCampaign && !IsNeeded)) return;
         if (IsRecovering) AskAround();
 

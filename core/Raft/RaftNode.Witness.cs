@@ -13,6 +13,9 @@ public sealed partial class RaftNode
     /// <summary>This node never leads and serves nothing: the members say that it is a witness, or its directory lacks data, whatever they say (W1).</summary>
     public bool IsWitness => LacksData || Membership.IsWitness(Id);
 
+    /// <summary>This node leads, and a witness counts in place of a server that is down or behind.</summary>
+    public bool ReliesOnWitness => IsLeader && _witnessFeed.IsReliedOn;
+
     /// <summary>An entry or a snapshot without data is in this directory, or has been in this life.</summary>
     internal bool LacksData { get; set; }
 
@@ -54,9 +57,9 @@ public sealed partial class RaftNode
 
     private void FeedWitnesses()
     {
-        bool wasReliedOn = _witnessFeed.IsReliedOn;
+        bool wasReliedOn = ReliesOnWitness;
         _witnessFeed.OnHeartbeat(HeldByServer, Membership.HasWitness ? _progress.MatchedByServers(Membership, DurableIndex) : Log.LastIndex);
-        if (wasReliedOn != _witnessFeed.IsReliedOn) Effects.Events.Add(new WitnessEvent(wasReliedOn ? WitnessStage.Relieved : WitnessStage.ReliedOn));
+        if (ReliesOnWitness || wasReliedOn) Effects.Events.Add(new WitnessEvent(ReliesOnWitness ? WitnessStage.ReliedOn : WitnessStage.Relieved));
     }
 
     private void BeginTransfer(PeerProgress peer)

@@ -15,8 +15,9 @@ public abstract record SnapshotResult : NodeEvent
     /// <summary>A snapshot of this node's state is durable.</summary>
     public sealed record Saved(SnapshotId Snapshot) : SnapshotResult;
 
-    /// <summary>There was no room for a snapshot; nothing is left of it.</summary>
-    public sealed record NotSaved : SnapshotResult;
+    /// <summary>A snapshot was given up; nothing is left of it.</summary>
+    /// <param name="Problem">What the state machine has said; null: there was no room.</param>
+    public sealed record NotSaved(string? Problem = null) : SnapshotResult;
 
     /// <summary>Bytes for a peer; fewer than asked for when the snapshot is gone or cannot be read. Released when they are sent.</summary>
     public sealed record BytesRead(SnapshotRequest.Read Request, SnapshotBytes Bytes) : SnapshotResult;

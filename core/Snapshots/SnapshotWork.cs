@@ -1,6 +1,7 @@
 using System.Buffers;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
+using DEngine.Core.StateMachine;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
@@ -132,6 +133,12 @@ public sealed class SnapshotWork(
             storage.MakeRoom();
             EndSave();
             return new SnapshotResult.NotSaved();
+        }
+        catch (CaptureFailedException unfit)
+        {
+            storage.DropWrite();
+            EndSave();
+            return new SnapshotResult.NotSaved(unfit.Message);
         }
     }
 

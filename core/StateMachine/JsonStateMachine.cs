@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Core.StateMachine.Json;
 using DEngine.Protocol.Primitives;
@@ -39,6 +38,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
         _commandJson = (JsonTypeInfo<TCommand>)json.GetTypeInfo(typeof(TCommand));
         _replyJson = (JsonTypeInfo<TReply>)json.GetTypeInfo(typeof(TReply));
         StateShape.Check(_stateJson);
+        _ = RoundTrip.Write(initial, _stateJson, "state");
         _published = _applied = new Version(_initial = initial);
     }
 
@@ -46,15 +46,11 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
     public TState State => _published.State;
 
     /// <summary>A command as it enters the log: its JSON, and the CRC-32C of that. Any thread.</summary>
-    /// <exception cref="JsonException">It could not be read back.</exception>
-    /// <exception cref="NotSupportedException">Its type cannot be read back; a derived one needs a <see cref="JsonDerivedTypeAttribute"/>.</exception>
+    /// <exception cref="NotSupportedException">It would not be applied as it is given. The message names the member.</exception>
     public byte[] Encode(TCommand command)
     {
         ArgumentNullException.ThrowIfNull(command);
-        byte[] json = JsonSerializer.SerializeToUtf8Bytes(command, _commandJson);
-        TCommand read = JsonSerializer.Deserialize(json, _commandJson)!;
-        if (_commandJson.Kind == JsonTypeInfoKind.Object && read.GetType() != command.GetType())
-            throw new NotSupportedException($"{command.GetType().Name} would be applied as {read.GetType().Name}: name it in a [JsonDerivedType] of that type.");
+        byte[] json = RoundTrip.Write(command, _commandJson, "command");
         byte[] bytes = [.. json, 0, 0, 0, 0];
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(json.Length), Crc32C.Compute(json));
         return bytes;
@@ -96,7 +92,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
         try
         {
             (TState next, TReply answer) = Apply(_applied.State, read, context);
-            reply.Write(JsonSerializer.SerializeToUtf8Bytes(answer, _replyJson));
+            reply.Write(RoundTrip.Write(answer, _replyJson, "reply"));
             _applied = new Version(next);
         }
         catch (Exception failure) when (IsSameEverywhere(failure))
@@ -135,9 +131,8 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
         command.Length > sizeof(uint) && BinaryPrimitives.ReadUInt32LittleEndian(command[^sizeof(uint)..]) == Crc32C.Compute(command[..^sizeof(uint)]);
 
     /// <summary>The other failures are of this process or its installation. They stop the node.</summary>
-    private static bool IsSameEverywhere(Exception failure) => failure is not (OutOfMemoryException or IOException or TypeLoadException
-        or TypeInitializationException or MemberAccessException or BadImageFormatException or ObjectDisposedException or TimeoutException
-        or OperationCanceledException or InsufficientExecutionStackException);
+    private static bool IsSameEverywhere(Exception failure) => failure is not (OutOfMemoryException or InsufficientExecutionStackException
+        or FileNotFoundException or FileLoadException or BadImageFormatException or TypeLoadException or TypeInitializationException or MissingMemberException);
 
     /// <summary>One reference, so that a reader never sees half of a state that is a struct.</summary>
     private sealed record Version(TState State);

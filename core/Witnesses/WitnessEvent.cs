@@ -19,7 +19,7 @@ public enum WitnessStage : byte
     NotAgreed,
 }
 
-/// <summary>Something about a witness, for people. The last two stages are told again and again.</summary>
+/// <summary>Something about a witness, for people. What lasts is told again and again.</summary>
 /// <param name="Stage">Which.</param>
 /// <param name="Peer">The other node; none: no single one.</param>
 /// <param name="Index">Where the witness's log ends.</param>

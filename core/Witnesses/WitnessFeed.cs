@@ -6,25 +6,21 @@ namespace DEngine.Core.Witnesses;
 /// </summary>
 internal sealed class WitnessFeed
 {
-    /// <summary>So many heartbeats make a reliance worth telling; a slow sync is not.</summary>
-    private const int BeatsReported = 10;
-
     private long _heldAtLastBeat;
-    private int _beatsNeeded;
 
-    /// <summary>Entries have been committed with the witnesses for some time.</summary>
-    public bool IsReliedOn => _beatsNeeded >= BeatsReported;
+    /// <summary>The servers were behind at the last heartbeat.</summary>
+    public bool IsReliedOn { get; private set; }
 
-    public void BeginTerm(long firstIndex) => (_heldAtLastBeat, _beatsNeeded) = (firstIndex, 0);
+    public void BeginTerm(long firstIndex) => (_heldAtLastBeat, IsReliedOn) = (firstIndex, false);
 
     /// <param name="heldByOne">Highest index that any server holds durably.</param>
     /// <param name="heldByQuorum">Highest index that a quorum of servers alone does.</param>
     public void OnHeartbeat(long heldByOne, long heldByQuorum)
     {
-        _beatsNeeded = heldByQuorum < _heldAtLastBeat ? Math.Min(_beatsNeeded + 1, BeatsReported) : 0;
+        IsReliedOn = heldByQuorum < _heldAtLastBeat;
         _heldAtLastBeat = heldByOne;
     }
 
     /// <summary>The last index that a witness may be sent.</summary>
-    public long Limit(long commitIndex, long heldByOne) => _beatsNeeded > 0 ? Math.Max(commitIndex, heldByOne) : commitIndex;
+    public long Limit(long commitIndex, long heldByOne) => IsReliedOn ? Math.Max(commitIndex, heldByOne) : commitIndex;
 }

@@ -141,8 +141,12 @@ internal static partial class EngineLog
         + "Look after that machine: its memory, its program, and whose data directory it runs on ({More} more of the kind since this was last said; at most once a minute)")]
     public static partial void Refused(ILogger logger, uint node, uint peer, string word, int more);
 
-    [LoggerMessage(46, LogLevel.Error, "[Node {Node}] A majority of the voters lacks what it acknowledged, and a learner still holds it, up to entry {Held}; this node's log ends at "
-        + "{Last}. The voters do not give that up by themselves. Make a backup of the learner and restore the cluster from it, or give up what it holds and say: dengine accept-loss")]
+    [LoggerMessage(89, LogLevel.Error, "[Node {Node}] No snapshot was written. Nothing is lost, but the log grows in memory and on disk until this is mended. {Problem}")]
+    public static partial void CaptureFailed(ILogger logger, uint node, string problem);
+
+    [LoggerMessage(46, LogLevel.Error, "[Node {Node}] A majority of the voters lacks what it acknowledged, and a learner still holds it, or a witness has seen it, up to entry {Held}; this node's log ends at "
+        + "{Last}. The voters do not give that up by themselves. Make a backup of the learner and restore the cluster from it, or give up what it holds and say: dengine accept-loss. "
+        + "A witness has no data: name it with --give-up, then reset and replace it")]
     public static partial void HeldByLearner(ILogger logger, uint node, long held, long last);
 
     [LoggerMessage(54, LogLevel.Error, "[Node {Node}] This node lacks what it has acknowledged and waits for a leader. None can be elected without node {Missing}, silent for long. "

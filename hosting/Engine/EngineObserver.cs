@@ -184,6 +184,9 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             case SnapshotResult.Saved { Snapshot: var saved }:
                 if (!metrics.IsWitness) EngineLog.SnapshotSaved(_engine, node, saved.Last.Index, saved.Bytes);
                 break;
+            case SnapshotResult.NotSaved { Problem: { } unfit }:
+                EngineLog.CaptureFailed(_engine, node, unfit);
+                break;
             case SnapshotResult.NotSaved:
                 EngineLog.SnapshotNotSaved(_engine, node, dataDirectory);
                 break;

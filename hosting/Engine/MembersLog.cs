@@ -26,8 +26,12 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private readonly Throttle<WitnessStage> _witnessed = new(TimeSpan.FromMinutes(1));
     private bool _isLearner = !(recovered ?? listed).IsVoter(self);
     private bool _isToldOfGrowth;
+    private bool _isRelianceTold;
+    private string? _witnessWarning;
     private long _term;
     private volatile string? _whyNotJoined = recovered is null && !listed.IsVoter(self) ? "This node is asking the members of its initial_cluster to let it join." : null;
+
+    public bool IsMemFirst { get; init; }
 
     /// <summary>Why this node is not a member at its address yet, or cannot be elected; null: nothing is known. Any thread.</summary>
     public string? WhyNotJoined => _whyNotJoined;
@@ -51,6 +55,9 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
             case RoleChange change:
                 _term = change.Term;
                 if (!change.Leader.IsNone) _whyNotJoined = null;
+                break;
+            case MembersCommitted committed:
+                WarnOfWitnesses(committed.Membership);
                 break;
             case WitnessEvent witness:
                 OnWitness(witness);
@@ -78,15 +85,28 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
         string text = happened.Stage switch
         {
             WitnessStage.ReliedOn =>
-                "A server is down or behind, so a witness counts in its place: this node may hold the only full copy of new writes. Bring that server back",
+                "A server is missing or behind, so a witness counts in its place: this node may hold the only full copy of new writes. See `dengine cluster`",
             WitnessStage.Relieved => "No witness counts in place of a server any more",
             WitnessStage.Ahead => $"Node {peer}, a witness, has seen entries up to {happened.Index}, which this node lacks: only a server that has them can lead. Start that server. "
+                + "If it runs and is recovering, say `dengine accept-loss` to it: that is refused unless its log is the longest. "
                 + "If its data is gone, so is the only full copy of those writes: `dengine recover` goes on with what this node has.",
             _ => $"Node {peer} takes this node for a witness, and sends no data. Say witness = true in this node's own entry of initial_cluster, or remove it and let it join anew",
         };
         if (happened.Stage == WitnessStage.Ahead) _whyNotJoined = text;
-        if (happened.Peer.IsNone || _witnessed.IsDue(happened.Stage, _clock.Now, out _))
-            OfWitness(_engine, happened.Stage == WitnessStage.Relieved ? LogLevel.Information : LogLevel.Warning, self.Value, text);
+        bool isRelieved = happened.Stage == WitnessStage.Relieved;
+        if (isRelieved ? !_isRelianceTold : !_witnessed.IsDue(happened.Stage, _clock.Now, out _)) return;
+        _isRelianceTold = happened.Stage == WitnessStage.ReliedOn;
+        OfWitness(_engine, isRelieved ? LogLevel.Information : LogLevel.Warning, self.Value, text);
+    }
+
+    private void WarnOfWitnesses(Membership members)
+    {
+        string? text = listed.IsWitness(self) && members.IdentityOf(self) == directory && !members.IsWitness(self)
+            ? "initial_cluster says that this node is a witness, and the members do not: it gets all data. To make it one, remove it and let it join on an empty directory"
+            : IsMemFirst && members.Members.ToArray().Any(member => member.IsWitness)
+                ? "The cluster has a witness, and this node runs MemFirst: a power cut of the servers can lose writes, and then needs an operator. Use DiskFirst"
+                : null;
+        if (text is not null && text != _witnessWarning) OfWitness(_engine, LogLevel.Warning, self.Value, _witnessWarning = text);
     }
 
     private void OnMembers(Membership members)

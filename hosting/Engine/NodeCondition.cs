@@ -18,11 +18,10 @@ internal sealed class NodeCondition(
         $"stop the node, say `dengine reset` with its configuration, start it, and say `dengine replace {node}`. Where no leader can be elected, reset nothing and see docs/recovery.md";
 
     /// <summary>Why all but eventual reads is refused at once: waiting here does not help, and another node may serve. Null: requests are taken.</summary>
-    public string? WhyRefused =>
-        counters[NodeNumber.DoubtIndex] is > 0 and var doubt ? Doubt(doubt) : OfStanding(counters.Standing) ?? WhyNobodyCanLead ?? OfWitness;
+    public string? WhyRefused => WhatIsWrong ?? OfWitness;
 
     /// <summary>Why requests would be refused or kept waiting, as far as this node can know alone. Null: its leader has to be asked.</summary>
-    public string? WhyNotReady => WhyRefused ?? (IsRecovering ? Recovering : leader() is null ? NoLeader : null);
+    public string? WhyNotReady => WhatIsWrong ?? (IsRecovering ? Recovering : leader() is null ? NoLeader : null);
 
     /// <summary>Why a loss cannot be accepted here.</summary>
     public string WhyNoLossToAccept => OfStanding(counters.Standing) is { } standing
@@ -34,8 +33,10 @@ internal sealed class NodeCondition(
     public static string WhyNotGivenUp(uint holder, long last) => last == 0
         ? $"Nothing was given up: node {holder} has not been heard from since this node started, and may have a longer log. If it is down, start it; if it runs, try again in "
             + $"a moment. Only if its log is gone for good, as when it runs on an empty directory, add `--give-up {holder}` to the order."
-        : $"Nothing was given up: node {holder} has the longest log that is known, which ends at entry {last}, and this order would give it up. If it is a voter, start it. "
+        : $"Nothing was given up: node {holder} has the longest log that is known, which ends at entry {last}, and this order would give it up. If it is a voter with data, start it; a witness has none to give. "
         + $"If it is a learner, save its data first (docs/recovery.md). Only if that log is gone for good, or not wanted, add `--give-up {holder}` to the order.";
+
+    private string? WhatIsWrong => counters[NodeNumber.DoubtIndex] is > 0 and var doubt ? Doubt(doubt) : OfStanding(counters.Standing) ?? WhyNobodyCanLead;
 
     private string? OfWitness => counters[NodeNumber.Witness] == 0 ? null : "This node is a witness: it votes, and has no data. Ask another node.";
 

@@ -46,6 +46,10 @@ public sealed class NodeNumber
     /// <summary>1 at a witness, else 0.</summary>
     public static readonly NodeNumber Witness = new("witness", "1 if this node is a witness", static node => node.Raft.IsWitness ? 1 : 0);
 
+    /// <summary>1 at a leader that may hold the only full copy of new writes, else 0.</summary>
+    public static readonly NodeNumber ReliesOnWitness = new(
+        "relies_on_witness", "1 while this leader counts a witness in place of a server", static node => node.Raft.ReliesOnWitness ? 1 : 0);
+
     /// <summary>Commands that wait.</summary>
     public static readonly NodeNumber PendingWrites = new("pending_writes", "Writes that wait", static node => node.PendingWrites);
 

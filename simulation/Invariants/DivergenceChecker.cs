@@ -52,7 +52,7 @@ internal sealed class DivergenceChecker(int nodeCount)
     /// </summary>
     public void JudgeEnd(SimulatedWorld world)
     {
-        if (HasSpread) return;
+        if (HasSpread || !world.CanCompareDigests) return;
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!world.TakesPart(node) || node.Node is not { } running) continue;

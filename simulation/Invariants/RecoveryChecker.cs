@@ -101,9 +101,9 @@ internal sealed class RecoveryChecker(SafetyChecker checker, int nodeCount)
         // The voters would not have given that up by themselves (Y3).
         Membership? members = checker.MembershipIn(log)?.Membership ?? checker.Formed;
         bool isHeldByVoter = members is null
-            || Enumerable.Range(0, nodeCount).Any(i => IsKeptBy(checker.DiskOf(i), last) && members.IsVoter(new NodeId((uint)i + 1)));
+            || Enumerable.Range(0, nodeCount).Any(i => IsKeptBy(checker.DiskOf(i), last) && IsServer(members, new NodeId((uint)i + 1)));
         if (happened.Stage == RecoveryStage.LossOrdered && !isHeldByVoter)
-            throw new UnrecoverableException($"a majority lost power at once, and an operator has given up what only n{holder + 1} holds, which has no vote");
+            throw new UnrecoverableException($"a majority lost power at once, and an operator has given up what only n{holder + 1} holds, which has no vote or no data");
 
         // What has been committed without this node since the others answered is none of its loss (seed 21854).
         if (happened.Stage == RecoveryStage.LossAccepted && LastLost(position) is var lost && lost > happened.Required)
@@ -120,6 +120,8 @@ internal sealed class RecoveryChecker(SafetyChecker checker, int nodeCount)
                 throw new ViolationException($"REC {node} takes its recovery to be over, and lacks {committed}, which is committed and its disk had");
         }
     }
+
+    private static bool IsServer(Membership members, NodeId node) => members.IsVoter(node) && !members.IsWitness(node);
 
     private static bool IsKeptBy(DurableShadow disk, LogPosition position) => disk.Holds(position) && !disk.HasRegained(position);
 

@@ -18,12 +18,14 @@ public sealed class MachineSimulation
     /// <summary>How long a failure is shrunk: about so many runs are tried. 0 and up; default 2,000.</summary>
     public int ShrinkEffort { get; set; } = 2_000;
 
-    /// <summary>A simulation of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>. A command that throws fails the run.</summary>
+    /// <summary>A simulation of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>.</summary>
     /// <param name="create">Makes an empty state machine.</param>
     /// <param name="workload">Draws a command, from the dice alone.</param>
     /// <param name="model">Makes the judge of one run; null: the nodes are only compared with each other.</param>
+    /// <param name="mayThrow">False: a command that throws fails the run. True: it is a refusal, which the model does not see.</param>
     public static MachineSimulation Of<TState, TCommand, TReply>(
-        Func<JsonStateMachine<TState, TCommand, TReply>> create, Func<Dice, TCommand> workload, Func<Action<Applied<TState, TCommand, TReply>>>? model = null)
+        Func<JsonStateMachine<TState, TCommand, TReply>> create, Func<Dice, TCommand> workload, Func<Action<Applied<TState, TCommand, TReply>>>? model = null,
+        bool mayThrow = false)
     {
         ArgumentNullException.ThrowIfNull(create);
         JsonStateMachine<TState, TCommand, TReply> codec = create();
@@ -33,8 +35,8 @@ public sealed class MachineSimulation
             return applied =>
             {
                 TReply? reply = codec.DecodeReply(applied.Reply, out string? failure);
-                if (failure is not null) throw new InvalidOperationException($"Apply has thrown {failure}");
-                judge?.Invoke(new(applied.Context, codec.Decode(applied.Command), reply!, applied.State.State));
+                if (failure is null) judge?.Invoke(new(applied.Context, codec.Decode(applied.Command), reply!, applied.State.State));
+                else if (!mayThrow) throw new InvalidOperationException($"Apply has thrown {failure}; if it is meant to, say mayThrow: true");
             };
         });
     }

@@ -1,5 +1,4 @@
 using DEngine.Core.Nodes;
-using DEngine.Protocol.Primitives;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 
@@ -27,11 +26,7 @@ internal static class ComparisonJudge
     {
         // A node that is alone has no other to compare with.
         int leader = world.LeaderOr(-1);
-        if (leader < 0 || world.Nodes[leader].Node!.Raft.Peers.IsEmpty) return null;
-
-        // Witnesses have no digests.
-        bool HasDigest(NodeId voter) => world.Nodes[(int)voter.Value - 1] is { LacksData: false } server && world.TakesPart(server);
-        if (world.Nodes.ToArray().Any(node => node.LacksData) && !world.Members.IsQuorum(HasDigest)) return null;
+        if (leader < 0 || world.Nodes[leader].Node!.Raft.Peers.IsEmpty || !world.CanCompareDigests) return null;
         foreach (SimulatedNode node in world.Nodes)
         {
             if (node.LacksData || !world.TakesPart(node) || world.Network.IsCut(leader, node.Position)) continue;

@@ -42,7 +42,8 @@ internal static class Phases
 
         string stuck = Recover(world, plan);
         if (stuck.Length > 0 && world.Divergence.HasSpread) return new Ending(RunVerdict.Unrecoverable, "a wrong state has spread by snapshots");
-        if (stuck.Length > 0 && WitnessJudge.IsOnlyCopyGone(world)) return EndUnrecoverable(world, "the servers that have what a witness has seen are gone");
+        if (stuck.StartsWith("LIVE no progress", StringComparison.Ordinal) && WitnessJudge.IsOnlyCopyGone(world))
+            return EndUnrecoverable(world, "the servers that have what a witness has seen are gone");
         if (stuck.Length > 0 && !world.IsQuorumLeft) return new Ending(RunVerdict.Unrecoverable, "disks were wiped just when their nodes became voters");
         return Ending.StuckIf(stuck);
     }

@@ -23,7 +23,10 @@ internal sealed partial class SimulatedWorld
     public void AcceptLosses()
     {
         bool Counts(Member member) => _nodes[member.Id.Value - 1] is { IsIncomplete: false } node && node.Identity == member.Identity;
-        if (Checker.PossibleMemberships.All(members => Majorities.Agree(members, Counts))) return;
+
+        // So too where a server says that a witness is ahead of it: the one that has the entries may be recovering (seed 36729).
+        bool isWitnessAhead = _nodes.Any(node => node.SaysWitnessIsAhead);
+        if (!isWitnessAhead && Checker.PossibleMemberships.All(members => Majorities.Agree(members, Counts))) return;
         foreach (SimulatedNode node in _nodes)
         {
             if (node.Node is { Raft.IsRecovering: true } && !node.HasLeftLoop) AcceptLoss(node);
@@ -76,6 +79,10 @@ internal sealed partial class SimulatedWorld
 
     /// <summary>Whether a node is one that has to get on with the others: not broken for good, a member, on the directory that the members know.</summary>
     public bool TakesPart(SimulatedNode node) => TakesPart(node, Members);
+
+    /// <summary>Witnesses have no digests: without a quorum of servers no state is confirmed, and no doubt ends (seed 34787).</summary>
+    public bool CanCompareDigests => !_nodes.Any(node => node.LacksData)
+        || Members.IsQuorum(voter => _nodes[(int)voter.Value - 1] is { LacksData: false } server && TakesPart(server));
 
     private bool TakesPart(SimulatedNode node, Membership members) =>
         node.Aftermath == Aftermath.Whole && members.IsMember(node.Id) && IsIntact(node.Id, members);

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Core.StateMachine.Json;
@@ -30,10 +29,13 @@ internal sealed class JsonCapture<TState>(TState state, JsonTypeInfo<TState> jso
     /// <summary>The log is dropped behind a snapshot, so one that does not give the same state back must never be written (U4).</summary>
     private byte[] Serialize()
     {
-        byte[] document = JsonSerializer.SerializeToUtf8Bytes(state, json);
-        byte[] again = JsonSerializer.SerializeToUtf8Bytes(StateShape.Read(document, json, "The snapshot that is due"), json);
-        return document.AsSpan().SequenceEqual(again) ? document : throw new InvalidDataException(
-            $"{typeof(TState).Name} changes when it is written as JSON and read back, so no snapshot was written and the log is kept. Look for a collection with a "
-            + "comparer of its own, or a converter or constructor that changes values.");
+        try
+        {
+            return RoundTrip.Write(state, json, "state");
+        }
+        catch (NotSupportedException unfit)
+        {
+            throw new CaptureFailedException(unfit.Message, unfit);
+        }
     }
 }

@@ -59,7 +59,7 @@ internal static class ConfigurationSchema
             "The address that clients are told; by default its address in initial_cluster."),
         new ConfigurationField<DEngineOptions, IReadOnlyList<ClusterMember>>(FieldPaths.InitialCluster, new MembersType(),
             o => o.Cluster.InitialCluster, (o, v) => o.Cluster.InitialCluster = v,
-            "The members at the first start. Later the log says which nodes vote; the addresses still come from here, and nodes that are not listed cannot connect.") { IsRequired = true },
+            "The members at the first start. Later the log says which nodes are members, and where they are.") { IsRequired = true },
         Path(FieldPaths.DbRootDir, isRequired: true, o => o.Cluster.DbRootDir, (o, v) => o.Cluster.DbRootDir = v ?? "",
             "The directory for log and snapshots, relative to the working directory."),
         Path(FieldPaths.LogDir, isRequired: true, o => o.Cluster.LogDir, (o, v) => o.Cluster.LogDir = v ?? "",

@@ -27,6 +27,9 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             return terminal.Fail(ExitCode.WrongUse, "say where to restore, by --config FILE or by --data-dir DIR, one of the two");
         try
         {
+            if (config is not null && DataDirectory.ClusterOf(config, terminal) is var cluster
+                && cluster.InitialCluster.Any(member => member.Witness && member.Id == cluster.NodeId))
+                return terminal.Fail(ExitCode.WrongUse, $"node {cluster.NodeId} is a witness, and nothing was restored: start it on an empty directory");
             directory ??= DataDirectory.Of(config!, terminal);
             ThrowUnlessEmpty(directory);
             SnapshotContent content = SnapshotContent.Read(file);

@@ -1,3 +1,4 @@
+using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Shrinking.Passes;
@@ -52,7 +53,7 @@ internal sealed class Naming(Attempts attempts)
         var names = new Dictionary<string, string>();
         return Each(candidate, operation => operation with
         {
-            Value = Named(operation.Value),
+            Value = operation.Function == ClientFunction.Add ? operation.Value : Named(operation.Value),
             Expected = operation.Expected is { } expected ? Named(expected) : null,
         });
 

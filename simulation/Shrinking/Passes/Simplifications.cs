@@ -126,7 +126,8 @@ internal static class Simplifications
         if (asks) yield return plain with { Key = operation.Function == ClientFunction.Read ? "x" : "" };
     }
 
-    private static string Named(OperationStep operation) => operation.Value.Length > 0 ? operation.Value : $"c{operation.Client}-{operation.Number}";
+    private static string Named(OperationStep operation) =>
+        operation is { Value.Length: > 0, Function: not ClientFunction.Add } ? operation.Value : $"c{operation.Client}-{operation.Number}";
 
     private static IEnumerable<FrameFate> OfFate(FrameFate fate)
     {

@@ -32,8 +32,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     private const int FirstPageMax = 3;
 
     private SimulatedFrame? _hears;
+    private TimeSpan? _saidWitnessIsAheadAt;
 
-    public bool HasSaidWitnessIsAhead { get; private set; }
+    public bool SaysWitnessIsAhead => _world.Queue.Now - _saidWitnessIsAheadAt < _plan.Node.Raft.ElectionTimeoutMax * 20;
 
     public void OnFrame(int from, SimulatedFrame sent)
     {
@@ -287,7 +288,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case WitnessEvent { Stage: WitnessStage.NotAgreed, Peer: var peer } when !IsWitness:
                 throw new ViolationException($"WIT {peer} sends entries without data to {Id}, which is no witness");
             case WitnessEvent { Stage: WitnessStage.Ahead }:
-                HasSaidWitnessIsAhead = true;
+                _saidWitnessIsAheadAt = _world.Queue.Now;
                 break;
             case RefusedWord refused:
                 _world.OnRefused(this, refused);

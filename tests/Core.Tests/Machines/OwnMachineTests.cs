@@ -43,7 +43,7 @@ public sealed class OwnMachineTests : IStateMachineObserver
         using StateMachineSet set = new(null, new NamedStateMachine("n", notes, this));
         notes.DecodeReply(Apply(set, For("n", "throw")).AsSpan(1), out string? failure);
         Apply(set, For("n", "kept"));
-        Assert.Equal((nameof(InvalidOperationException), "kept"), (failure, notes.State.Single()));
+        Assert.Equal((nameof(TimeoutException), "kept"), (failure, notes.State.Single()));
         Assert.Equal(["failed 1", "kept"], _told);
         Assert.Throws<FileNotFoundException>(() => Apply(set, For("n", "local")));
     }
@@ -68,8 +68,28 @@ public sealed class OwnMachineTests : IStateMachineObserver
         Refused(ImmutableDictionary<string, int>.Empty, "no fixed order");
         Refused(ImmutableList.Create(new Settable()), "state[].Count may change in place");
         Refused(new Hidden(), "state.Count would be missing");
-        var reversed = new Holder<ImmutableSortedSet<int>>(ImmutableSortedSet.Create(Comparer<int>.Create((x, y) => y - x), 1, 2));
-        Assert.Throws<InvalidDataException>(() => Copy(reversed, reversed));
+        Refused(ImmutableSortedSet.Create<string>(StringComparer.OrdinalIgnoreCase), "loses its comparer");
+        Refused(ImmutableSortedDictionary<(int, int), int>.Empty, "keys that JSON cannot write");
+        Refused(ImmutableList.Create<Single>(new Pair(1, 2)), "state[] is a Pair and comes back as a Single");
+    }
+
+    [Fact]
+    public void A_command_that_would_lose_a_value_is_refused_and_usual_ones_are_not()
+    {
+        static byte[] Encode<T>(T command) => new Sink<T>().Encode(command);
+
+        Assert.Contains("command.Count", Assert.Throws<NotSupportedException>(() => Encode(new Hidden(5))).Message, StringComparison.Ordinal);
+        Assert.NotEmpty(Encode((Guid.NewGuid(), DateTimeOffset.Now, DateTime.UtcNow, 1.10m, double.NaN, new Uri("http://a/b"), new byte[] { 1 })));
+        Assert.NotEmpty(Encode<(IReadOnlyList<int?>, Dictionary<string, Single>, HashSet<string>)>(([1, null], new() { ["a"] = new(1) }, ["b"])));
+    }
+
+    [Fact]
+    public void An_older_version_takes_a_new_optional_parameter_until_it_is_used_and_no_new_enum_member()
+    {
+        var newer = new Sink<Optional>();
+        Assert.True(new Sink<Single>().CanApply(newer.Encode(new(1))));
+        Assert.False(new Sink<Single>().CanApply(newer.Encode(new(1, Tries: 0))));
+        Assert.False(new Sink<DayOfWeek>().CanApply(new Sink<ConsoleColor>().Encode(ConsoleColor.Red)));
     }
 
     void IStateMachineObserver.OnEvent(StateMachineEvent emitted) => _told.Add(emitted.Text);
@@ -100,13 +120,23 @@ public sealed class OwnMachineTests : IStateMachineObserver
 
     private sealed record Pair(int First, int Second) : Single(First);
 
+    private sealed record Optional(int First, string? Tag = null, int Tries = 3, TimeSpan Wait = default, DayOfWeek Day = DayOfWeek.Friday);
+
+    private sealed class Sink<T>() : JsonStateMachine<int, T, bool>(0)
+    {
+        protected override (int, bool) Apply(int state, T command, ApplyContext context) => (state, true);
+    }
+
     private sealed class Settable
     {
         public int Count { get; set; }
     }
 
-    private sealed class Hidden
+    private sealed class Hidden()
     {
+        public Hidden(int count)
+            : this() => Count = count;
+
         public int Count { get; }
     }
 
@@ -121,7 +151,7 @@ public sealed class OwnMachineTests : IStateMachineObserver
         {
             context.Emit(command);
             if (command == "local") throw new FileNotFoundException();
-            return command == "throw" ? throw new InvalidOperationException() : (state.Add(command), command);
+            return command == "throw" ? throw new TimeoutException() : (state.Add(command), command);
         }
     }
 }

@@ -67,7 +67,8 @@ public sealed class ReplicatedTests
         Assert.Equal("job 1 is waiting", (await events.SingleAsync()).Text);
         if (!isOfRunningNode) Assert.Equal("", await EmbeddedEngine.SaveDirectoryAsync(old.DirectoryOf(1), backup, services));
 
-        Task<long> RestoreAsync(byte[] bytes, EngineServices? with) => EmbeddedEngine.RestoreSnapshotAsync(new MemoryStream(bytes), next.DirectoryOf(1), with);
+        Task<long> RestoreAsync(byte[] bytes, EngineServices? with) =>
+            EmbeddedEngine.RestoreSnapshotAsync(new MemoryStream(bytes), next.OptionsOf(1).Cluster.DbRootDir, 1, with);
         await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(backup.ToArray()[..^1], services));
         await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(backup.ToArray(), null));
         await RestoreAsync(backup.ToArray(), services);
@@ -76,6 +77,28 @@ public sealed class ReplicatedTests
 
         old.StateMachines.Clear();
         await Assert.ThrowsAsync<InvalidDataException>(() => old.StartNodeAsync(1));
+    }
+
+    [Fact]
+    public async Task A_state_that_cannot_be_a_snapshot_is_kept_in_the_log_and_the_node_goes_on()
+    {
+        await using var cluster = new EngineCluster(1, options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 5);
+        cluster.StateMachines["cut"] = () => new FirstChar();
+        IReplicated<FirstChar> machine = (await cluster.StartNodeAsync(1)).StateMachine<FirstChar>();
+        for (int i = 0; i < 10; i++) await machine.ProposeAsync("😀");
+        await cluster.UntilLoggedAsync("No snapshot was written");
+        await cluster.StopNodeAsync(1);
+        Assert.Equal("😀"[..1], await (await cluster.StartNodeAsync(1)).StateMachine<FirstChar>().ReadAsync(null, local => local.State));
+        Assert.Empty(cluster.Fatal);
+
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using HttpResponseMessage answer = await http.GetAsync(new Uri($"http://{cluster.EndpointOf(1)}/cluster"));
+        Assert.Contains("EmbeddedEngine", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    private sealed class FirstChar() : JsonStateMachine<string, string, bool>("")
+    {
+        protected override (string, bool) Apply(string state, string command, ApplyContext context) => (command[..1], true);
     }
 
     private static ValueTask<int> CountAsync(EmbeddedEngine engine, string name) =>

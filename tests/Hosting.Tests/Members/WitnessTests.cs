@@ -16,7 +16,7 @@ public sealed class WitnessTests
         await WriteAsync(cluster.Any, 3000);
         await cluster.UntilLoggedAsync("the only full copy of new writes");
 
-        Assert.Contains("witness", (await witness.GetReadinessAsync()).Reason, StringComparison.Ordinal);
+        await witness.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
         await Assert.ThrowsAsync<NotReadyException>(async () => await witness.Client.GetAsync("key1", Protocol.Messages.ReadConsistency.Eventual));
         await Assert.ThrowsAsync<InvalidRequestException>(() => witness.TransferLeadershipAsync(3));
         await Assert.ThrowsAsync<InvalidRequestException>(() => witness.ChangeMembersAsync([], [1, 2]));
@@ -38,6 +38,7 @@ public sealed class WitnessTests
         EmbeddedEngine behind = await cluster.StartNodeAsync(2);
         await cluster.UntilLoggedAsync("[Node 2] Node 3, a witness, has seen entries");
         Assert.Contains("only full copy", (await behind.GetReadinessAsync()).Reason, StringComparison.Ordinal);
+        await EngineCluster.UntilAsync(() => cluster.Engines[2]!.Leader is null);
         await cluster.StartNodeAsync(1);
         Assert.Equal("on node 1", (await behind.Client.GetAsync("only"))?.ValueText);
     }
