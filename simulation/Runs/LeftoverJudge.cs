@@ -89,14 +89,16 @@ internal static class LeftoverJudge
         if (node.DiskWorker.DroppedBefore != first) return "";
         var highest = new Dictionary<string, long>();
         string lastMending = "";
-        bool isDamaged = false;
+        int damaged = 0;
         using SimulatedDisk copy = node.Disk.Copy();
         LogInspection log = LogInspection.Read(copy, (in LoggedRecord record) =>
         {
             if (record.IsEntry) highest[record.File] = Math.Max(highest.GetValueOrDefault(record.File), record.Position.Index);
-            bool isMended = isDamaged && record.Recovery == RecoveryReason.None;
+
+            // Each damaged place may have had a recovery of its own (seed 45021).
+            bool isMended = damaged > 0 && record.Recovery == RecoveryReason.None;
             if (record.IsFill || isMended) lastMending = record.File;
-            isDamaged = record.IsLost || (isDamaged && !isMended);
+            damaged += record.IsLost ? 1 : isMended ? -1 : 0;
         });
         if (log.Damage.Length > 0 || log.FirstIndex != first) return "";
         string[] old = [.. log.Segments.SkipLast(1).TakeWhile(segment => highest.GetValueOrDefault(segment) < first)];

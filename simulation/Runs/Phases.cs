@@ -79,6 +79,9 @@ internal static class Phases
             + (BacklogTime(world, plan) * 3);
         bool isDone = world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => AllDone(world));
         if (!isDone && world.LeaderOr(-1) < 0) world.AcceptLosses();
+
+        // No node can lead as things are: there is no backlog to wait for.
+        if (!isDone && WitnessJudge.IsOnlyCopyGone(world) && !world.HasAcceptedLoss) bound = plan.Node.Raft.ElectionTimeoutMax * 60;
         if (!isDone && !world.RunUntil(world.Queue.Now + bound, () => AllDone(world)))
             return $"LIVE no progress within {bound.TotalSeconds:F3} s after healing: {Describe(world)}";
         world.EmptyAbandoned();

@@ -24,6 +24,7 @@ public sealed class PurityTests
         "System.Diagnostics.CodeAnalysis.", "System.Diagnostics.Debugg", "System.Diagnostics.UnreachableException", "System.Diagnostics.StackTraceHiddenAttribute",
         "System.IO.Hashing.", "System.IO.Stream", "System.IO.MemoryStream", "System.IO.TextReader", "System.IO.TextWriter", "System.IO.StringReader", "System.IO.StringWriter",
         "System.IO.IOException", "System.IO.EndOfStreamException", "System.IO.InvalidDataException", "System.IO.FileNotFoundException", "System.IO.SeekOrigin",
+        "System.IO.FileLoadException",
     ];
 
     /// <summary>Members that differ from run to run on types that are otherwise pure.</summary>

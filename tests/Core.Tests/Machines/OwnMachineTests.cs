@@ -108,7 +108,7 @@ public sealed class OwnMachineTests : IStateMachineObserver
         return reply.WrittenSpan.ToArray();
     }
 
-    private void Copy(IStateMachine from, IStateMachine to)
+    private void Copy(StateMachineSet from, StateMachineSet to)
     {
         using IStateCapture capture = from.Capture();
         IStateRestore restore = to.BeginRestore();
