@@ -1,10 +1,12 @@
+using System.Diagnostics;
 using System.Text.Json;
 using DEngine.Server.Tests.CommandLine;
+using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>Real nodes join and leave under a writer.</summary>
-public sealed class GrowthTests
+public sealed class GrowthTests(ITestOutputHelper output)
 {
     [Fact]
     public async Task One_node_grows_to_five_and_leaves_and_no_write_fails_or_is_lost()
@@ -37,12 +39,24 @@ public sealed class GrowthTests
         Assert.Equal("removed", old.Headers.GetValues("DEngine-Standing").Single());
     }
 
-    private static async Task<int> WriteAsync(DEngineClient client, CancellationToken enough)
+    private async Task<int> WriteAsync(DEngineClient client, CancellationToken enough)
     {
         int written = 0;
-        for (; !enough.IsCancellationRequested; written++)
-            await Task.WhenAll(client.PutAsync($"key{written}", $"{written}", CancellationToken.None).AsTask(), Task.Delay(5, CancellationToken.None));
+        List<Task<TimeSpan>> writes = [];
+        for (var clock = Stopwatch.StartNew(); !enough.IsCancellationRequested; await Task.Delay(5, CancellationToken.None))
+        {
+            for (; written < clock.Elapsed.TotalSeconds * 200; written++) writes.Add(PutAsync(client, written));
+        }
+
+        output.WriteLine($"{written} writes, 200 a second; the longest took {(await Task.WhenAll(writes)).Max().TotalMilliseconds:F0} ms");
         return written;
+    }
+
+    private static async Task<TimeSpan> PutAsync(DEngineClient client, int number)
+    {
+        long begun = Stopwatch.GetTimestamp();
+        await client.PutAsync($"key{number}", $"{number}");
+        return Stopwatch.GetElapsedTime(begun);
     }
 
     private static async Task JoinAsync(RealCluster cluster, params int[] nodes)
