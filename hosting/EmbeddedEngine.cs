@@ -44,7 +44,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// further. When the node stops or fails, the last change says that no leader is known; a stop waits for its handlers, 1 s at most, before it hands
     /// leadership over.
     /// </summary>
-    public event Action<LeaderChange>? LeaderChanged;
+    public event EventHandler<LeaderChange>? LeaderChanged;
 
     /// <summary>This node's number.</summary>
     public uint NodeId => _options.Cluster.NodeId;
@@ -148,7 +148,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
         {
             try
             {
-                LeaderChanged?.Invoke(change);
+                LeaderChanged?.Invoke(this, change);
             }
 #pragma warning disable CA1031 // Whatever an application's handler throws is its own affair and must not end the node.
             catch (Exception error)
@@ -167,9 +167,9 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
             NodeId = NodeId,
             Role = raft.Role switch
             {
-                Role.Leader => "leader",
-                Role.Candidate or Role.PreCandidate => "candidate",
-                Role.Follower => raft.IsWitness ? "witness" : "follower",
+                Role.Leader => NodeRole.Leader,
+                Role.Candidate or Role.PreCandidate => NodeRole.Candidate,
+                Role.Follower => raft.IsWitness ? NodeRole.Witness : NodeRole.Follower,
                 _ => throw new InvariantViolationException($"unknown role {raft.Role}"),
             },
             Numbers = [.. NodeNumber.All.ToArray().Select(number => number.Of(node))],
@@ -214,8 +214,8 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
         {
             Id = id.Value,
             Address = member.Address ?? AddressOf(id),
-            Role = id == raft.Leader ? "leader" : !isHeard ? "unknown" : member.IsWitness ? "witness"
-                : member.Role == MembershipRole.Learner ? "learner" : "follower",
+            Role = id == raft.Leader ? NodeRole.Leader : !isHeard ? NodeRole.Unknown : member.IsWitness ? NodeRole.Witness
+                : member.Role == MembershipRole.Learner ? NodeRole.Learner : NodeRole.Follower,
             Status = progress is { IsReplaced: true } ? "replaced" : raft.Membership.IsInitial && !member.IsVoter ? "not_joined" : StatusOf(member),
             MatchIndex = match,
             Lag = raft.IsLeader && match is { } known ? raft.Log.LastIndex - known : null,

@@ -16,8 +16,8 @@ public sealed record EngineStatus
     /// <summary>This node.</summary>
     public required uint NodeId { get; init; }
 
-    /// <summary>"leader", "follower", "candidate" or "witness".</summary>
-    public required string Role { get; init; }
+    /// <summary>Leader, follower, candidate or witness. A learner is a follower here; <see cref="Members"/> tells them apart.</summary>
+    public required NodeRole Role { get; init; }
 
     /// <summary>Its term.</summary>
     public long Term => Numbers[NodeNumber.Term.Position];
@@ -92,8 +92,8 @@ public sealed record EngineMember
     /// <summary>Where it is reached, HOST:PORT.</summary>
     public required string Address { get; init; }
 
-    /// <summary>"leader", "follower", "learner" or "witness"; "unknown" when this node has not heard from it lately.</summary>
-    public required string Role { get; init; }
+    /// <summary>Leader, follower, learner or witness; unknown when this node has not heard from it lately.</summary>
+    public required NodeRole Role { get; init; }
 
     /// <summary>
     /// Of a voter "active". Of a learner "promotable", "read_only", or "no_vote" when it waits for an operator or its replacement is not over. "replaced": it

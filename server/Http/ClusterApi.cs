@@ -6,9 +6,6 @@ namespace DEngine.Server.Http;
 /// <summary>The members, the leader, and what load balancers ask.</summary>
 internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
 {
-    private const string LeaderRole = "leader";
-    private const string FollowerRole = "follower";
-
     public async Task ClusterAsync(HttpContext context)
     {
         _ = new QueryText(context.Request.QueryString.Value);
@@ -103,17 +100,19 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         await WriteRoleAsync(context, await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
-    public Task PrimaryAsync(HttpContext context) => RoleAsync(context, LeaderRole);
+    public Task PrimaryAsync(HttpContext context) => RoleAsync(context, NodeRole.Leader);
 
-    public Task ReplicaAsync(HttpContext context) => RoleAsync(context, FollowerRole);
+    public Task ReplicaAsync(HttpContext context) => RoleAsync(context, NodeRole.Follower);
+
+    private static string NameOf(NodeRole role) => JsonNamingPolicy.SnakeCaseLower.ConvertName(role.ToString());
 
     /// <summary>Ready, and in this role.</summary>
-    private async Task RoleAsync(HttpContext context, string role)
+    private async Task RoleAsync(HttpContext context, NodeRole role)
     {
         EmbeddedEngine engine = node.RequireReady();
         EngineStatus status = await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         if (status.Role != role)
-            throw new ApiException(ApiError.NotReady($"this node is a {status.Role}, not a {role}") with { Leader = LeaderOf(status) });
+            throw new ApiException(ApiError.NotReady($"this node is a {NameOf(status.Role)}, not a {NameOf(role)}") with { Leader = LeaderOf(status) });
         await ThrowUnlessReadyAsync(engine, context).ConfigureAwait(false);
         await WriteRoleAsync(context, status).ConfigureAwait(false);
     }
@@ -145,14 +144,14 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         ApiResponse.WriteAsync(context, status, static (json, status) =>
         {
             json.WriteNumber("node_id"u8, status.NodeId);
-            json.WriteString("role"u8, status.Role);
+            json.WriteString("role"u8, NameOf(status.Role));
             json.WriteNumber("term"u8, status.Term);
         });
 
     private static void Write(Utf8JsonWriter json, EngineStatus status)
     {
         json.WriteNumber("node_id"u8, status.NodeId);
-        json.WriteString("role"u8, status.Role);
+        json.WriteString("role"u8, NameOf(status.Role));
         WriteLeader(json, status);
         foreach ((string name, long number) in status.NamedNumbers) json.WriteNumber(name, number);
         json.WriteString("digest"u8, Hex(status.Digest));
@@ -165,7 +164,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             json.WriteStartObject();
             json.WriteNumber("id"u8, member.Id);
             json.WriteString("address"u8, member.Address);
-            json.WriteString("role"u8, member.Role);
+            json.WriteString("role"u8, NameOf(member.Role));
             json.WriteString("status"u8, member.Status);
             WriteNumberOrNull(json, "match_index"u8, member.MatchIndex);
             WriteNumberOrNull(json, "lag"u8, member.Lag);
@@ -203,7 +202,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     {
         EmbeddedEngine engine = node.Require();
         EngineStatus status = await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
-        if (status.Role == LeaderRole)
+        if (status.Role == NodeRole.Leader)
             return engine;
         throw new ApiException(LeaderOf(status) is { } leader
             ? ApiError.Conflict($"only the leader can {what}, and this node is not it; ask the leader", leader)

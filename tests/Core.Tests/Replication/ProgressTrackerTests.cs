@@ -15,6 +15,19 @@ public sealed class ProgressTrackerTests
     public ProgressTrackerTests() => Update(new Membership(Self, Second, Third));
 
     [Fact]
+    public void A_leader_that_is_elected_again_forgets_what_its_peers_held()
+    {
+        var progress = new PeerProgress(new NodeId(2), new RaftOptions());
+        progress.Reset(next: 6, TimeSpan.Zero);
+        progress.OnAccepted(match: 5, firstIndex: 1);
+        Assert.Equal(5, progress.CountedMatch);
+
+        progress.Reset(next: 8, TimeSpan.FromSeconds(1));
+
+        Assert.Equal((0, 8), (progress.CountedMatch, progress.Next));
+    }
+
+    [Fact]
     public void The_peers_are_the_other_members_and_none_is_known_to_hold_anything()
     {
         Assert.Equal([Second, Third], Ids());

@@ -35,7 +35,7 @@ public sealed class LeadershipTests
         EmbeddedEngine leader = await cluster.LeaderAsync();
         EmbeddedEngine[] others = [.. cluster.Running.Where(engine => engine != leader)];
         var seen = new ConcurrentQueue<(LeaderInfo? Leader, bool IsLeader, bool IsAnother)>();
-        leader.LeaderChanged += change => seen.Enqueue((change.Leader, leader.IsLeader, others.Any(engine => engine.IsLeader)));
+        leader.LeaderChanged += (_, change) => seen.Enqueue((change.Leader, leader.IsLeader, others.Any(engine => engine.IsLeader)));
         await cluster.StopNodeAsync((int)leader.NodeId);
         Assert.Equal((null, false, false), seen.Last());
         Assert.False(leader.IsLeader || leader.Metrics.IsLeader);
@@ -51,7 +51,7 @@ public sealed class LeadershipTests
         int gone = (int)cluster.Running.First(engine => engine != leader).NodeId;
         await cluster.StopNodeAsync(gone);
         using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        while ((await leader.GetStatusAsync()).Members[gone - 1].Role != "unknown") await Task.Delay(10, patience.Token);
+        while ((await leader.GetStatusAsync()).Members[gone - 1].Role != NodeRole.Unknown) await Task.Delay(10, patience.Token);
         await cluster.StopNodeAsync((int)leader.NodeId);
         Assert.True(cluster.Any.IsLeader);
     }
@@ -64,7 +64,7 @@ public sealed class LeadershipTests
         EmbeddedEngine target = cluster.Running.First(engine => engine != leader);
         var seen = new ConcurrentQueue<LeaderChange>();
         EmbeddedEngine watched = cluster.Running.First(engine => engine != leader && engine != target);
-        watched.LeaderChanged += seen.Enqueue;
+        watched.LeaderChanged += (_, change) => seen.Enqueue(change);
         using var patience = new CancellationTokenSource(EngineCluster.Patience);
         Task<LeaderInfo> told = FirstOfAsync(watched, change => change.Leader?.NodeId == target.NodeId, patience.Token);
 
@@ -95,11 +95,11 @@ public sealed class LeadershipTests
             member = status.Members[away - 1];
             await Task.Delay(10, patience.Token);
         }
-        while (member.Role != "unknown");
+        while (member.Role != NodeRole.Unknown);
         Assert.True(member.Lag > 0);
 
         await cluster.StartNodeAsync(away);
-        while ((await leader.GetStatusAsync()).Members[away - 1] is not { Role: "follower", Lag: 0 }) await Task.Delay(10, patience.Token);
+        while ((await leader.GetStatusAsync()).Members[away - 1] is not { Role: NodeRole.Follower, Lag: 0 }) await Task.Delay(10, patience.Token);
     }
 
     [Fact]

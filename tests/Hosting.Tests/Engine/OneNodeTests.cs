@@ -71,9 +71,9 @@ public sealed class OneNodeTests
         await cluster.Any.Client.GetAsync("a", ReadConsistency.Eventual);
         await cluster.Any.Client.GetAsync("a", ReadConsistency.Linearizable);
         EngineStatus status = await cluster.Any.GetStatusAsync();
-        Assert.Equal((1u, "leader", 1L, 1u), (status.NodeId, status.Role, status.Term, status.LeaderId));
+        Assert.Equal((1u, NodeRole.Leader, 1L, 1u), (status.NodeId, status.Role, status.Term, status.LeaderId));
         Assert.True(status.AppliedIndex <= status.CommitIndex && status.CommitIndex <= status.LastIndex);
-        Assert.Equal(("leader", "active", 0L), (status.Members.Single().Role, status.Members[0].Status, status.Members[0].Lag));
+        Assert.Equal((NodeRole.Leader, "active", 0L), (status.Members.Single().Role, status.Members[0].Status, status.Members[0].Lag));
 
         EngineMetrics metrics = cluster.Any.Metrics;
         Assert.True(metrics.IsLeader);

@@ -43,7 +43,7 @@ public sealed class UnforeseenTests
         await using var cluster = new EngineCluster(1);
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(cluster.OptionsOf(1));
         var disposed = new TaskCompletionSource();
-        engine.LeaderChanged += _ =>
+        engine.LeaderChanged += (_, _) =>
         {
             engine.Dispose();
             disposed.TrySetResult();
