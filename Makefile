@@ -13,6 +13,7 @@ MODES ?= disk-wal,mem-wal,disk-faster,mem-faster
 HISTORY ?= artifacts/rounds.jsonl
 PACKAGES ?= artifacts/packages
 PROFILE_SECONDS ?= 10
+MINUTES ?= 30
 
 # Everything that an executable is made of; a change of any of it builds anew.
 SOURCES := $(shell find protocol core storage client runtime network hosting server simulation \
@@ -23,7 +24,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test tidy api format bench bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds clean help
+.PHONY: build packages test tidy api format bench bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
@@ -81,6 +82,12 @@ rounds: ## real nodes are killed and stopped under load, judged; ROUNDS=20 OPERA
 	@DENGINE_ROUNDS=$(ROUNDS) DENGINE_KILL_ALL=$(KILL_ALL) DENGINE_VICTIMS=$(VICTIMS) DENGINE_SEED=$(SEED) DENGINE_HISTORY=$(HISTORY) \
 		DENGINE_OPERATIONS=$(OPERATIONS) DENGINE_FAULTS=$(FAULTS) DENGINE_MODES=$(MODES) \
 		dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false
+
+limits: ## floods of connections and bytes against real nodes, at full size, with what they cost; ten minutes
+	@DENGINE_FULL_SIZE=1 dotnet test tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false --filter Tests.Limits --logger "console;verbosity=detailed"
+
+soak: ## 1,000 operations a second and a kill -9 each minute: nothing lost or stale, nothing grows; MINUTES=30
+	@dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false -- soak $(MINUTES)
 
 bench: build ## load on three servers and on three embedded engines; then puts by persistence strategy; five minutes
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- cluster dist/dengine

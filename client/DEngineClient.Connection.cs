@@ -5,6 +5,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Bodies;
+using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine;
 
@@ -14,6 +15,9 @@ public sealed partial class DEngineClient
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly Dictionary<long, Wire> _wires = [];
+
+    /// <summary>What came of the last connection to each address, for people.</summary>
+    private readonly Dictionary<string, string> _lastWords = [];
 
     private Task[] OpenWires()
     {
@@ -26,9 +30,9 @@ public sealed partial class DEngineClient
         {
             if (_work.CurrentCount == 0) _work.Release();
         }
-        catch (SemaphoreFullException)
+        catch (Exception error) when (error is SemaphoreFullException or ObjectDisposedException)
         {
-            // Awake already.
+            // Awake already, or over.
         }
     }
 
@@ -84,15 +88,18 @@ public sealed partial class DEngineClient
                 lock (_gate)
                 {
                     wire.Connection = connection;
-                    _router.OnConnected(wire.Id, connection.Node, _clock.Now);
+                    _lastWords[endpoint.Address] = $"node {connection.Node.Value} took the connection";
+                    _router.OnConnected(wire.Id, connection.Node, _clock.Now, FrameFormat.PayloadBytesMax(connection.FrameBytesMax));
                 }
 
                 await wire.Closed.ConfigureAwait(false);
+                if (_isDisposed) await connection.FinishAsync().ConfigureAwait(false);
             }
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
             // There is no answer, or what answers is no node or does not want this client: as good as closed.
+            lock (_gate) _lastWords[endpoint.Address] = TcpSockets.ReasonOf(error);
         }
 
         lock (_gate)
@@ -202,6 +209,9 @@ public sealed partial class DEngineClient
                 ReadStatus.Overloaded => new OverloadedException("Too many reads are waiting, on the node or in this client."),
                 ReadStatus.Stopping => client._isDisposed ? Disposed() : client.NoLeader(),
                 ReadStatus.NoLeader => client.NoLeader(),
+                ReadStatus.TooLarge => new InvalidRequestException("The key or its value is beyond the limits of the node (raft.limits).", ErrorCodes.TooLarge),
+                ReadStatus.Unreadable => new NotReadyException("The node cannot read this value from its disk; its log says why. Ask another node."),
+                ReadStatus.NoStore => new InvalidRequestException("The node has no key-value store: storage.state_machine is \"none\"."),
                 _ => new InvariantViolationException($"unknown end of a read {status}"),
             });
         }

@@ -29,25 +29,30 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
     private readonly Task _ticking;
     private ulong _nextId;
     private bool _isDisposed;
+    private Task? _closing;
     private Exception? _failure;
 
     /// <summary>Starts connecting at once; requests wait for it.</summary>
-    /// <exception cref="ArgumentException">An endpoint is no HOST:PORT, or there is none.</exception>
+    /// <exception cref="ArgumentException">An endpoint is no HOST:PORT, there is none, or an option is out of its range.</exception>
     public DEngineClient(DEngineClientOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        _options = options;
+        ArgumentOutOfRangeException.ThrowIfLessThan(options.RequestsMax, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(options.KeyBytesMax, 1);
+        ArgumentOutOfRangeException.ThrowIfNegative(options.ValueBytesMax);
+        _options = options with { RequestTimeout = Timeouts.Finite(options.RequestTimeout) };
         _endpoints = new EndpointList<MemberEndpoint>(
             [.. options.Endpoints.Select(given => new MemberEndpoint(default, Parse(given).ToString()))], static (one, other) => one.Address == other.Address);
         if (_endpoints.Count == 0) throw new ArgumentException("At least one endpoint is needed.", nameof(options));
         _requests = new KeyValueRequests(options.KeyBytesMax, options.ValueBytesMax);
-        int largest = options.KeyBytesMax + (2 * options.ValueBytesMax) + (2 * FrameFormat.MessageOverheadBytesMax);
-        _transport = new ConnectionOptions { ClientFrameBytesMax = Math.Max(FrameFormat.ClientFrameBytesMax, largest) };
+
+        // As long as any node sends: what a cluster holds can be read, whatever this client may write.
+        _transport = new ConnectionOptions { ClientFrameBytesMax = FrameFormat.PeerFrameBytesMax };
         var router = new ClientRouterOptions
         {
-            Session = new SessionClientOptions { OperationsMax = options.RequestsMax, WindowMax = 1024 },
+            Session = new SessionClientOptions { OperationsMax = options.RequestsMax, OperationBytesMax = 256 << 20, WindowMax = 1024 },
             ReadsMax = options.RequestsMax,
-            SilenceTimeout = options.SilenceTimeout,
+            SilenceTimeout = Timeouts.Finite(options.SilenceTimeout),
         };
         var random = new DeterministicRandom(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
         _router = new ClientRouter(_endpoints.Count, router, new RouterPort(this), random);
@@ -114,16 +119,21 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
         return await ReadAsync(read, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Closes the connection; what waits ends as it stands.</summary>
+    /// <summary>Closes the session and the connection; what waits ends as it stands. Later calls wait for the first.</summary>
     public async ValueTask DisposeAsync()
     {
         lock (_gate)
         {
-            if (_isDisposed) return;
             _isDisposed = true;
             _router.Stop(_clock.Now);
+            _closing ??= Task.Run(CloseAsync);
         }
 
+        await _closing.ConfigureAwait(false);
+    }
+
+    private async Task CloseAsync()
+    {
         await _disposing.CancelAsync().ConfigureAwait(false);
         await _ticking.ConfigureAwait(false);
         await Task.WhenAll(OpenWires()).ConfigureAwait(false);
@@ -139,10 +149,11 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
     {
         cancellationToken.ThrowIfCancellationRequested();
         var result = new TaskCompletionSource<WriteResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+        ulong id;
         lock (_gate)
         {
             ThrowIfOver();
-            ulong id = ++_nextId;
+            id = ++_nextId;
             TimeSpan now = _clock.Now;
             _writes.Add(id, result);
             _router.Submit(id, command, now + _options.RequestTimeout, now);
@@ -156,7 +167,15 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
         }
         catch (OperationCanceledException error)
         {
-            throw new UnknownOutcomeException("The caller stopped waiting: the write may have happened, or may still.", error);
+            lock (_gate)
+            {
+                if (_writes.ContainsKey(id)) _router.Cancel(id);
+            }
+
+            written = await result.Task.ConfigureAwait(false);
+            if (written.Outcome == OperationOutcome.NoLeader) throw;
+            if (written.Outcome == OperationOutcome.Unknown)
+                throw new UnknownOutcomeException("The caller stopped waiting: the write may have happened, or may still.", error);
         }
 
         return written.Outcome switch
@@ -167,7 +186,8 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
             OperationOutcome.NoLeader => throw (_isDisposed ? Disposed() : NoLeader()),
             OperationOutcome.Overloaded => throw new OverloadedException("Too many writes are waiting in the cluster, or in this client."),
             OperationOutcome.StorageFull => throw new StorageFullException(StorageFullException.WhatToDo),
-            OperationOutcome.Unknown => throw new UnknownOutcomeException("No answer came in time: the write may have happened, or may still."),
+            OperationOutcome.Unknown => throw new UnknownOutcomeException(
+                $"{(_isDisposed ? "The client has been disposed of" : "No answer came")}: the write may have happened, or may still."),
             _ => throw new InvariantViolationException($"unknown outcome {written.Outcome}"),
         };
     }
@@ -211,8 +231,15 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
 
     private static NotReadyException Disposed() => new("The client has been disposed of.");
 
-    private NoLeaderException NoLeader() =>
-        new($"No node that finds a leader was found within {_options.RequestTimeout.TotalSeconds:0.#} s among {string.Join(", ", _options.Endpoints)}.");
+    private NoLeaderException NoLeader()
+    {
+        lock (_gate)
+        {
+            IEnumerable<string> endpoints = Enumerable.Range(0, _endpoints.Count).Select(place => _endpoints[place].Address)
+                .Select(address => $"{address}: {_lastWords.GetValueOrDefault(address, "no answer")}");
+            return new($"No leader was found within {_options.RequestTimeout.TotalSeconds:0.#} s, and nothing was done. {string.Join("; ", endpoints)}.");
+        }
+    }
 
     /// <summary>What a read asks for.</summary>
     private sealed class RemoteRead

@@ -17,7 +17,7 @@ public sealed record DEngineClientOptions
     /// <summary>The cluster that is meant; null for whichever is found.</summary>
     public string? ClusterId { get; init; }
 
-    /// <summary>How long a request may take before it is given up. Above 0; default 5 s.</summary>
+    /// <summary>How long a request may take before it is given up. Above 0, or infinite; default 5 s.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>For reads that name none. Default: linearizable.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using DEngine.Protocol.Messages;
 
@@ -56,9 +57,9 @@ public static class KeyValueClientExtensions
         return Bytes(text);
     }
 
-    private static ReadOnlyMemory<byte> Bytes(string text)
+    private static ReadOnlyMemory<byte> Bytes(string text, [CallerArgumentExpression(nameof(text))] string name = "")
     {
-        ArgumentNullException.ThrowIfNull(text);
+        ArgumentNullException.ThrowIfNull(text, name);
         return Encoding.UTF8.GetBytes(text);
     }
 }

@@ -53,8 +53,9 @@ internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax)
     public bool MayPropose(EntryKind kind, ReadOnlySpan<byte> payload)
     {
         if (kind == EntryKind.RegisterSession) return payload.IsEmpty;
-        return SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)
-            && KeyValueCommand.TryRead(envelope.Command, out KeyValueCommand command)
+        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return false;
+        if (envelope.Closes) return true;
+        return KeyValueCommand.TryRead(envelope.Command, out KeyValueCommand command)
             && command.Key.Length <= keyBytesMax && command.Value.Length <= valueBytesMax && command.Expected.Length <= valueBytesMax;
     }
 

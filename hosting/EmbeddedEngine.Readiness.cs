@@ -7,11 +7,13 @@ public sealed partial class EmbeddedEngine
     /// <summary>Probes give up after a second, as a rule.</summary>
     private static readonly TimeSpan ProbePatience = TimeSpan.FromMilliseconds(800);
 
+    private static readonly TimeSpan CatchUpPatience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReadinessPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// Whether this node serves: its directory counts, it lacks nothing, a leader is known, and what was committed when this was called is applied here within
-    /// 0.8 s. Health checks, <c>/readyz</c> and <see cref="WaitReadyAsync"/> all ask this. A witness has nothing to apply: it is ready while it can vote.
+    /// Whether this node serves: its directory counts, it lacks nothing, its disk has room, it reaches a leader, and what was committed when this was
+    /// called is applied here within 0.8 s. Health checks, <c>/readyz</c> and <see cref="WaitReadyAsync"/> all ask this.
+    /// A witness has nothing to apply: it is ready while it can vote.
     /// </summary>
     public Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken = default) => JudgeReadinessAsync(ProbePatience, cancellationToken);
 
@@ -28,7 +30,7 @@ public sealed partial class EmbeddedEngine
         {
             while (true)
             {
-                Readiness readiness = await JudgeReadinessAsync(_services.RequestTimeout, cancellationToken).ConfigureAwait(false);
+                Readiness readiness = await JudgeReadinessAsync(CatchUpPatience, cancellationToken).ConfigureAwait(false);
                 if (readiness.IsReady) return readiness.Leader;
                 if (IsStopping) throw new NotReadyException(NodeCondition.Stopped);
                 reason = readiness.Reason;

@@ -12,6 +12,11 @@ namespace DEngine;
 
 public sealed partial class EmbeddedEngine
 {
+    /// <summary>Each holds on to every value that is overwritten while it lasts (S3).</summary>
+    private const int BackupsMax = 2;
+
+    private int _backups;
+
     /// <summary>
     /// Writes everything replicated, sessions included, as of one entry: a backup. It has every write that was acknowledged, at any node, before this was
     /// called, unless less is asked for. The node goes on meanwhile. The format is that of docs/snapshot-format.md; <c>dengine snapshot restore</c> reads it.
@@ -23,10 +28,25 @@ public sealed partial class EmbeddedEngine
     /// <returns>Index of the last entry whose effect is in it.</returns>
     /// <exception cref="NoLeaderException">No leader could confirm what is up to date.</exception>
     /// <exception cref="NotReadyException">The node is stopping or has stopped, its state is in doubt, or it has applied nothing.</exception>
+    /// <exception cref="OverloadedException">Two backups are being written already.</exception>
     public async Task<long> WriteSnapshotAsync(
         Stream destination, ReadConsistency consistency = ReadConsistency.Linearizable, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(destination);
+        try
+        {
+            if (Interlocked.Increment(ref _backups) > BackupsMax)
+                throw new OverloadedException($"This node is writing {BackupsMax} backups already. Ask again later, or another node.");
+            return await WriteCaptureAsync(destination, consistency, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _backups);
+        }
+    }
+
+    private async Task<long> WriteCaptureAsync(Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
+    {
         await _client.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
         using SnapshotCapture capture = await AskLoopAsync(static loop => loop.CallAsync(static (node, _) => node.Capture()), cancellationToken)
             .ConfigureAwait(false);

@@ -12,6 +12,7 @@ using DEngine.Core.Scrub;
 using DEngine.Engine;
 using DEngine.Network;
 using DEngine.Network.Clients;
+using DEngine.Network.Limits;
 using DEngine.Network.Peers;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
@@ -49,7 +50,7 @@ public sealed partial class EmbeddedEngine
         _loop = new NodeLoop(start, ports, EngineSettings.ToLoop(options) with { HandOverTimeout = services.HandOverTimeout }, RandomSeed());
 
         var requests = new KeyValueRequests(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes);
-        _condition = new NodeCondition(NodeId, _loop.Counters, Metrics, () => Leader, RefusalByPeer, () => _observer.MissingMembers);
+        _condition = new NodeCondition(NodeId, _loop.Counters, Metrics, () => Leader, RefusalByPeer, () => _observer.MissingMembers, _network.IsConnected);
         _client = new EngineClient(_loop, storage.Reader, requests, _clock, services.RequestTimeout, ConsistencyOf, () => Leader, _condition, Metrics)
         {
             HasStore = options.Storage.StateMachine != StateMachineKind.None,
@@ -57,14 +58,21 @@ public sealed partial class EmbeddedEngine
         _port = new TcpPort(listener, new TcpPortServices
         {
             Identity = identity with { ConnectedAs = _network.ConnectedAs },
-            Clients = new ClientServices(_loop, storage.Reader, requests.MayPropose, asked => ConsistencyOf(asked)) { Members = _board.ForClients },
+            Clients = new ClientServices(_loop, storage.Reader, requests.MayPropose, asked => ConsistencyOf(asked))
+            {
+                Members = _board.ForClients,
+                HasStore = _client.HasStore,
+                KeyBytesMax = options.Limits.MaxKeyBytes,
+                OnUnreadable = observer.OnUnreadable,
+            },
+            IsMember = (peer, directory) => _loop.Counters.Members.Find(peer) is { Identity: var known } && (known.IsNone || known == directory),
             Observer = observer,
             OnFatal = OnFatal,
             OnPeerSeen = _network.OnPeerSeen,
             HttpConnections = services.HttpConnections,
         }, transport);
         SetDirectory(_loop.Directory);
-        Metrics.Attach(_loop, () => _network.DroppedFrames, () => _port.Connections);
+        Metrics.Attach(_loop, () => _network.DroppedFrames, _port, transport.ConnectionsMax);
     }
 
     /// <summary>Starts a node as a file, overridden by environment variables (DENGINE__CLUSTER__NODE_ID=2), says.</summary>
@@ -95,8 +103,11 @@ public sealed partial class EmbeddedEngine
         ArgumentNullException.ThrowIfNull(configuration);
         if (configuration.Options is not { } options) throw new ConfigurationException(configuration.Mistakes);
         services ??= new EngineServices();
+        services = services with { RequestTimeout = Timeouts.Finite(services.RequestTimeout) };
+        if (DescriptorLimit.Read() is < DescriptorLimit.Least and var files)
+            throw new ConfigurationException([new ConfigurationMistake("start", null, "ulimit -n", $"{files} open files", $"{DescriptorLimit.Least} or more")]);
         cancellationToken.ThrowIfCancellationRequested();
-        Socket listener = await ListenAsync(options, cancellationToken).ConfigureAwait(false);
+        Socket listener = await ListenAsync(options, monitoringPort: null, cancellationToken).ConfigureAwait(false);
         EngineStorage? storage = null;
         EmbeddedEngine engine;
         try
@@ -121,7 +132,7 @@ public sealed partial class EmbeddedEngine
 
     internal static ConfigurationResult Load(string configPath) => ConfigurationLoader.Load(configPath, EnvironmentVariables(), []);
 
-    private static async Task<Socket> ListenAsync(DEngineOptions options, CancellationToken cancellationToken)
+    internal static async Task<Socket> ListenAsync(DEngineOptions options, int? monitoringPort, CancellationToken cancellationToken)
     {
         string text = options.Cluster.ListenAddress;
         bool isAddress = NodeAddress.TryParse(text, out NodeAddress address);
@@ -130,20 +141,21 @@ public sealed partial class EmbeddedEngine
         {
             if (!IPAddress.TryParse(address.Host, out IPAddress? ip))
                 ip = (await Dns.GetHostAddressesAsync(address.Host, cancellationToken).ConfigureAwait(false))[0];
-            return TcpPort.Listen(new IPEndPoint(ip, address.Port));
+            return TcpPort.Listen(new IPEndPoint(ip, monitoringPort ?? address.Port));
         }
         catch (SocketException error)
         {
             string found = error.SocketErrorCode switch
             {
-                SocketError.AddressAlreadyInUse => "a port that another process listens on",
+                SocketError.AddressAlreadyInUse => "a port that another process listens on (does this node run already?)",
                 SocketError.AddressNotAvailable => "an address that is not this machine's",
                 SocketError.AccessDenied => "a port that this process may not use",
                 _ => error.Message,
             };
-            throw new ConfigurationException(
-                [new ConfigurationMistake("start", null, "cluster.listen_address", $"\"{text}\", {found}", "an address and port that this process can listen on")],
-                error);
+            ConfigurationMistake mistake = monitoringPort is { } port
+                ? new("start", null, "monitoring.prometheus_port", $"{port}, {found}", "a port that this process can listen on")
+                : new("start", null, "cluster.listen_address", $"\"{text}\", {found}", "an address and port that this process can listen on");
+            throw new ConfigurationException([mistake], error);
         }
     }
 
@@ -165,6 +177,7 @@ public sealed partial class EmbeddedEngine
     {
         EngineLog.Starting(_log, NodeId, _options.Cluster.ClusterId ?? EngineSettings.DefaultClusterId, _options.Cluster.ListenAddress, _storage.Description);
         foreach (string notice in notices) EngineLog.Notice(_log, NodeId, notice);
+        if (Metrics.ClientConnectionsMax < _options.Limits.MaxConnections) EngineLog.FewerConnections(_log, NodeId, Metrics.ClientConnectionsMax);
         NodeRecovery recovery = _storage.Recovery;
         LogPosition last = recovery.Log.Last;
         if (recovery.Storage.Repairs > 0) EngineLog.Repaired(_log, NodeId, recovery.Storage.Repairs);

@@ -203,11 +203,9 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
             }
         }
 
-        bool isHeard = isSelf
-            || (progress is not null
-                ? now - progress.LastContact < TimeSpan.FromMilliseconds(_options.Election.ElectionTimeoutMaxMs)
-                : _network.IsConnected(id));
-        bool hasDigest = node.TryGetReportedDigest(id, out long digestIndex, out ulong digest) || isSelf;
+        bool isSilent = now - progress?.LastContact >= TimeSpan.FromMilliseconds(_options.Election.ElectionTimeoutMaxMs) || raft.IsSilent(id, now);
+        bool isHeard = isSelf || (_network.IsConnected(id) && !isSilent);
+        bool hasDigest = (node.TryGetReportedDigest(id, out long digestIndex, out ulong digest) && progress is not { IsReplaced: true }) || isSelf;
         if (isSelf) (digestIndex, digest) = (node.AppliedIndex, node.Digest);
         long? match = isSelf ? raft.DurableIndex : progress?.Match;
         return new EngineMember
@@ -215,8 +213,22 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
             Id = id.Value,
             Address = member.Address ?? AddressOf(id),
             Role = id == raft.Leader ? NodeRole.Leader : !isHeard ? NodeRole.Unknown : member.IsWitness ? NodeRole.Witness
+                : isSelf && raft.Role != Role.Follower ? NodeRole.Candidate
                 : member.Role == MembershipRole.Learner ? NodeRole.Learner : NodeRole.Follower,
             Status = progress is { IsReplaced: true } ? "replaced" : raft.Membership.IsInitial && !member.IsVoter ? "not_joined" : StatusOf(member),
+            IsVoter = member.IsVoter,
+            Problem = progress switch
+            {
+                { IsReplaced: true } => "replaced",
+                _ when !isHeard => EngineMember.Unreachable,
+                { IsAbandoned: true } => "abandoned",
+                { Recovery: not null } => "recovering",
+                { State: ReplicationState.Snapshot } => "needs_snapshot",
+                _ when raft.CommitIndex - progress?.Match > _options.Promotion.LearnerCatchupThreshold => "lagging",
+                _ => isSelf && node.IsStorageFull ? "storage_full" : null,
+            },
+            LastHeard = now - progress?.HeardAt,
+            RoundTrip = isHeard ? progress?.RoundTrip : null,
             MatchIndex = match,
             Lag = raft.IsLeader && match is { } known ? raft.Log.LastIndex - known : null,
             Digest = hasDigest ? digest : null,

@@ -1,10 +1,12 @@
 using System.Diagnostics.Metrics;
+using DEngine.Core.Identity;
 using DEngine.Core.Output;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
 using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
+using DEngine.Network;
 using DEngine.Protocol.Messages;
 using DEngine.Runtime.EventLoop;
 
@@ -27,7 +29,9 @@ public sealed class EngineMetrics : IDisposable
     private long _stateDifferences;
     private NodeLoop? _loop;
     private Func<long>? _droppedFrames;
-    private Func<int>? _connections;
+    private TcpPort? _port;
+    private long _leaderChanges;
+    private long _ledTerm;
     private int _recovery;
     private bool _isMajorityLost;
     private long _lossesAccepted;
@@ -65,6 +69,13 @@ public sealed class EngineMetrics : IDisposable
         _ = _meter.CreateObservableGauge("dengine_loop_inbox_length", () => Inbox.Length, null, "Arrivals that wait for the loop");
         _ = _meter.CreateObservableCounter("dengine_loop_batches_total", () => Inbox.Batches, null, "Batches of arrivals that the loop has taken");
         _ = _meter.CreateObservableCounter("dengine_loop_lag_seconds_total", () => Inbox.Lag.TotalSeconds, "s", "Time in which an arrival waited for the loop");
+        _ = _meter.CreateObservableGauge("dengine_client_connections", () => ClientConnections, null, "Connections of clients, HTTP included");
+        _ = _meter.CreateObservableGauge("dengine_client_connections_max", () => ClientConnectionsMax, null, "How many of them there may be");
+        _ = _meter.CreateObservableCounter("dengine_connections_beyond_limit_total", () => _port?.BeyondLimit ?? 0, null, "Connections that found the clients' places taken");
+        _ = _meter.CreateObservableCounter("dengine_refused_writes_total", () => _loop?.Counters.RefusedWrites ?? 0, null, "Attempts at writes that were neither proposed nor forwarded");
+        _ = _meter.CreateObservableGauge("dengine_has_leader", () => _loop?.Counters.Leader.IsNone == false ? 1 : 0, null, "1 while this node knows a leader");
+        _ = _meter.CreateObservableCounter("dengine_leader_changes_total", () => Interlocked.Read(ref _leaderChanges), null, "Terms in which this node has known a leader");
+        _ = _meter.CreateObservableGauge("dengine_is_member", () => _loop?.Counters.Standing == DirectoryStanding.Member ? 1 : 0, null, "0 when this node was removed, or its data directory does not count");
         _syncDurations = _meter.CreateHistogram<double>("dengine_disk_sync_seconds", "s", "Duration of a group commit: write and sync");
     }
 
@@ -122,7 +133,13 @@ public sealed class EngineMetrics : IDisposable
     public long Proposals => _loop?.Counters.Proposals ?? 0;
 
     /// <summary>Accepted connections of peers and native clients.</summary>
-    public int Connections => _connections?.Invoke() ?? 0;
+    public int Connections => _port?.Connections ?? 0;
+
+    /// <summary>Connections of clients, HTTP included.</summary>
+    public int ClientConnections => _port?.ClientConnections ?? 0;
+
+    /// <summary>How many there may be, by the configuration and by the system's limit on open files.</summary>
+    public int ClientConnectionsMax { get; private set; }
 
     /// <summary>Frames to peers that were dropped because too many were waiting, since the start.</summary>
     public long DroppedFrames => _droppedFrames?.Invoke() ?? 0;
@@ -171,10 +188,11 @@ public sealed class EngineMetrics : IDisposable
 
     private InboxLoad Inbox => _loop?.InboxLoad ?? default;
 
-    internal void Attach(NodeLoop loop, Func<long> droppedFrames, Func<int> connections)
+    internal void Attach(NodeLoop loop, Func<long> droppedFrames, TcpPort port, int connectionsMax)
     {
         _droppedFrames = droppedFrames;
-        _connections = connections;
+        _port = port;
+        ClientConnectionsMax = connectionsMax;
         Volatile.Write(ref _loop, loop);
     }
 
@@ -194,6 +212,10 @@ public sealed class EngineMetrics : IDisposable
                 Volatile.Write(ref _isMajorityLost, stage is RecoveryStage.MajorityLost or RecoveryStage.HeldByLearner);
                 Volatile.Write(ref _recovery, stage is RecoveryStage.Ended or RecoveryStage.Filled ? 0 : 1);
                 if (stage is RecoveryStage.LossAccepted or RecoveryStage.LossOrdered) Interlocked.Increment(ref _lossesAccepted);
+                break;
+            case RoleChange { Leader.IsNone: false, Term: var term } when term != _ledTerm:
+                _ledTerm = term;
+                Interlocked.Increment(ref _leaderChanges);
                 break;
             case StateDiffers:
                 Interlocked.Increment(ref _stateDifferences);

@@ -37,6 +37,6 @@ public sealed record EngineServices
     /// </summary>
     internal TimeSpan HandOverTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a request may take before it is given up. Above 0; default 5 s.</summary>
+    /// <summary>How long a request may take before it is given up. Above 0, or infinite; default 5 s.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 }

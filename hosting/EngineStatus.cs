@@ -86,6 +86,8 @@ public sealed record EngineStatus
 /// <summary>A member of the cluster as one node sees it.</summary>
 public sealed record EngineMember
 {
+    internal const string Unreachable = "unreachable";
+
     /// <summary>The member.</summary>
     public required uint Id { get; init; }
 
@@ -101,6 +103,21 @@ public sealed record EngineMember
     /// "not_joined": this node has no log yet, and shows a learner of its file.
     /// </summary>
     public required string Status { get; init; }
+
+    /// <summary>Whether it counts towards a majority.</summary>
+    public bool IsVoter { get; init; }
+
+    /// <summary>
+    /// What this node knows to be wrong with it, or null: "unreachable"; at the leader also "replaced", "abandoned", "recovering", "needs_snapshot" and
+    /// "lagging"; of the node itself "storage_full".
+    /// </summary>
+    public string? Problem { get; init; }
+
+    /// <summary>How long ago the member last answered this leader; null: it has not, or this node does not lead.</summary>
+    public TimeSpan? LastHeard { get; init; }
+
+    /// <summary>How long the member took to answer its last heartbeat; only the leader knows it.</summary>
+    public TimeSpan? RoundTrip { get; init; }
 
     /// <summary>What the member is known to hold; only the leader knows it of others.</summary>
     public long? MatchIndex { get; init; }

@@ -12,6 +12,11 @@ public interface ITransportObserver
     /// <summary>The way to a peer is closed; it is dialled again. Once, however often that fails.</summary>
     void OnPeerLost(NodeId peer, string address, string reason);
 
+    /// <summary>One attempt to reach a peer has failed.</summary>
+    void OnDialFailed(NodeId peer, string address, string reason)
+    {
+    }
+
     /// <summary>A peer answers and does not want this node. Once for each answer that differs from the one before.</summary>
     void OnPeerRefuses(NodeId peer, string address, ServerHello answer);
 
@@ -32,6 +37,6 @@ public interface ITransportObserver
     /// <summary>A connection was closed by an unexpected exception on this side. The other connections, and the node, go on.</summary>
     void OnConnectionFailed(string source, Exception fault);
 
-    /// <summary>New connections cannot be taken at the moment. Once until they can again.</summary>
+    /// <summary>New connections cannot be taken at the moment. Once a minute, or until they can again.</summary>
     void OnListenerTrouble(string reason);
 }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Core.Identity;
 using DEngine.Network.Clients;
+using DEngine.Network.Limits;
 using DEngine.Network.Peers;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
@@ -18,7 +19,7 @@ namespace DEngine.Network;
 /// </summary>
 public sealed class TcpPort : IAsyncDisposable
 {
-    private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(50);
+    private const byte TlsHandshake = 0x16;
 
     /// <summary>Between two lines about one source.</summary>
     private static readonly TimeSpan RefusalInterval = TimeSpan.FromMinutes(1);
@@ -27,17 +28,19 @@ public sealed class TcpPort : IAsyncDisposable
     private readonly TcpPortServices _services;
     private readonly TransportOptions _options;
     private readonly ConnectionPlaces _places;
+    private readonly ByteBudget _memory;
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<IPAddress> _refused = new(RefusalInterval);
     private readonly ConcurrentDictionary<Socket, Task> _connections = new();
     private readonly Throttle<NodeId> _twice = new(RefusalInterval);
     private readonly PeerConnections<Socket> _peers = new();
+    private readonly PeerConnections<Socket> _heartbeats = new();
     private readonly ConcurrentDictionary<Socket, HistoryId> _histories = new();
     private readonly Lock _peersGate = new();
     private volatile HandshakeIdentity _identity;
     private Task _accepting = Task.CompletedTask;
     private volatile bool _isStopping;
-    private bool _inTrouble;
+    private long _beyondLimit;
 
     /// <param name="listener">Bound and listening (<see cref="Listen"/>); the port's from here on.</param>
     /// <param name="services">Where connections lead.</param>
@@ -49,12 +52,19 @@ public sealed class TcpPort : IAsyncDisposable
         _listener = listener;
         _services = services;
         _options = options;
-        _places = new ConnectionPlaces(options.ConnectionsMax);
+        _places = new ConnectionPlaces(options.ConnectionsMax, options.SparePlaces);
+        _memory = new ByteBudget(options.ClientBytesMax);
         _identity = services.Identity;
     }
 
     /// <summary>Accepted connections at the moment, HTTP that was handed on not counted.</summary>
     public int Connections => _connections.Count;
+
+    /// <summary>Connections that count against <see cref="TransportOptions.ConnectionsMax"/> at the moment.</summary>
+    public int ClientConnections => _places.Clients;
+
+    /// <summary>Connections so far that found the clients' places taken.</summary>
+    public long BeyondLimit => Interlocked.Read(ref _beyondLimit);
 
     /// <summary>Binds and listens, so that connections wait until the port is started.</summary>
     /// <exception cref="SocketException">The address is taken, or not this machine's.</exception>
@@ -65,7 +75,10 @@ public sealed class TcpPort : IAsyncDisposable
         try
         {
             listener.Bind(address);
-            listener.Listen(512);
+            TcpSockets.DeferAccept(listener);
+
+            // As long a queue as the system allows: a member whose attempt is dropped in a flood waits a second for the next.
+            listener.Listen();
             return listener;
         }
         catch
@@ -76,7 +89,7 @@ public sealed class TcpPort : IAsyncDisposable
     }
 
     /// <summary>Starts accepting. Once.</summary>
-    public void Start() => _accepting = VitalTask.RunAsync(AcceptAsync, _services.OnFatal);
+    public void Start() => _accepting = VitalTask.RunAsync(() => AcceptLoop.RunAsync(_listener, Begin, _services.Observer.OnListenerTrouble), _services.OnFatal);
 
     /// <summary>Takes no more connections; those that are there go on.</summary>
     public async Task StopAcceptingAsync()
@@ -114,45 +127,33 @@ public sealed class TcpPort : IAsyncDisposable
         }
     }
 
-    private async Task AcceptAsync()
-    {
-        while (!_isStopping)
-        {
-            try
-            {
-                Socket socket = await _listener.AcceptAsync().ConfigureAwait(false);
-                _inTrouble = false;
-                Begin(socket);
-            }
-            catch (Exception error) when (TcpSockets.IsConnectionGone(error))
-            {
-                if (_isStopping) return;
-
-                // Out of descriptors, or a connection that was gone before it was accepted: neither ends a node.
-                if (!_inTrouble) _services.Observer.OnListenerTrouble(error.Message);
-                _inTrouble = true;
-                await Task.Delay(AcceptPause).ConfigureAwait(false);
-            }
-        }
-    }
-
-    private void Begin(Socket socket)
+    private Task Begin(Socket socket)
     {
         // Asked now: a socket that is closed no longer gives the address at its other end.
         IPAddress source = TcpSockets.SourceOf(socket);
         bool isForClient = _places.Take(socket);
+        if (!isForClient) OnNoPlace();
         var started = new TaskCompletionSource();
         Task running = RunAsync(socket, source, isForClient, started.Task);
         _connections.TryAdd(socket, running);
+
+        // What has come already is read at once, before further connections can take the place of this one.
         started.SetResult();
+        return isForClient ? Task.CompletedTask : _places.WaitForHealthChecksAsync();
     }
 
-    private void RefuseForWantOfPlace(IPAddress source) =>
-        Refuse(source, $"{_options.ConnectionsMax} connections are open already (raft.limits.max_connections, and how many files this process may open)");
+    /// <summary>One line a minute, from however many sources they come.</summary>
+    private void OnNoPlace()
+    {
+        Interlocked.Increment(ref _beyondLimit);
+        if (!_refused.IsDue(IPAddress.Any, _clock.Now, out _)) return;
+        _services.Observer.OnListenerTrouble(
+            $"{_options.ConnectionsMax} connections are open already (raft.limits.max_connections, ulimit -n). Members and health checks still get in");
+    }
 
     private async Task RunAsync(Socket socket, IPAddress source, bool isForClient, Task started)
     {
-        await started.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await started.ConfigureAwait(false);
         bool handedOn = false;
         try
         {
@@ -174,12 +175,7 @@ public sealed class TcpPort : IAsyncDisposable
         }
         finally
         {
-            if (!handedOn)
-            {
-                socket.Dispose();
-                _places.GiveBack(socket);
-            }
-
+            if (!handedOn) socket.Dispose();
             _connections.TryRemove(socket, out _);
         }
     }
@@ -199,22 +195,29 @@ public sealed class TcpPort : IAsyncDisposable
             return false;
         }
 
-        if (char.IsAsciiLetterUpper((char)first) && _services.HttpConnections is { } http)
-        {
-            if (!isForClient) RefuseForWantOfPlace(source);
-            if (!isForClient || _isStopping || !http(socket)) return false;
-            _places.HandOn(socket);
-            return true;
-        }
+        if (char.IsAsciiLetterUpper((char)first)) return await ServeHttpAsync(socket, source, isForClient, deadline.Token).ConfigureAwait(false);
+        Refuse(source, first == TlsHandshake
+            ? "it speaks TLS, which this version does not"
+            : $"what it sends begins with 0x{first:X2}, and so neither as HTTP does nor as nodes and native clients do");
+        return false;
+    }
 
-        if (char.IsAsciiLetterUpper((char)first))
+    private async Task<bool> ServeHttpAsync(Socket socket, IPAddress source, bool isForClient, CancellationToken deadline)
+    {
+        Func<Socket, bool>? http = _services.HttpConnections;
+        if (http is not null && isForClient) return !_isStopping && http(socket);
+        byte[] head = new byte[PlainHttp.HeadBytesMax];
+        if (http is null)
         {
-            await NoHttp.AnswerAsync(socket, buffer, deadline.Token).ConfigureAwait(false);
             Refuse(source, "it speaks HTTP, which a node inside an application does not");
-            return false;
+        }
+        else if (await PlainHttp.PeekHeadAsync(socket, head, deadline).ConfigureAwait(false) is var count && PlainHttp.IsHealthCheck(head.AsSpan(0, count)))
+        {
+            _places.OnHealthCheck(socket);
+            return http(socket);
         }
 
-        Refuse(source, $"what it sends begins with 0x{first:X2}, and so neither as HTTP does nor as nodes and native clients do");
+        await PlainHttp.AnswerAsync(socket, http is null ? PlainHttp.NoApi : PlainHttp.NoPlace, head, deadline).ConfigureAwait(false);
         return false;
     }
 
@@ -235,40 +238,44 @@ public sealed class TcpPort : IAsyncDisposable
 
         HandshakeIdentity identity = _identity;
         bool readable = status == HelloStatus.Ok && hello is not null;
-        if (!isForClient && hello?.Role != ConnectionRole.Peer)
-        {
-            RefuseForWantOfPlace(source);
-            return;
-        }
-
         ServerHello answer = readable ? HandshakePolicy.Answer(hello!, identity) : HandshakePolicy.AnswerInvalid(identity);
+        if (answer.Status == HandshakeStatus.Ok && !FindsPlace(socket, hello!, isForClient)) answer = answer with { Status = HandshakeStatus.Full, Version = 0 };
         byte[] answerBytes = new byte[Handshake.HelloBytesMax];
         int answerLength = Handshake.Write(answerBytes, answer);
         await TcpSockets.SendAllAsync(socket, answerBytes.AsMemory(0, answerLength), deadline.Token).ConfigureAwait(false);
         if (answer.Status == HandshakeStatus.OtherHistory) _services.Clients.Loop.PostGreeting(hello!.Sender, hello.Directory);
         if (answer.Status != HandshakeStatus.Ok)
         {
-            if (answer.Status != HandshakeStatus.Stopping) Refuse(source, Describe(answer.Status, hello));
+            if (answer.Status is not (HandshakeStatus.Stopping or HandshakeStatus.Full)) Refuse(source, Describe(answer.Status, hello));
             return;
         }
 
-        _places.Stays(socket);
         deadline.CancelAfter(Timeout.InfiniteTimeSpan);
+        await Task.Yield();
         string? fault = await RunAcceptedAsync(socket, source, hello!, buffer.AsMemory(length..received)).ConfigureAwait(false);
         if (fault is not null) Refuse(source, fault);
     }
 
+    private bool FindsPlace(Socket socket, ClientHello hello, bool isForClient)
+    {
+        if (hello.Role == ConnectionRole.Client) return isForClient;
+        if (_services.IsMember(hello.Sender, hello.Directory.Directory)) _places.OnMember(socket, hello.Sender);
+        else _places.OnGuest(socket);
+        return true;
+    }
+
     private Task<string?> RunAcceptedAsync(Socket socket, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received) =>
-        hello.Role == ConnectionRole.Peer
+        hello.Role != ConnectionRole.Client
             ? RunPeerAsync(socket, source, hello, received)
-            : new ClientConnection(socket, _services.Clients, _options, hello.FrameBytesMax).RunAsync(received);
+            : new ClientConnection(socket, _services.Clients, _options, _memory, hello.FrameBytesMax).RunAsync(received);
 
     private async Task<string?> RunPeerAsync(Socket socket, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received)
     {
         NodeId peer = hello.Sender;
         List<Socket> over = [];
         bool isOnly;
-        lock (_peersGate) isOnly = _peers.Add(peer, hello.Directory, socket, over);
+        PeerConnections<Socket> peers = hello.Role == ConnectionRole.Peer ? _peers : _heartbeats;
+        lock (_peersGate) isOnly = peers.Add(peer, hello.Directory, socket, over);
         try
         {
             foreach (Socket before in over) before.Dispose();
@@ -282,7 +289,7 @@ public sealed class TcpPort : IAsyncDisposable
         finally
         {
             _histories.TryRemove(socket, out _);
-            lock (_peersGate) _peers.Remove(peer, socket);
+            lock (_peersGate) peers.Remove(peer, socket);
         }
     }
 
@@ -307,7 +314,7 @@ public sealed class TcpPort : IAsyncDisposable
         _ => $"its greeting was answered {status}",
     };
 
-    private static string Sender(ClientHello? hello) => hello?.Role == ConnectionRole.Peer ? $"node {hello.Sender.Value}" : "a client";
+    private static string Sender(ClientHello? hello) => hello is { Role: not ConnectionRole.Client } ? $"node {hello.Sender.Value}" : "a client";
 }
 
 /// <summary>Where the connections of a <see cref="TcpPort"/> lead.</summary>
@@ -324,6 +331,9 @@ public sealed record TcpPortServices
 
     /// <summary>A broken invariant was found on a connection: the process must not go on.</summary>
     public required Action<Exception> OnFatal { get; init; }
+
+    /// <summary>Whether a node of this number, on this directory, has a member's places. Any thread.</summary>
+    public Func<NodeId, NodeIdentity, bool> IsMember { get; init; } = static (_, _) => false;
 
     /// <summary>Told of every peer that connects.</summary>
     public required Action<NodeId, DirectoryStamp> OnPeerSeen { get; init; }

@@ -9,6 +9,15 @@ public sealed record TransportOptions : ConnectionOptions
     /// <summary>Most connections of clients at one time, HTTP included; more are closed at once. Members of the cluster have places beside.</summary>
     public int ConnectionsMax { get; init; } = 10_000;
 
+    /// <summary>Places beyond these for health checks, and as many for nodes that want to join; 1 and up.</summary>
+    public int SparePlaces { get; init; } = 32;
+
+    /// <summary>Most bytes of long requests and answers that all native clients hold at once; what comes on top is answered Overloaded.</summary>
+    public long ClientBytesMax { get; init; } = 32 << 20;
+
+    /// <summary>A native client that takes longer to send one long request, or to take one long answer, is hung up on.</summary>
+    public TimeSpan LongFrameTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>How long a connection may take to say that it is a member's, when there is no place for clients.</summary>
     public TimeSpan MemberHelloTimeout { get; init; } = TimeSpan.FromSeconds(1);
 

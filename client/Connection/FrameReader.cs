@@ -1,5 +1,7 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Net.Sockets;
+using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Connection;
@@ -10,8 +12,7 @@ namespace DEngine.Connection;
 /// </summary>
 internal sealed class FrameReader : IDisposable
 {
-    private const int BufferBytes = 64 << 10;
-
+    private readonly int _bufferBytes;
     private readonly Socket _socket;
     private readonly int _frameBytesMax;
     private byte[] _buffer;
@@ -21,11 +22,13 @@ internal sealed class FrameReader : IDisposable
     /// <param name="socket">To receive from.</param>
     /// <param name="frameBytesMax">Largest whole frame.</param>
     /// <param name="received">What came with the hello already.</param>
-    public FrameReader(Socket socket, int frameBytesMax, ReadOnlySpan<byte> received)
+    /// <param name="bufferBytes">Held while no longer frame is under way; a power of two.</param>
+    public FrameReader(Socket socket, int frameBytesMax, ReadOnlySpan<byte> received, int bufferBytes = 64 << 10)
     {
+        _bufferBytes = bufferBytes;
         _socket = socket;
         _frameBytesMax = frameBytesMax;
-        _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(BufferBytes, received.Length));
+        _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(_bufferBytes, received.Length));
         received.CopyTo(_buffer);
         _length = received.Length;
     }
@@ -33,11 +36,33 @@ internal sealed class FrameReader : IDisposable
     /// <summary>What has been received and not consumed; whole frames are in front.</summary>
     public byte[] Buffer => _buffer;
 
-    /// <summary>Receives more; false when the other side has closed.</summary>
-    public async ValueTask<bool> ReceiveAsync()
+    /// <summary>Bytes of the array that the next receive needs.</summary>
+    public long NeededBytes => _length == _buffer.Length ? 2L * _length : _buffer.Length;
+
+    /// <summary>Receives the rest of the frame in front and keeps nothing of it; false unless it was whole and intact.</summary>
+    public async ValueTask<bool> SkipAsync()
     {
-        if (_length == _buffer.Length) Grow();
-        int count = await _socket.ReceiveAsync(_buffer.AsMemory(_length), SocketFlags.None).ConfigureAwait(false);
+        uint expected = BinaryPrimitives.ReadUInt32LittleEndian(_buffer.AsSpan(FrameFormat.ChecksumOffset));
+        uint checksum = Crc32C.Compute(_buffer.AsSpan(0, FrameFormat.HeaderChecksumOffset));
+        checksum = Crc32C.Compute(_buffer.AsSpan(FrameFormat.HeaderBytes.._length), checksum);
+        int left = _wanted - _length;
+        Consume(_length);
+        while (left > 0)
+        {
+            int count = await _socket.ReceiveAsync(_buffer.AsMemory(0, Math.Min(left, _buffer.Length)), SocketFlags.None).ConfigureAwait(false);
+            if (count == 0) return false;
+            checksum = Crc32C.Compute(_buffer.AsSpan(0, count), checksum);
+            left -= count;
+        }
+
+        return checksum == expected;
+    }
+
+    /// <summary>Receives more; false when the other side has closed.</summary>
+    public async ValueTask<bool> ReceiveAsync(CancellationToken cancellationToken = default)
+    {
+        if (_length == _buffer.Length) Resize((int)Math.Min(Math.Max(_wanted, _length + 1L), _length * 2L));
+        int count = await _socket.ReceiveAsync(_buffer.AsMemory(_length), SocketFlags.None, cancellationToken).ConfigureAwait(false);
         _length += count;
         return count > 0;
     }
@@ -81,7 +106,7 @@ internal sealed class FrameReader : IDisposable
 
         byte[] frames = _buffer;
         int rest = _length - verified;
-        _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(BufferBytes, rest));
+        _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(_bufferBytes, rest));
         frames.AsSpan(verified, rest).CopyTo(_buffer);
         _length = rest;
         return frames;
@@ -93,9 +118,7 @@ internal sealed class FrameReader : IDisposable
         int rest = _length - verified;
         _buffer.AsSpan(verified, rest).CopyTo(_buffer);
         _length = rest;
-        if (rest > 0 || _buffer.Length <= BufferBytes) return;
-        ArrayPool<byte>.Shared.Return(_buffer);
-        _buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
+        if (rest < _bufferBytes && _buffer.Length > _bufferBytes) Resize(_bufferBytes);
     }
 
     public void Dispose()
@@ -105,12 +128,11 @@ internal sealed class FrameReader : IDisposable
         _length = 0;
     }
 
-    private void Grow()
+    private void Resize(int size)
     {
-        int size = (int)Math.Min(Math.Max(_wanted, _length + 1L), _length * 2L);
-        byte[] larger = ArrayPool<byte>.Shared.Rent(size);
-        _buffer.AsSpan(0, _length).CopyTo(larger);
+        byte[] other = ArrayPool<byte>.Shared.Rent(size);
+        _buffer.AsSpan(0, _length).CopyTo(other);
         ArrayPool<byte>.Shared.Return(_buffer);
-        _buffer = larger;
+        _buffer = other;
     }
 }

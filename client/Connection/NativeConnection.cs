@@ -37,6 +37,8 @@ internal sealed class NativeConnection : IAsyncDisposable
 {
     private const int PendingBytesMax = 64 << 20;
 
+    private static readonly TimeSpan LastFramesTime = TimeSpan.FromMilliseconds(500);
+
     private readonly Socket _socket;
     private readonly INativeReceiver _receiver;
     private readonly ConnectionOptions _options;
@@ -45,6 +47,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     private FrameBuffer _pending;
     private FrameBuffer _sending;
     private volatile bool _isClosed;
+    private volatile bool _isFinishing;
     private Task _receiving = Task.CompletedTask;
     private Task _writing = Task.CompletedTask;
 
@@ -95,7 +98,8 @@ internal sealed class NativeConnection : IAsyncDisposable
         if (answer.Status != HandshakeStatus.Ok)
         {
             socket.Dispose();
-            throw new IOException($"node {answer.Node.Value} of cluster \"{answer.ClusterId}\" refuses: {answer.Status}");
+            string reason = answer.Status == HandshakeStatus.Full ? "it has as many connections as it may" : $"{answer.Status}";
+            throw new IOException($"node {answer.Node.Value} of cluster \"{answer.ClusterId}\" refuses: {reason}");
         }
 
         var connection = new NativeConnection(socket, answer, receiver, options);
@@ -149,6 +153,14 @@ internal sealed class NativeConnection : IAsyncDisposable
         _work.Set();
     }
 
+    /// <summary>Gives the node a moment to take what waits, and to hang up.</summary>
+    public async Task FinishAsync()
+    {
+        _isFinishing = true;
+        _work.Set();
+        await _receiving.WaitAsync(LastFramesTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     /// <summary>Closes the connection; the receiver is told.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -174,7 +186,9 @@ internal sealed class NativeConnection : IAsyncDisposable
             while (!_isClosed)
             {
                 await _work.WaitAsync().ConfigureAwait(false);
+                bool isLast = _isFinishing;
                 while (TakePending() && !_isClosed) await TcpSockets.SendAllAsync(_socket, _sending.WrittenMemory).ConfigureAwait(false);
+                if (isLast) _socket.Shutdown(SocketShutdown.Send);
             }
         }
         finally

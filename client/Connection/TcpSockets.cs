@@ -10,6 +10,7 @@ internal static class TcpSockets
 {
     private const int TcpLevel = 6;
     private const int TcpUserTimeoutOnLinux = 18;
+    private const int TcpDeferAcceptOnLinux = 9;
 
     public static void Prepare(Socket socket, ConnectionOptions options)
     {
@@ -22,6 +23,12 @@ internal static class TcpSockets
         // Without it a connection over a healed partition waits for TCP's own backoff, up to minutes.
         int milliseconds = (int)options.UnacknowledgedTimeout.TotalMilliseconds;
         socket.SetRawSocketOption(TcpLevel, TcpUserTimeoutOnLinux, MemoryMarshal.AsBytes(new ReadOnlySpan<int>(in milliseconds)));
+    }
+
+    /// <summary>A connection is accepted when its first bytes have come, or after a second: it can say what it is before a flood pushes it out.</summary>
+    public static void DeferAccept(Socket listener)
+    {
+        if (OperatingSystem.IsLinux()) listener.SetRawSocketOption(TcpLevel, TcpDeferAcceptOnLinux, BitConverter.GetBytes(1));
     }
 
     /// <summary>The other end's address, without its port.</summary>
@@ -51,6 +58,12 @@ internal static class TcpSockets
     /// <summary>Whether an exception is one of a connection that is gone, rather than of a mistake in here.</summary>
     public static bool IsConnectionGone(Exception error) =>
         error is SocketException or IOException or ObjectDisposedException or OperationCanceledException;
+
+    /// <summary>For people. The system's words for a name that cannot be resolved do not say that this is the matter.</summary>
+    public static string ReasonOf(Exception error) =>
+        error is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData }
+            ? "its name cannot be resolved"
+            : error.Message;
 
     /// <summary>Dials, greets, and reads the answer, all within the connect timeout.</summary>
     /// <exception cref="IOException">The other side is none of ours, or closed early.</exception>

@@ -68,6 +68,7 @@ internal sealed class PeerGate(TimeSpan silence)
         }
 
         heard.At = now;
+        heard.AskedAt = null;
         heard.Next = default;
         if (heard.Stamp != sender) (heard.Stamp, Changes) = (sender, Changes + 1);
         return isAnswer && !known.IsNone && known != sender.Directory ? SenderVerdict.OtherDirectory : SenderVerdict.Admitted;
@@ -111,6 +112,11 @@ internal sealed class PeerGate(TimeSpan silence)
     /// <summary>What a peer has last said of its directory; default: nothing.</summary>
     public ref readonly DirectoryStamp StampOf(NodeId peer) => ref HeardOf(peer).Stamp;
 
+    /// <summary>The peer has been sent what it has to answer.</summary>
+    public void OnAsked(NodeId peer, TimeSpan now) => HeardOf(peer).AskedAt ??= now;
+
+    public bool IsSilent(NodeId peer, TimeSpan askedBefore) => HeardOf(peer).AskedAt < askedBefore;
+
     private Heard HeardOf(NodeId peer) => CollectionsMarshal.GetValueRefOrAddDefault(_heard, peer, out _) ??= new Heard();
 
     private sealed class Heard
@@ -120,6 +126,9 @@ internal sealed class PeerGate(TimeSpan silence)
 
         /// <summary>When.</summary>
         public TimeSpan At;
+
+        /// <summary>When it was first asked since.</summary>
+        public TimeSpan? AskedAt;
 
         /// <summary>A later life that has been heard of since, and is not believed yet.</summary>
         public Incarnation Next;

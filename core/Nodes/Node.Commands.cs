@@ -1,4 +1,5 @@
 using DEngine.Core.Output;
+using DEngine.Core.Replication;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
@@ -14,6 +15,15 @@ public sealed partial class Node
     private readonly WaitingTable<Forwarded> _waitingForLeader;
     private readonly List<AppliedReply> _appliedReplies = [];
     private readonly ReplyBuffer _replyBytes = new();
+    private readonly ForwardedCopies _copies = new();
+    private TimeSpan _nextRefusalToldAt;
+
+    /// <summary>Attempts at commands that this node has refused since its start.</summary>
+    public long RefusedWrites { get; private set; }
+
+    /// <summary>Whether this node and the voters that it has a connection to are a majority.</summary>
+    public bool IsConnectedToQuorum =>
+        _raft.Membership.ReachedByQuorum(this, static (node, voter) => voter == node.Id || node._ports.Network.IsConnected(voter) ? 1 : 0) > 0;
 
     /// <summary>How many commands wait, proposed or forwarded; never more than may (S3).</summary>
     public int PendingWrites => _proposals.Count + _waitingForLeader.Count;
@@ -47,45 +57,74 @@ public sealed partial class Node
         else _ownSession.Submit(token, command, deadline, _now = now);
     }
 
+    /// <summary>The caller no longer waits for an operation that has not been answered: it is answered in this pass, as if its deadline had come.</summary>
+    public void CancelOperation(ulong token) => _ownSession.Cancel(token);
+
     private void Execute(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
-        if ((_stopping && target.Route != ReplyRoute.OwnSession) || IsInDoubt)
+        if (RefusalOf(target, payload.Span) is { } refusal) Refuse(target, refusal);
+        else if (_raft.IsLeader) Propose(target, kind, payload, now);
+        else Forward(target, kind, payload.Span, now);
+    }
+
+    /// <summary>A forwarded command is never forwarded again: the follower that sent it will learn of the new leader and decide.</summary>
+    private void OnForwardedCommand(NodeId from, in ForwardedCommand command, ReadOnlySpan<byte> payload, TimeSpan now)
+    {
+        var target = ReplyTarget.ForPeer(from, command.Id);
+        ForwardedCopy copy = _raft.IsLeader && command.LeaderTerm == _raft.Term ? _copies.Note(from, command.Id, _raft.Term) : ForwardedCopy.Barred;
+        if ((copy == ForwardedCopy.Barred ? CommandStatus.Unknown : RefusalOf(target, payload)) is not { } refusal)
         {
-            Answer(target, CommandStatus.NoLeader, default);
+            Propose(target, command.Kind, payload.ToArray(), now);
         }
-        else if (PendingWrites >= _options.PendingWritesMax || (PendingWrites > 0 && PendingWriteBytes + payload.Length > _options.PendingWriteBytesMax))
+        else if (copy == ForwardedCopy.First)
         {
-            Answer(target, CommandStatus.Overloaded, default);
-        }
-        else if (_raft.IsLeader && HasNoRoomFor(payload.Length))
-        {
-            Answer(target, CommandStatus.StorageFull, default);
-        }
-        else if (_raft.IsLeader && !_applier.CanApply(payload.Span))
-        {
-            Answer(target, CommandStatus.Malformed, default);
-        }
-        else if (_raft.Propose(kind, payload, now, out LogPosition position))
-        {
-            _proposals.Enqueue(new Proposal(position, target, payload.Length));
-            PendingWriteBytes += payload.Length;
-        }
-        else if (target.Route != ReplyRoute.Peer && !_raft.Leader.IsNone && !_raft.IsLeader)
-        {
-            Forward(target, kind, payload.Span, now);
+            _copies.Bar(from, command.Id);
+            Refuse(target, refusal);
         }
         else
         {
-            // A forwarded command is never forwarded again: the follower that sent it will learn of the new leader and decide.
-            Answer(target, CommandStatus.NoLeader, default);
+            // Found by seed 2425: the second copy met a full queue while the first was applied.
+            Answer(target, CommandStatus.Unknown, default);
         }
+    }
+
+    /// <summary>Why a command is not taken; null: it is. What cannot reach the leader, or a majority, is kept back while its outcome is still certain.</summary>
+    private CommandStatus? RefusalOf(ReplyTarget target, ReadOnlySpan<byte> payload)
+    {
+        if ((_stopping && target.Route != ReplyRoute.OwnSession) || IsInDoubt) return CommandStatus.NoLeader;
+        if (PendingWrites >= _options.PendingWritesMax) return CommandStatus.Overloaded;
+        if (PendingWrites > 0 && PendingWriteBytes + payload.Length > _options.PendingWriteBytesMax) return CommandStatus.Overloaded;
+        if (!_raft.IsLeader) return !_raft.Leader.IsNone && _ports.Network.IsConnected(_raft.Leader) ? null : CommandStatus.NoLeader;
+        if (HasNoRoomFor(payload.Length)) return CommandStatus.StorageFull;
+        if (!_applier.CanApply(payload)) return CommandStatus.Malformed;
+        return _raft.TakesProposals && IsConnectedToQuorum ? null : CommandStatus.NoLeader;
+    }
+
+    private void Propose(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
+    {
+        bool isProposed = _raft.Propose(kind, payload, now, out LogPosition position);
+        Invariant.Holds(isProposed, "what is not refused is proposed");
+        _proposals.Enqueue(new Proposal(position, target, payload.Length));
+        PendingWriteBytes += payload.Length;
+    }
+
+    private void Refuse(ReplyTarget target, CommandStatus refusal)
+    {
+        RefusedWrites++;
+        if (_now >= _nextRefusalToldAt)
+        {
+            _nextRefusalToldAt = _now + _options.Raft.ElectionTimeoutMin;
+            _ports.Observer.OnEvent(new CommandRefused(refusal, PendingWrites, PendingWriteBytes));
+        }
+
+        Answer(target, refusal, default);
     }
 
     private void Forward(ReplyTarget target, EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan now)
     {
         ulong id = _waitingForLeader.Add(new Forwarded(target, _raft.Leader, _raft.CommitIndex, payload.Length), now + _options.ForwardTimeout);
         PendingWriteBytes += payload.Length;
-        _sender.Send(_raft.Leader, new ForwardedCommand(id, kind), new(payload));
+        _sender.Send(_raft.Leader, new ForwardedCommand(id, kind, _raft.Term), new(payload));
     }
 
     /// <summary>Whether the one that answers is not the one that was asked.</summary>
@@ -102,10 +141,8 @@ public sealed partial class Node
         _waitingForLeader.TryRemove(result.Id, out _);
         PendingWriteBytes -= forwarded.Bytes;
 
-        // A refusal by the leader speaks of one copy of the frame only: another copy may have been proposed, or may still be. What was forwarded is
-        // never "certainly not proposed" again (found by seed 2425: the second copy met a full queue while the first was applied).
-        bool isOfOneCopy = result.Status is CommandStatus.NoLeader or CommandStatus.Overloaded or CommandStatus.StorageFull
-            || (result.Status == CommandStatus.SessionExpired && !IsRefusedInEveryCopy(forwarded, reply));
+        // A session that is gone speaks of one copy of the frame only: another copy may have been applied before.
+        bool isOfOneCopy = result.Status == CommandStatus.SessionExpired && !IsRefusedInEveryCopy(forwarded, reply);
         Answer(forwarded.Target, isOfOneCopy ? CommandStatus.Unknown : result.Status, reply);
     }
 

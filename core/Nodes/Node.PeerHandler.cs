@@ -35,7 +35,7 @@ public sealed partial class Node
                 case FillAnswer m: node.OnFillAnswer(from, m, attachment.Entries, now); break;
                 case ReadIndexRequest m: node.OnReadIndexRequest(from, m, now); break;
                 case ReadIndexResponse m: node.OnReadIndexResponse(from, m); break;
-                case ForwardedCommand m: node.Execute(ReplyTarget.ForPeer(from, m.Id), m.Kind, attachment.Bytes.ToArray(), now); break;
+                case ForwardedCommand m: node.OnForwardedCommand(from, m, attachment.Bytes, now); break;
                 case ForwardedResult m: node.OnForwardedResult(from, m, attachment.Bytes); break;
                 case OrderRequest m: node._sender.Send(from, node._orderServer.Serve(m, now)); break;
                 case OrderResponse m: node._orderClient.OnResponse(from, m, now); break;

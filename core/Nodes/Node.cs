@@ -104,6 +104,9 @@ public sealed partial class Node
     /// <summary>Highest index that has been applied and published; reads see at least this.</summary>
     public long AppliedIndex => _applier.AppliedIndex;
 
+    /// <summary>Open sessions of clients, as far as the log is applied.</summary>
+    public int Sessions => _applier.SessionCount;
+
     /// <summary>What had been applied at the end of the last pass: everything that it rests on has been submitted.</summary>
     public long SettledIndex { get; private set; }
 

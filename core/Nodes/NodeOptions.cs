@@ -23,7 +23,7 @@ public sealed record NodeOptions
     /// Most bytes of commands that wait for their commit or for the leader's answer; more are answered Overloaded, but for a single one. Those that wait for
     /// their turn in the node's own session are counted apart, and may be as many.
     /// </summary>
-    public long PendingWriteBytesMax { get; init; } = 256 << 20;
+    public long PendingWriteBytesMax { get; init; } = 16 << 20;
 
     /// <summary>Most reads that wait; more are answered Overloaded.</summary>
     public int PendingReadsMax { get; init; } = 10_000;

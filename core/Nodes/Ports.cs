@@ -17,6 +17,12 @@ public interface INetwork
     /// <param name="frame">Copied before the call returns.</param>
     void Send(NodeId target, ReadOnlySpan<byte> frame);
 
+    /// <summary>The same for a heartbeat or its answer, which overtakes what was sent before.</summary>
+    void SendAhead(NodeId target, ReadOnlySpan<byte> frame) => Send(target, frame);
+
+    /// <summary>False: there is no connection, so a frame for this peer would be dropped.</summary>
+    bool IsConnected(NodeId peer) => true;
+
     /// <summary>
     /// What this node says of its directory with every frame from the next one on. No frame may arrive under what was said before or is said later (Z6): the
     /// receiver judges by it. Comes before the first frame, and then with each change.

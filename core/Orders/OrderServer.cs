@@ -31,6 +31,8 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, MessageS
         {
             _orders.Remove(served);
             answer = Decide(served, request.Order, now);
+            if (answer.Status != served.LastStatus) raft.Effects.Events.Add(new OrderAnswered(request.Order, answer));
+            served.LastStatus = answer.Status;
         }
         else
         {

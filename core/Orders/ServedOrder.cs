@@ -26,6 +26,8 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
     /// <summary>What the next request must bring.</summary>
     public ulong Token { get; set; }
 
+    public OrderStatus LastStatus { get; set; } = OrderStatus.Confirming;
+
     /// <summary>Of the members when the token was given.</summary>
     public long MembershipIndex { get; set; }
 

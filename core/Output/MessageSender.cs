@@ -61,7 +61,8 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
         if (!raft.Membership.IsMember(to)) addresses?.Keep(to);
         ref readonly DirectoryStamp stamp = ref raft.Stamp;
         if (stamp != _saidOfDirectory) network.SetDirectory(_saidOfDirectory = stamp);
-        network.Send(to, _frame.WrittenSpan);
+        if (message is Heartbeat { Round: not 0 } or HeartbeatResponse) network.SendAhead(to, _frame.WrittenSpan);
+        else network.Send(to, _frame.WrittenSpan);
     }
 
     private Attachment WithoutData(scoped in AppendRequest append)

@@ -13,6 +13,11 @@ namespace DEngine.Core.Raft;
 public sealed partial class RaftNode
 {
     private readonly Election _election;
+    private TimeSpan _asksSince;
+
+    /// <summary>For people: this node looks for votes, and the peer has long owed it an answer.</summary>
+    public bool IsSilent(NodeId peer, TimeSpan now) =>
+        Role == Role.PreCandidate && now - _asksSince > _options.ElectionTimeoutMin / 2 && _gate.IsSilent(peer, now - (_options.ElectionTimeoutMin / 2));
 
     public void OnPreVoteRequest(NodeId from, in PreVoteRequest request, TimeSpan now)
     {
@@ -20,6 +25,7 @@ public sealed partial class RaftNode
 
         // Nothing changes here, whatever the answer: not the term, not the timer (BUGS P5).
         bool granted = request.Term >= Term && Counts && !ProtectsLeader() && MayVoteFor(from, request.Term, request.Voter) && IsUpToDate(request.LastLog);
+        Explain(from, request.Term, request.LastLog, isPreVote: true, granted);
         bool isShorter = request.LastLog < Log.Last && request.LastLog >= MembershipPosition;
         if (isShorter && !ProtectsLeader() && IsAddressed(request.Voter)) _election.OnShorterCandidate();
         Effects.Outbox.Send(from, new PreVoteResponse(granted ? request.Term : Term, granted, request.Candidate));
@@ -54,6 +60,7 @@ public sealed partial class RaftNode
         // a vote that was given is given again.
         bool free = HardState.VotedFor == from || request.LeadershipTransfer || !ProtectsLeader();
         bool granted = Counts && free && request.Term == Term && MayVoteFor(from, request.Term, request.Voter) && IsUpToDate(request.LastLog);
+        Explain(from, request.Term, request.LastLog, isPreVote: false, granted);
         if (!granted)
         {
             Effects.Outbox.Send(from, new VoteResponse(Term, Granted: false, request.Candidate, Identity));
@@ -109,9 +116,21 @@ public sealed partial class RaftNode
 
     private bool IsUpToDate(LogPosition last) => last >= Log.Last && last >= RequiredLast;
 
+    private void Explain(NodeId candidate, long term, LogPosition last, bool isPreVote, bool granted)
+    {
+        string? refusal = granted ? null
+            : term < Term ? "that term is over"
+            : !Counts ? "this node does not count, or is recovering"
+            : ProtectsLeader() ? "this node leads, has lately heard a leader, or has just started"
+            : !IsUpToDate(last) ? "the candidate's log is behind"
+            : "the vote is given already, or another data directory was asked for it";
+        Effects.Events.Add(new VoteAnswered(candidate, term, isPreVote, refusal));
+    }
+
     private void StartPreVote()
     {
         Role before = Role;
+        if (before != Role.PreCandidate) _asksSince = _now;
         Role = Role.PreCandidate;
         Leader = NodeId.None;
         _election.Begin(_recovery.GivenUpTerm);
@@ -125,8 +144,9 @@ public sealed partial class RaftNode
 
         foreach (PeerProgress peer in Peers)
         {
-            if (Membership.IsVoter(peer.Id))
-                Effects.Outbox.Send(peer.Id, new PreVoteRequest(Term + 1, Log.Last, Identity, Membership.IdentityOf(peer.Id)));
+            if (!Membership.IsVoter(peer.Id)) continue;
+            _gate.OnAsked(peer.Id, _now);
+            Effects.Outbox.Send(peer.Id, new PreVoteRequest(Term + 1, Log.Last, Identity, Membership.IdentityOf(peer.Id)));
         }
     }
 

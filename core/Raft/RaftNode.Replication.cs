@@ -1,3 +1,4 @@
+using DEngine.Core.Output;
 using DEngine.Core.Replication;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
@@ -16,6 +17,8 @@ public sealed partial class RaftNode
     /// <summary>Whether this leader has committed an entry of its own term: only then does it know what is committed.</summary>
     public bool HasCommittedInTerm => Role == Role.Leader && _commitment.HasCommittedInTerm;
 
+    internal bool TakesProposals => Role == Role.Leader && !_transfer.IsUnderWay;
+
     /// <summary>
     /// Appends an entry when this node leads and is not handing leadership over. The payload is kept and must not change any more.
     /// </summary>
@@ -23,7 +26,7 @@ public sealed partial class RaftNode
     public bool Propose(EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now, out LogPosition position)
     {
         AdvanceTo(now);
-        if (Role != Role.Leader || _transfer.IsUnderWay)
+        if (!TakesProposals)
         {
             position = default;
             return false;
@@ -64,12 +67,13 @@ public sealed partial class RaftNode
         // What was compacted here has no terms to compare any more: a peer that ends or differs there needs a snapshot.
         bool isBehind = response.Hint.Index < Log.Base.Index;
         long agree = isBehind ? response.Hint.Index : Log.LastAtOrBelow(response.Hint.Index, response.Hint.Term).Index;
-        peer.OnRejected(response.PreviousIndex, agree);
+        if (peer.OnRejected(response.PreviousIndex, agree)) Effects.Events.Add(new AppendRetried(from, response.PreviousIndex, peer.Next));
     }
 
     public void OnHeartbeatResponse(NodeId from, in HeartbeatResponse response, TimeSpan now)
     {
         if (!AcceptFromPeer(from, response.Term, response.Round, response.Follower, now, out PeerProgress? peer)) return;
+        if (_rounds.TryGetStart(Math.Abs(response.Round), out TimeSpan sentAt)) peer.RoundTrip = now - sentAt;
         peer.RetryProbe(now, _options.HeartbeatInterval);
         peer.Transfer?.AskIfSilent(now, _snapshots.Patience);
         if (response.Round > 0) SendRecoveryTarget(peer);
@@ -132,6 +136,7 @@ public sealed partial class RaftNode
         if (peer is null || !IsThatMember(peer, follower, Math.Abs(round))) return false;
         if (RefusesRound(from, Math.Abs(round))) return false;
         peer.LastContact = now;
+        peer.HeardAt = now;
         if (round > peer.ConfirmedRound)
         {
             peer.ConfirmedRound = round;
@@ -164,6 +169,9 @@ public sealed partial class RaftNode
         Invariant.Holds(peer.Next >= Log.FirstIndex, "what a peer needs is in memory", peer.Next, Log.FirstIndex);
         int count = Log.CountFitting(peer.Next, _options.AppendEntriesMax, _options.AppendBytesMax, out long bytes);
         if (peer.IsWitness) count = (int)Math.Clamp(LastToSend(peer) + 1 - peer.Next, 0, count);
+
+        // Heartbeats overtake a long probe, which may still be on its way when they are answered: its copies would fill a slow link.
+        if (peer.IsProbeRepeated && bytes > _options.AppendBytesMax / 16) (count, bytes) = (0, 0);
         SendAppend(peer, count, bytes);
     }
 

@@ -29,7 +29,7 @@ public sealed partial class RaftNode
     }
 
     /// <summary>Bytes of entries that the log may hold now, before everything that a snapshot covers is dropped.</summary>
-    public long LogBytesMax => _compaction.BytesMax(Role == Role.Leader && _progress.IsSendingSnapshot(_now));
+    public long LogBytesMax => _compaction.BytesMax(Snapshot.Bytes, Role == Role.Leader && _progress.IsSendingSnapshot(_now));
 
     /// <summary>A snapshot of this node's own state is durable: what it covers need not be kept.</summary>
     public void OnSnapshotSaved(SnapshotId snapshot, TimeSpan now)

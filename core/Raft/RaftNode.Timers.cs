@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Core.Output;
 using DEngine.Core.Replication;
 using DEngine.Protocol.Primitives;
 
@@ -57,6 +58,7 @@ public sealed partial class RaftNode
         if (_now - _progress.QuorumContact(Membership, _now) >= _options.ElectionTimeoutMax && !IsAlone)
         {
             // Check-quorum (thesis §6.2): this leader is cut off from a majority, and another node may be leader already.
+            Effects.Events.Add(new SteppedDown("no majority has answered for an election timeout"));
             BecomeFollower(Term, NodeId.None);
             return;
         }
@@ -86,6 +88,7 @@ public sealed partial class RaftNode
             return false;
         }
 
+        Effects.Events.Add(new SteppedDown("its disk hangs"));
         BecomeFollower(Term, NodeId.None);
         return true;
     }

@@ -24,6 +24,8 @@ public enum ReplicationState : byte
 /// </summary>
 public sealed class PeerProgress(NodeId id, RaftOptions options)
 {
+    private long _probedNext;
+
     public NodeId Id { get; } = id;
 
     /// <summary>The peer is sent no data.</summary>
@@ -86,6 +88,15 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
 
     /// <summary>When the peer was last heard from in this term; for check-quorum.</summary>
     public TimeSpan LastContact { get; set; }
+
+    /// <summary>The same for people; null: it has not been heard in this term.</summary>
+    public TimeSpan? HeardAt { get; set; }
+
+    /// <summary>From the last heartbeat that it has answered to that answer; null: there was none.</summary>
+    public TimeSpan? RoundTrip { get; set; }
+
+    /// <summary>The next probe asks what the last one has asked.</summary>
+    public bool IsProbeRepeated => State == ReplicationState.Probe && _probedNext == Next;
 
     /// <summary>The latest confirmation round that the peer has answered.</summary>
     public long ConfirmedRound { get; set; }
@@ -214,6 +225,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         if (State == ReplicationState.Probe)
         {
             ProbeSentAt = now;
+            _probedNext = Next;
             return;
         }
 

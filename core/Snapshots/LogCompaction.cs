@@ -25,7 +25,7 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     public long DamagedThrough { get; set; }
 
     /// <summary>Bytes of entries that the log may hold, before everything that a snapshot covers is dropped.</summary>
-    public long BytesMax(bool isSendingSnapshot) => isSendingSnapshot ? policy.LogBytesMax * GrowthForTransfer : policy.LogBytesMax;
+    public long BytesMax(long snapshotBytes, bool isSendingSnapshot) => policy.LogBytesBeside(snapshotBytes) * (isSendingSnapshot ? GrowthForTransfer : 1);
 
     /// <summary>Entries were cut, which may be all that kept a file of the log.</summary>
     public void OnTruncated() => _isDropOwed = true;

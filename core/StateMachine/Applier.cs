@@ -78,7 +78,7 @@ public sealed class Applier
 
     /// <summary>Whether this node could apply a command, if it were committed.</summary>
     internal bool CanApply(ReadOnlySpan<byte> payload) =>
-        !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) || _stateMachine.CanApply(envelope.Command);
+        !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) || envelope.Closes || _stateMachine.CanApply(envelope.Command);
 
     private ApplyContext Context => new(Applied.Index, Applied.Term, Time);
 
@@ -188,11 +188,17 @@ public sealed class Applier
             return ApplyStatus.Applied;
         }
 
+        if (envelope.Closes)
+        {
+            _sessions.Close(envelope.SessionId);
+            return ApplyStatus.Applied;
+        }
+
         var fingerprint = CommandFingerprint.Of(envelope.Command);
         ApplyStatus status = _sessions.Admit(index, in envelope, fingerprint, out Session? session, out ReadOnlySpan<byte> remembered);
         if (status == ApplyStatus.SessionExpired)
         {
-            reply = WriteNumber((ulong)_sessions.LeastRecentUse);
+            reply = WriteNumber((ulong)(_sessions.LeastRecentUse ?? index));
             return status;
         }
 

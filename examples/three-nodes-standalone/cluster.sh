@@ -28,7 +28,7 @@ greet() {
     for node in 1 2 3; do
         address=$(sed -n 's/^listen_address = "\(.*\)".*/\1/p' "config/n$node.toml")
         attempts=0
-        until "$dengine" get greeting --endpoints "$address" --timeout 5 >/dev/null 2>&1 || [ $? -eq 1 ]; do
+        until "$dengine" get greeting --endpoints "$address" --wait --timeout 5 >/dev/null 2>&1 || [ $? -eq 1 ]; do
             attempts=$((attempts + 1))
             [ "$attempts" -eq 30 ] && return
             sleep 0.5

@@ -12,8 +12,8 @@ public sealed class LimitsOptions
     public int MaxValueBytes { get; set; } = 1 << 20;
 
     /// <summary>
-    /// Connections of clients at one time, HTTP included. Default 10000, range 1 to 1000000. Never more than the system's limit on open files leaves: 384 are
-    /// kept for the node itself.
+    /// Connections of clients at one time, HTTP included. Default 10000, range 1 to 1000000. Never more than the system's limit on open files leaves: 576 of
+    /// 1024.
     /// </summary>
     public int MaxConnections { get; set; } = 10_000;
 }

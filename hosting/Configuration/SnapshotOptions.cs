@@ -9,7 +9,10 @@ public sealed class SnapshotOptions
     /// <summary>Entries since the last snapshot that call for the next. Default 100000, range 1 to 100000000.</summary>
     public int MaxLogEntriesBeforeSnapshot { get; set; } = 100_000;
 
-    /// <summary>Bytes of entries in memory that call for the next. Default 268435456, range 1048576 to 1099511627776.</summary>
+    /// <summary>
+    /// Bytes of entries in memory that call for the next; beside a smaller snapshot its size, down to a quarter of this.
+    /// Default 268435456, range 1048576 to 1099511627776.
+    /// </summary>
     public long MaxLogBytesBeforeSnapshot { get; set; } = 256L << 20;
 
     /// <summary>Entries kept before the snapshot for followers a little behind. Default 5000, range 0 to 100000000.</summary>

@@ -15,6 +15,9 @@ internal sealed class EngineClient : IKeyValueClient
 {
     private static readonly TimeSpan ReadRetryInterval = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>A loop that has not answered a cancellation by then hangs, and the outcome is unknown.</summary>
+    private static readonly TimeSpan CancelPatience = TimeSpan.FromSeconds(1);
+
     private readonly PendingWrite.Spares _writes = new();
     private readonly PendingRead.Spares _reads = new();
     private readonly PendingProposal.Spares _proposals = new();
@@ -186,9 +189,10 @@ internal sealed class EngineClient : IKeyValueClient
         if (posted != PostResult.Accepted) pending.GiveBack();
         ThrowUnlessAccepted(posted);
         WriteResult result = await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (result.IsCancelled && await TryCancelAsync(pending, pending.Late).ConfigureAwait(false)) result = await pending.Late.ConfigureAwait(false);
         EngineActivities.End(activity, result.Outcome, OperationOutcome.Applied);
         if (result is { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.Ok }) return result.Reply;
-        throw ErrorOf(result.Outcome, "the key-value store", result.IsCancelled, cancellationToken);
+        throw ErrorOf(result.Outcome, "the key-value store", cancellationToken);
     }
 
     /// <summary>The same for a named state machine.</summary>
@@ -200,18 +204,28 @@ internal sealed class EngineClient : IKeyValueClient
         PendingProposal pending = _proposals.Take();
         ThrowUnlessAccepted(_loop.TrySubmitOperation(pending, command, _clock.Now + _timeout));
         (OperationOutcome outcome, byte[]? reply) = await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (reply is null && await TryCancelAsync(pending, pending.Late).ConfigureAwait(false)) (outcome, reply) = await pending.Late.ConfigureAwait(false);
         EngineActivities.End(activity, outcome, OperationOutcome.Applied);
-        return outcome == OperationOutcome.Applied ? reply! : throw ErrorOf(outcome, $"the state machine \"{name}\"", reply is null, cancellationToken);
+        return outcome == OperationOutcome.Applied ? reply! : throw ErrorOf(outcome, $"the state machine \"{name}\"", cancellationToken);
     }
 
-    private DEngineException ErrorOf(OperationOutcome outcome, string target, bool isCancelled, CancellationToken cancellationToken) => outcome switch
+    private async Task<bool> TryCancelAsync(IOperationReceiver pending, Task answer)
+    {
+        _loop.Cancel(pending);
+        await answer.WaitAsync(CancelPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return answer.IsCompleted;
+    }
+
+    private Exception ErrorOf(OperationOutcome outcome, string target, CancellationToken cancellationToken) => outcome switch
     {
         OperationOutcome.Applied or OperationOutcome.Malformed =>
             new InvalidRequestException($"The leader lacks {target}, or cannot read this command for it. Run the same version of the application on every node."),
+        OperationOutcome.NoLeader when cancellationToken.IsCancellationRequested =>
+            new OperationCanceledException("The write was cancelled before a leader took it: it has not happened, and will not.", cancellationToken),
         OperationOutcome.NoLeader => NotTaken("write"),
-        OperationOutcome.Overloaded => new OverloadedException("Too many writes are waiting in the cluster."),
+        OperationOutcome.Overloaded => new OverloadedException("Too many writes are waiting in the cluster (raft.backpressure). Nothing was written; try again."),
         OperationOutcome.StorageFull => new StorageFullException(StorageFullException.WhatToDo),
-        OperationOutcome.Unknown when isCancelled => new UnknownOutcomeException(
+        OperationOutcome.Unknown when cancellationToken.IsCancellationRequested => new UnknownOutcomeException(
             "The caller stopped waiting: the write may have happened, or may still.", new OperationCanceledException(cancellationToken)),
         OperationOutcome.Unknown => new UnknownOutcomeException("No answer came in time: the write may have happened, or may still."),
         _ => throw new InvariantViolationException($"unknown outcome {outcome}"),

@@ -210,6 +210,18 @@ internal static partial class EngineLog
     [LoggerMessage(24, LogLevel.Error, "[Node {Node}] No new connections can be taken at the moment: {Reason}")]
     public static partial void ListenerTrouble(ILogger logger, uint node, string reason);
 
+    [LoggerMessage(100, LogLevel.Information, "[Node {Node}] The limit on open files (ulimit -n) leaves room for {Connections} connections of clients")]
+    public static partial void FewerConnections(ILogger logger, uint node, int connections);
+
+    [LoggerMessage(101, LogLevel.Error, "[Node {Node}] A client's read has failed: {Reason} ({More} more since this was last said; at most once a minute)")]
+    public static partial void Unreadable(ILogger logger, uint node, string reason, int more);
+
+    [LoggerMessage(102, LogLevel.Debug, "[Node {Node}] {Explanation}")]
+    public static partial void Explained(ILogger logger, uint node, string explanation);
+
+    [LoggerMessage(103, LogLevel.Debug, "[Node {Node}] No connection to node {Peer} at {Address}, trying again: {Reason}")]
+    public static partial void DialFailed(ILogger logger, uint node, uint peer, string address, string reason);
+
     [LoggerMessage(25, LogLevel.Error, "[Node {Node}] Node {Peer} sends what cannot be read ({Reason}): another version, or a mistake ({More} more since this was last said; at most once a "
         + "minute)")]
     public static partial void Undecodable(ILogger logger, uint node, uint peer, string reason, int more);

@@ -24,6 +24,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<NodeId> _undecodable = new(TimeSpan.FromMinutes(1));
     private readonly Throttle<(NodeId, ImpossibleWord)> _refused = new(TimeSpan.FromMinutes(1));
+    private readonly Throttle<Type> _unreadable = new(TimeSpan.FromMinutes(1));
     private readonly ConcurrentDictionary<uint, string> _refusals = [];
     private volatile string? _missing;
     private Role _shown = Role.Follower;
@@ -35,6 +36,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     {
         metrics.OnEvent(happened);
         members.OnEvent(happened);
+        if (_engine.IsEnabled(LogLevel.Debug) && DebugText.Of(happened) is { } explanation) EngineLog.Explained(_engine, node, explanation);
         switch (happened)
         {
             case RoleChange change:
@@ -221,6 +223,13 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     }
 
     public void OnPeerLost(NodeId peer, string address, string reason) => EngineLog.PeerLost(_transport, node, peer.Value, address, reason);
+
+    public void OnDialFailed(NodeId peer, string address, string reason) => EngineLog.DialFailed(_transport, node, peer.Value, address, reason);
+
+    public void OnUnreadable(IOException error)
+    {
+        if (_unreadable.IsDue(error.GetType(), _clock.Now, out int more)) EngineLog.Unreadable(_engine, node, error.Message, more);
+    }
 
     public void OnPeerRefuses(NodeId peer, string address, ServerHello answer)
     {

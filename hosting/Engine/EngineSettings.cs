@@ -6,6 +6,7 @@ using DEngine.Core.Raft;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Network;
+using DEngine.Network.Limits;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -69,6 +70,7 @@ internal static class EngineSettings
         SnapshotsRetained = options.Snapshot.CleanupRetainCount,
         Flush = ToFlush(options.Persistence),
         Scrub = ToScrub(options.Storage),
+        InboxBytesMax = options.Backpressure.MaxPendingWriteBytes,
         InboxItemsMax = Math.Max(1024, (int)Math.Min(4_000_000L, (long)options.Backpressure.MaxPendingWrites + options.Backpressure.MaxPendingReads)),
     };
 
@@ -82,10 +84,13 @@ internal static class EngineSettings
     {
         // The largest command is a compare-and-swap: a key and two values. Peers' frames carry many entries, or one of any allowed size.
         int largest = options.Limits.MaxKeyBytes + (2 * options.Limits.MaxValueBytes) + (2 * FrameFormat.MessageOverheadBytesMax);
+        int? files = DescriptorLimit.Read();
         return new TransportOptions
         {
             ClientFrameBytesMax = Math.Max(FrameFormat.ClientFrameBytesMax, largest),
-            ConnectionsMax = DescriptorLimit.Connections(options.Limits.MaxConnections, DescriptorLimit.Read()),
+            ConnectionsMax = DescriptorLimit.Connections(options.Limits.MaxConnections, files),
+            SparePlaces = DescriptorLimit.Spare(files),
+            ClientBytesMax = 2 * options.Backpressure.MaxPendingWriteBytes,
         };
     }
 

@@ -1,4 +1,5 @@
 using DEngine.Core.Identity;
+using DEngine.Core.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Runtime.EventLoop;
@@ -10,7 +11,8 @@ namespace DEngine.Engine;
 /// published, so any thread may ask, and the answer is as of some recent pass.
 /// </summary>
 internal sealed class NodeCondition(
-    uint node, LoopCounters counters, EngineMetrics metrics, Func<LeaderInfo?> leader, Func<string?> refusal, Func<string?> missing)
+    uint node, LoopCounters counters, EngineMetrics metrics, Func<LeaderInfo?> leader, Func<string?> refusal, Func<string?> missing,
+    Func<NodeId, bool> isConnected)
 {
     public const string Stopped = "This node is stopping or has stopped.";
 
@@ -21,7 +23,7 @@ internal sealed class NodeCondition(
     public string? WhyRefused => WhatIsWrong ?? OfWitness;
 
     /// <summary>Why requests would be refused or kept waiting, as far as this node can know alone. Null: its leader has to be asked.</summary>
-    public string? WhyNotReady => WhatIsWrong ?? (IsRecovering ? Recovering : leader() is null ? NoLeader : null);
+    public string? WhyNotReady => WhatIsWrong ?? (IsRecovering ? Recovering : OfDisk ?? (leader() is { } known ? OfWayTo(known) : NoLeader));
 
     /// <summary>Why a loss cannot be accepted here.</summary>
     public string WhyNoLossToAccept => OfStanding(counters.Standing) is { } standing
@@ -50,13 +52,33 @@ internal sealed class NodeCondition(
         ? $" None can be elected without node {silent}, silent for long: start it; if it will not come back, see `dengine accept-loss`."
         : "";
 
-    private string NoLeader => refusal() is { } refused ? $"No leader is known. {refused}" : "No leader is known: an election is under way, fewer than a majority of the voters are up, or too many of them lack data and say so themselves.";
+    private string NoLeader => refusal() is { } refused ? $"No leader is known. {refused}"
+        : OfMajority is { } few ? $"No leader is known. {few}"
+        : "No leader is known: an election is under way, fewer than a majority of the voters are up, or too many of them lack data and say so themselves.";
 
     private string? WhyNobodyCanLead => metrics.IsMajorityLost && IsRecovering && leader() is null
         ? "A majority of the voters lacks part of what it has acknowledged, and no node can lead yet. Start every node that is down: each gives the others what it can read. "
             + "If one cannot come back, or if all run and it stays like this, `dengine accept-loss --endpoints HOST:PORT --yes`, said to a majority one by one, has them go on with "
             + "what there is; acknowledged writes may be lost then." + Missing
         : null;
+
+    private string? OfDisk => metrics.IsStorageFull ? "The disk of this node is full. Make room in its data directory; it needs no restart." : null;
+
+    private string? OfMajority
+    {
+        get
+        {
+            Membership members = counters.Members;
+            if (members.IsQuorum(Reaches)) return null;
+            string away = string.Join(", ", members.Voters.ToArray().Where(voter => !Reaches(voter)).Select(voter => voter.Value));
+            return $"This node has no connection to node {away}: fewer than a majority of the voters ({members.Majority} of {members.Voters.Length}) are in reach.";
+        }
+    }
+
+    private bool Reaches(NodeId other) => other.Value == node || isConnected(other);
+
+    private string? OfWayTo(LeaderInfo known) =>
+        known.NodeId == node ? OfMajority : Reaches(new NodeId(known.NodeId)) ? null : OfMajority ?? $"This node has no connection to its leader, node {known.NodeId}.";
 
     private static string Doubt(long index) =>
         $"What this node has applied up to entry {index} is not what another one has, and no majority has decided yet which is right: nothing is served until then. "

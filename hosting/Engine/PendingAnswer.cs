@@ -22,6 +22,13 @@ internal abstract class PendingAnswer<TSelf, TResult, TThreads> : IValueTaskSour
     private Spares? _home;
     private int _decided;
     private bool _isCancelled;
+    private TaskCompletionSource<TResult>? _late;
+
+    /// <inheritdoc cref="IOperationReceiver.Token"/>
+    public ulong Token { get; set; }
+
+    /// <summary>What the loop says after the caller has been given <see cref="Cancelled"/>.</summary>
+    public Task<TResult> Late => _late!.Task;
 
     TResult IValueTaskSource<TResult>.GetResult(short token)
     {
@@ -59,9 +66,10 @@ internal abstract class PendingAnswer<TSelf, TResult, TThreads> : IValueTaskSour
     protected void Decide(TResult result)
     {
         TThreads.Step();
-        if (Interlocked.Exchange(ref _decided, 1) != 0) return;
+        bool isFirst = Interlocked.Exchange(ref _decided, 1) == 0;
         TThreads.Step();
-        _core.SetResult(result);
+        if (isFirst) _core.SetResult(result);
+        else _late!.SetResult(result);
     }
 
     /// <summary>The result for a caller that has cancelled.</summary>
@@ -69,6 +77,7 @@ internal abstract class PendingAnswer<TSelf, TResult, TThreads> : IValueTaskSour
 
     private void Cancel()
     {
+        _late = new TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously);
         TThreads.Step();
         if (Interlocked.Exchange(ref _decided, 1) != 0) return;
         _isCancelled = true;

@@ -18,7 +18,7 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
     where TThreads : struct, IThreads
 {
     /// <summary>A buffer that has held more is let go: connections are many, large answers are rare.</summary>
-    private const int BufferBytesKept = 512 << 10;
+    private const int BufferBytesKept = 32 << 10;
 
     private readonly Gate<TThreads> _gate = new();
     private readonly AsyncSignal<TThreads> _output = new();

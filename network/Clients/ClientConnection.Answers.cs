@@ -1,5 +1,6 @@
 using DEngine.Connection;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Limits;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
@@ -11,32 +12,42 @@ namespace DEngine.Network.Clients;
 /// <content>Reads, and the task that writes answers.</content>
 internal sealed partial class ClientConnection
 {
-    /// <summary>Answers are sent when so many bytes have gathered, even if more are ready.</summary>
-    private const int SendBytes = 256 << 10;
-
     private readonly List<KeyValueRecord> _scanned = [];
     private MemberEndpoint[]? _toldMembers;
+    private long _answerShare;
 
-    private ClientRead RentRead(ulong id)
+    /// <summary>Of the keys of reads that are under way: the reading task adds, the writing task takes off.</summary>
+    private int _keyBytes;
+
+    private ClientRead RentRead(ulong id, int limit, ReadOnlySpan<byte> key, ReadOnlySpan<byte> after)
     {
         ClientRead read = _answers.TakeSpare() ?? new ClientRead(this);
         read.Id = id;
+        read.Set(limit, key, after);
+        Interlocked.Add(ref _keyBytes, key.Length + after.Length);
         return read;
     }
 
-    private void Begin(ClientRead read, ReadConsistency asked)
+    private void Begin(ulong id, ReadConsistency asked, int limit, ReadOnlySpan<byte> key, ReadOnlySpan<byte> after)
     {
         _answers.OnRequest();
-        ReadConsistency consistency = _services.ConsistencyOf(asked);
-        bool served = _services.Loop.Admits(consistency);
-        PostResult result = served ? PostResult.Accepted : _services.Loop.TrySubmitRead(read, consistency);
-        if (!served && result == PostResult.Accepted) return;
-        Decide(read, result switch
+        if (!_services.HasStore || Math.Max(key.Length, after.Length) > _services.KeyBytesMax)
         {
-            PostResult.Full => ReadStatus.Overloaded,
-            PostResult.Closed => ReadStatus.Stopping,
-            _ => ReadStatus.Ready,
-        });
+            DecideHere(RentRead(id, limit, default, default), _services.HasStore ? ReadStatus.TooLarge : ReadStatus.NoStore);
+            return;
+        }
+
+        ClientRead read = RentRead(id, limit, key, after);
+        ReadConsistency consistency = _services.ConsistencyOf(asked);
+        if (_services.Loop.Admits(consistency))
+            DecideHere(read, ReadStatus.Ready);
+        else if (_services.Loop.TrySubmitRead(read, consistency) is not PostResult.Accepted and var result)
+            DecideHere(read, result == PostResult.Full ? ReadStatus.Overloaded : ReadStatus.Stopping);
+    }
+
+    private void DecideHere(ClientRead read, ReadStatus status)
+    {
+        Decide(read, status);
         _answers.Wake();
     }
 
@@ -64,7 +75,9 @@ internal sealed partial class ClientConnection
                 await _answers.WaitAsync().ConfigureAwait(false);
                 while (Gather(out int answers) is { Length: > 0 } frames && !_answers.IsClosed)
                 {
-                    await TcpSockets.SendAllAsync(_socket, frames.WrittenMemory).ConfigureAwait(false);
+                    using CancellationTokenSource? slow = _answerShare > 0 ? new(_options.LongFrameTimeout) : null;
+                    await TcpSockets.SendAllAsync(_socket, frames.WrittenMemory, slow?.Token ?? default).ConfigureAwait(false);
+                    _memory.Release(ref _answerShare);
                     _answers.OnSent(answers);
                 }
             }
@@ -78,6 +91,7 @@ internal sealed partial class ClientConnection
             // However it ends, it can send no more answers: so no further request is taken on.
             _answers.Close();
             _socket.Dispose();
+            _memory.Release(ref _answerShare);
         }
     }
 
@@ -87,23 +101,21 @@ internal sealed partial class ClientConnection
         FrameBuffer frames = _answers.Take(out answers);
         if (_watchesMembers && _services.Members.Current is var members && members != _toldMembers)
             MessageEncoder.Write(frames, new ClientMembers(_toldMembers = members));
-        while (frames.Length < SendBytes && _answers.TryTakeRead(out ClientRead? read))
+        while (frames.Length < ByteBudget.FreeBytes && _answers.TryTakeRead(out ClientRead? read))
         {
-            if (!Serve(read, frames))
-            {
-                // The client accepts frames too small for this answer: it cannot be served, and must not wait for ever.
-                _answers.Close();
-                break;
-            }
-
+            ReadStatus status = read.Status == ReadStatus.Ready ? Serve(read, frames) : read.Status;
+            if (status != ReadStatus.Ready && read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);
+            else if (status != ReadStatus.Ready) MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
             answers++;
+            Interlocked.Add(ref _keyBytes, -read.Clear());
             _answers.GiveBack(read);
         }
 
         return frames;
     }
 
-    private bool Serve(ClientRead read, FrameBuffer frames)
+    /// <summary>Writes the answer, or says why there is none: that costs this read alone.</summary>
+    private ReadStatus Serve(ClientRead read, FrameBuffer frames)
     {
         try
         {
@@ -111,44 +123,50 @@ internal sealed partial class ClientConnection
         }
         catch (IOException error)
         {
-            // Not a connection that is gone, as it would be taken for: the store's disk.
-            throw new InvalidDataException($"a value cannot be read from the store: {error.Message}", error);
+            _services.OnUnreadable?.Invoke(error);
+            return ReadStatus.Unreadable;
+        }
+        finally
+        {
+            _scanned.Clear();
         }
     }
 
-    private bool ServeGet(ClientRead read, FrameBuffer frames)
+    private ReadStatus ServeGet(ClientRead read, FrameBuffer frames)
     {
-        KeyValueRecord? record = null;
-        bool found = read.Status == ReadStatus.Ready && _services.Store.TryGet(read.Key, out record);
-        if (found && record!.Value.Length > FrameFormat.PayloadBytesMax(_answerBytesMax)) return false;
-        var result = new ClientGetResult(read.Id, read.Status, found, found ? record!.ModifyRevision : 0);
-        MessageEncoder.Write(frames, result, found ? new(record!.Value.Span) : default);
-        return true;
+        bool found = _services.Store.TryGet(read.Key, out KeyValueRecord? record);
+        ReadOnlySpan<byte> value = found ? record!.Value.Span : default;
+        if (value.Length > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
+        if (!_memory.TryHold(ref _answerShare, value.Length)) return ReadStatus.Overloaded;
+        MessageEncoder.Write(frames, new ClientGetResult(read.Id, ReadStatus.Ready, found, found ? record!.ModifyRevision : 0), new(value));
+        return ReadStatus.Ready;
     }
 
-    private bool ServeScan(ClientRead read, FrameBuffer frames)
+    /// <summary>Where memory is short, the page is.</summary>
+    private ReadStatus ServeScan(ClientRead read, FrameBuffer frames)
     {
-        _scanned.Clear();
-        int limit = read.Status == ReadStatus.Ready ? Math.Min(read.Limit, _options.ScanEntriesMax) : 0;
-        (long appliedIndex, bool more) = _services.Store.Scan(read.Key, read.After, limit, _answerBytesMax, _scanned);
-        more &= limit > 0;
+        int limit = Math.Min(read.Limit, _options.ScanEntriesMax);
+        int bytesMax = _memory.HasRoomFor(KeyValueRequests.ScanBytesMax) ? KeyValueRequests.ScanBytesMax : ByteBudget.FreeBytes;
+        (long appliedIndex, bool more) = _services.Store.Scan(read.Key, read.After, limit, Math.Min(bytesMax, _answerBytesMax), _scanned);
+        if (_scanned is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
+        if (!_memory.TryHold(ref _answerShare, _scanned.Sum(BytesOf))) return ReadStatus.Overloaded;
         ScanResultWriter writer = MessageEncoder.BeginScanResult(frames, read.Id);
         foreach (KeyValueRecord record in _scanned)
         {
-            if (writer.TryAdd(record.Key.Span, record.Value.Span, record.ModifyRevision)) continue;
-            if (writer.Count == 0) return false;
-            more = true;
-            break;
+            if (!writer.TryAdd(record.Key.Span, record.Value.Span, record.ModifyRevision)) break;
         }
 
-        writer.End(read.Status, more, appliedIndex);
-        _scanned.Clear();
-        return true;
+        writer.End(ReadStatus.Ready, more || writer.Count < _scanned.Count, appliedIndex);
+        return ReadStatus.Ready;
     }
+
+    private static int BytesOf(KeyValueRecord record) => record.Key.Length + record.Value.Length;
 
     /// <summary>A read under way; reused by its connection.</summary>
     private sealed class ClientRead(ClientConnection connection) : IReadReceiver
     {
+        private const int BytesKept = 128;
+
         private byte[] _bytes = [];
         private int _keyLength;
         private int _length;
@@ -167,13 +185,16 @@ internal sealed partial class ClientConnection
 
         public ReadOnlySpan<byte> After => _bytes.AsSpan(_keyLength, _length - _keyLength);
 
-        public void BeGet(ReadOnlySpan<byte> key) => Set(0, key, default);
-
-        public void BeScan(int limit, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after) => Set(limit, prefix, after);
+        /// <summary>Lets go of long keys; how many bytes the keys had.</summary>
+        public int Clear()
+        {
+            if (_bytes.Length > BytesKept) _bytes = [];
+            return _length;
+        }
 
         void IReadReceiver.OnReadResult(ReadStatus status) => connection.OnDecided(this, status);
 
-        private void Set(int limit, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
+        public void Set(int limit, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
         {
             Limit = limit;
             _keyLength = first.Length;

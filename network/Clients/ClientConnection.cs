@@ -1,6 +1,9 @@
+using System.Buffers.Binary;
 using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Limits;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -17,26 +20,34 @@ namespace DEngine.Network.Clients;
 /// </summary>
 internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
 {
+    private const int KeyBytesInFlightMax = 64 << 10;
+
     private readonly Socket _socket;
     private readonly ClientServices _services;
     private readonly TransportOptions _options;
     private readonly int _answerBytesMax;
     private readonly AnswerExchange<ClientRead, RealThreads> _answers;
+    private readonly ByteBudget _memory;
+    private long _requestShare;
     private bool _isDirty;
     private volatile bool _watchesMembers;
 
     /// <param name="socket">Greeted already; the caller's to dispose of.</param>
     /// <param name="services">What requests need.</param>
     /// <param name="options">Limits.</param>
+    /// <param name="memory">Shared with the other clients.</param>
     /// <param name="answerBytesMax">Largest whole frame that the client accepts.</param>
-    public ClientConnection(Socket socket, ClientServices services, TransportOptions options, int answerBytesMax)
+    public ClientConnection(Socket socket, ClientServices services, TransportOptions options, ByteBudget memory, int answerBytesMax)
     {
+        _memory = memory;
         _socket = socket;
         _services = services;
         _options = options;
         _answerBytesMax = Math.Min(answerBytesMax, options.ClientFrameBytesMax);
         _answers = new AnswerExchange<ClientRead, RealThreads>(_answerBytesMax, options.ClientRequestsInFlightMax);
     }
+
+    private bool MustWait => (!_answers.HasRoom || Volatile.Read(ref _keyBytes) > KeyBytesInFlightMax) && !_answers.IsClosed;
 
     /// <summary>Until the other side closes, or sends what is no request; then the result says what.</summary>
     public async Task<string?> RunAsync(ReadOnlyMemory<byte> received)
@@ -49,6 +60,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         finally
         {
             if (_watchesMembers) _services.Members.Changed -= _answers.Wake;
+            _memory.Release(ref _requestShare);
             _answers.Close();
             _socket.Dispose();
             await writing.ConfigureAwait(false);
@@ -57,13 +69,15 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
 
     private async Task<string?> ReadAsync(ReadOnlyMemory<byte> received)
     {
-        using var reader = new FrameReader(_socket, _options.ClientFrameBytesMax, received.Span);
+        using var reader = new FrameReader(_socket, _options.ClientFrameBytesMax, received.Span, ByteBudget.FreeBytes);
+        using var slow = new CancellationTokenSource();
+        using CancellationTokenRegistration hangUp = slow.Token.Register(_answers.Close);
         do
         {
             FrameError error = reader.Scan(out int verified);
             for (int at = 0; at < verified;)
             {
-                while (!_answers.HasRoom && !_answers.IsClosed) await _answers.WaitForRoomAsync().ConfigureAwait(false);
+                while (MustWait) await _answers.WaitForRoomAsync().ConfigureAwait(false);
                 if (_answers.IsClosed) return null;
                 int whole = FrameWalk.LengthAt(reader.Buffer, at);
                 DecodeError refused = Handle(reader.Buffer.AsSpan(at, whole));
@@ -73,9 +87,29 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
 
             reader.Consume(verified);
             if (error != FrameError.None) return $"a frame is damaged ({error})";
+            bool wasLong = _requestShare > 0;
+            bool hasRoom = _memory.TryHold(ref _requestShare, reader.NeededBytes);
+            bool isLong = hasRoom && _requestShare > 0;
+            if (isLong != wasLong || (isLong && verified > 0)) slow.CancelAfter(isLong ? _options.LongFrameTimeout : Timeout.InfiniteTimeSpan);
+            if (!hasRoom && !await RefuseLongAsync(reader).ConfigureAwait(false)) return null;
         }
-        while (await reader.ReceiveAsync().ConfigureAwait(false));
+        while (await reader.ReceiveAsync(slow.Token).ConfigureAwait(false));
         return null;
+    }
+
+    /// <summary>There is no room for the request that has begun to come. Every request that may be long begins with its id. False: this was none.</summary>
+    private async ValueTask<bool> RefuseLongAsync(FrameReader reader)
+    {
+        var kind = (MessageKind)reader.Buffer[FrameFormat.HeaderBytes];
+        ulong id = BinaryPrimitives.ReadUInt64LittleEndian(reader.Buffer.AsSpan(FrameFormat.OverheadBytes));
+        _memory.Release(ref _requestShare);
+        if (kind is not (MessageKind.ClientCommand or MessageKind.ClientGet or MessageKind.ClientScan)) return false;
+        if (!await reader.SkipAsync().ConfigureAwait(false)) return false;
+        while (MustWait) await _answers.WaitForRoomAsync().ConfigureAwait(false);
+        _answers.OnRequest();
+        if (kind == MessageKind.ClientCommand) AnswerHere(id, CommandStatus.Overloaded);
+        else DecideHere(RentRead(id, limit: kind == MessageKind.ClientScan ? 1 : 0, default, default), ReadStatus.Overloaded);
+        return true;
     }
 
     private DecodeError Handle(ReadOnlySpan<byte> frame)
@@ -134,19 +168,10 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
 
         public void OnClientWatchMembers() => connection.WatchMembers();
 
-        public void OnClientGet(in ClientGet message, ReadOnlySpan<byte> key)
-        {
-            ClientRead read = connection.RentRead(message.Id);
-            read.BeGet(key);
-            connection.Begin(read, message.Consistency);
-        }
+        public void OnClientGet(in ClientGet message, ReadOnlySpan<byte> key) => connection.Begin(message.Id, message.Consistency, limit: 0, key, default);
 
-        public void OnClientScan(in ClientScan message, ReadOnlySpan<byte> prefix, bool hasAfter, ReadOnlySpan<byte> after)
-        {
-            ClientRead read = connection.RentRead(message.Id);
-            read.BeScan(message.Limit, prefix, after);
-            connection.Begin(read, message.Consistency);
-        }
+        public void OnClientScan(in ClientScan message, ReadOnlySpan<byte> prefix, bool hasAfter, ReadOnlySpan<byte> after) =>
+            connection.Begin(message.Id, message.Consistency, message.Limit, prefix, after);
     }
 }
 
@@ -159,6 +184,15 @@ public sealed record ClientServices(
     NodeLoop Loop, IKeyValueReader Store, CommandGuard MayPropose, Func<ReadConsistency, ReadConsistency> ConsistencyOf)
 {
     public MemberList Members { get; init; } = new();
+
+    /// <summary>False: reads are refused.</summary>
+    public bool HasStore { get; init; } = true;
+
+    /// <summary>Bytes of the longest key that a read may name.</summary>
+    public int KeyBytesMax { get; init; } = KeyValueLimits.MaxKeyBytes;
+
+    /// <summary>Told why a value cannot be read from the store. Any thread.</summary>
+    public Action<IOException>? OnUnreadable { get; init; }
 }
 
 /// <summary>Whether a client's command may enter the log. Any thread.</summary>

@@ -13,8 +13,6 @@ namespace DEngine.Network.Peers;
 internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
     where TThreads : struct, IThreads
 {
-    private const int BufferBytesKept = 4 << 20;
-
     private readonly Gate<TThreads> _gate = new();
     private readonly AsyncSignal<TThreads> _work = new();
     private SendBuffer _pending = new();
@@ -54,7 +52,7 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
         {
             _greeting++;
             _isOpen = false;
-            _pending.Clear(BufferBytesKept);
+            _pending.Clear();
         }
 
         _work.Set();
@@ -63,9 +61,10 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
     /// <summary>Opens the way after a greeting; false when another one is due by now. The sender's task.</summary>
     public bool TryOpen(int greeting)
     {
+        _sending.Clear();
         using (_gate.Hold())
         {
-            _pending.Clear(BufferBytesKept);
+            _pending.Clear();
             return _isOpen = greeting == _greeting;
         }
     }
@@ -76,7 +75,7 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
         using (_gate.Hold())
         {
             _isOpen = false;
-            _pending.Clear(BufferBytesKept);
+            _pending.Clear();
         }
     }
 
@@ -116,51 +115,54 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
     /// <summary>What is sent next; valid until this is called again. The sender's task.</summary>
     public bool TryTake(out ReadOnlyMemory<byte> frames)
     {
+        if (_sending.TryTake(out frames)) return true;
         using (_gate.Hold())
         {
-            _sending.Clear(BufferBytesKept);
+            _sending.Clear();
             (_pending, _sending) = (_sending, _pending);
         }
 
-        frames = _sending.Memory;
-        return frames.Length > 0;
+        return _sending.TryTake(out frames);
     }
 
-    /// <summary>Frames side by side in one array of the pool's, which grows with what is waiting and is given back when that was a lot.</summary>
+    /// <summary>Frames side by side in arrays of the pool's, all of one size: the pool would keep arrays of every size that one had grown through.</summary>
     private sealed class SendBuffer
     {
-        private const int BytesAtFirst = 16 << 10;
+        private const int PieceBytes = 512 << 10;
 
-        private byte[] _bytes = ArrayPool<byte>.Shared.Rent(BytesAtFirst);
+        private readonly List<byte[]> _pieces = [];
+        private int _taken;
 
         public int Length { get; private set; }
 
         public int Frames { get; private set; }
 
-        public ReadOnlyMemory<byte> Memory => _bytes.AsMemory(0, Length);
-
         public void Append(ReadOnlySpan<byte> frame)
         {
-            int end = Length + frame.Length;
-            if (end > _bytes.Length) Exchange(Math.Max(end, _bytes.Length * 2));
-            frame.CopyTo(_bytes.AsSpan(Length));
-            Length = end;
+            while (!frame.IsEmpty)
+            {
+                (int piece, int at) = Math.DivRem(Length, PieceBytes);
+                if (piece == _pieces.Count) _pieces.Add(ArrayPool<byte>.Shared.Rent(PieceBytes));
+                int count = Math.Min(frame.Length, PieceBytes - at);
+                frame[..count].CopyTo(_pieces[piece].AsSpan(at));
+                frame = frame[count..];
+                Length += count;
+            }
+
             Frames++;
         }
 
-        public void Clear(int bytesKept)
+        public bool TryTake(out ReadOnlyMemory<byte> piece)
         {
-            Length = 0;
-            Frames = 0;
-            if (_bytes.Length > bytesKept) Exchange(BytesAtFirst);
+            piece = _taken == Length ? default : _pieces[_taken / PieceBytes].AsMemory(0, Math.Min(PieceBytes, Length - _taken));
+            _taken += piece.Length;
+            return !piece.IsEmpty;
         }
 
-        private void Exchange(int bytes)
+        public void Clear()
         {
-            byte[] other = ArrayPool<byte>.Shared.Rent(bytes);
-            _bytes.AsSpan(0, Length).CopyTo(other);
-            ArrayPool<byte>.Shared.Return(_bytes);
-            _bytes = other;
+            (Length, Frames, _taken) = (0, 0, 0);
+            for (; _pieces.Count > 1; _pieces.RemoveAt(_pieces.Count - 1)) ArrayPool<byte>.Shared.Return(_pieces[^1]);
         }
     }
 }

@@ -20,7 +20,7 @@ internal sealed class PeerLink
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly TransportOptions _options;
-    private readonly ITransportObserver _observer;
+    private readonly ITransportObserver? _observer;
     private readonly Action<NodeId, DirectoryStamp>? _onGreeting;
     private readonly FrameExchange<RealThreads> _frames;
     private readonly SemaphoreSlim _nudge = new(0, 1);
@@ -35,7 +35,7 @@ internal sealed class PeerLink
     private bool _wasReported;
     private TimeSpan _backoff;
 
-    public PeerLink(ClientHello hello, TransportOptions options, ITransportObserver observer, Action<NodeId, DirectoryStamp>? onGreeting)
+    public PeerLink(ClientHello hello, TransportOptions options, ITransportObserver? observer, Action<NodeId, DirectoryStamp>? onGreeting)
     {
         Peer = hello.Target;
         _hello = hello;
@@ -47,7 +47,7 @@ internal sealed class PeerLink
 
     public NodeId Peer { get; }
 
-    public string FirstAddress => _addresses[0];
+    public IReadOnlyList<string> Addresses => _addresses;
 
     /// <summary>Frames that were dropped because too many were waiting. Any thread.</summary>
     public long DroppedFrames => _frames.Dropped;
@@ -193,7 +193,7 @@ internal sealed class PeerLink
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
-            if (!cancellationToken.IsCancellationRequested && _frames.Greeting == greeting) ReportLost(accepted, error.Message);
+            if (!cancellationToken.IsCancellationRequested && _frames.Greeting == greeting) ReportLost(accepted, TcpSockets.ReasonOf(error));
         }
         finally
         {
@@ -210,7 +210,7 @@ internal sealed class PeerLink
         using var sending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _sending = sending;
         if (!_frames.TryOpen(greeting)) return;
-        _observer.OnPeerConnected(Peer, _address);
+        _observer?.OnPeerConnected(Peer, _address);
         _wasReported = false;
         _refusals.Clear();
         using CancellationTokenRegistration stop = cancellationToken.Register(static state => ((PeerLink)state!)._frames.Wake(), this);
@@ -251,13 +251,14 @@ internal sealed class PeerLink
     /// <summary>Reports a lost connection at once, and a peer that has not been reached yet when it has had some time to start.</summary>
     private void ReportLost(bool wasConnected, string reason)
     {
+        if (!wasConnected) _observer?.OnDialFailed(Peer, _address, reason);
         if (!wasConnected && (_wasReported || _backoff < _options.RedialMax)) return;
         _wasReported = true;
-        _observer.OnPeerLost(Peer, _address, reason);
+        _observer?.OnPeerLost(Peer, _address, reason);
     }
 
     private void ReportRefusal(ServerHello answer)
     {
-        if (_refusals.Add(answer.Status)) _observer.OnPeerRefuses(Peer, _address, answer);
+        if (_refusals.Add(answer.Status)) _observer?.OnPeerRefuses(Peer, _address, answer);
     }
 }

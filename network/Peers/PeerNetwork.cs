@@ -19,6 +19,9 @@ public sealed class PeerNetwork(
 {
     private readonly List<Task> _running = [];
     private volatile PeerLink[] _links = [];
+
+    /// <summary>A second link to each peer that has been sent a heartbeat or an answer to one: no entry or snapshot is in their way there.</summary>
+    private volatile PeerLink[] _ahead = [];
     private DirectoryStamp _directory = own.Directory;
     private bool _isStarted;
     private long _droppedBefore;
@@ -30,15 +33,17 @@ public sealed class PeerNetwork(
     public void SetDirectory(in DirectoryStamp stamp)
     {
         _directory = stamp;
-        foreach (PeerLink link in _links) link.SetDirectory(stamp);
+        foreach (PeerLink link in _links.Concat(_ahead)) link.SetDirectory(stamp);
     }
 
     /// <inheritdoc/>
     public void SetRoutes(IReadOnlyList<PeerRoute> routes)
     {
-        PeerLink[] before = _links;
+        PeerLink[] before = [.. _links, .. _ahead];
         _links = [.. routes.Select(LinkFor)];
-        foreach (PeerLink gone in before.Except(_links))
+        _ahead = [.. _ahead.Where(link => Find(link.Peer) is not null)];
+        foreach (PeerLink link in _ahead) link.SetAddresses(Find(link.Peer)!.Addresses);
+        foreach (PeerLink gone in before.Except(_links).Except(_ahead))
         {
             Interlocked.Add(ref _droppedBefore, gone.DroppedFrames);
             gone.Stop();
@@ -59,16 +64,30 @@ public sealed class PeerNetwork(
     public void Send(NodeId target, ReadOnlySpan<byte> frame) => Find(target)?.Append(frame);
 
     /// <inheritdoc/>
+    /// <remarks>Only to the process that entries reach: a peer that gets none must not look healthy.</remarks>
+    public void SendAhead(NodeId target, ReadOnlySpan<byte> frame)
+    {
+        if (Find(target) is not { IsConnected: true } link) return;
+        PeerLink ahead = Find(_ahead, target) ?? OpenAhead(link);
+        (ahead.IsConnected && ahead.Answering == link.Answering ? ahead : link).Append(frame);
+    }
+
+    /// <inheritdoc/>
     public void Flush()
     {
+        foreach (PeerLink link in _ahead) link.Flush();
         foreach (PeerLink link in _links) link.Flush();
     }
 
     /// <summary>The peer has connected to this node and said what its directory is, so it can be connected to. Any thread.</summary>
-    public void OnPeerSeen(NodeId peer, DirectoryStamp said) => Find(peer)?.OnSeen(said);
+    public void OnPeerSeen(NodeId peer, DirectoryStamp said)
+    {
+        Find(peer)?.OnSeen(said);
+        Find(_ahead, peer)?.OnSeen(said);
+    }
 
     /// <summary>Where a peer is looked for first; null: nowhere. Any thread.</summary>
-    public string? AddressOf(NodeId peer) => Find(peer)?.FirstAddress;
+    public string? AddressOf(NodeId peer) => Find(peer)?.Addresses[0];
 
     /// <inheritdoc/>
     public string? ConnectedAt(NodeId peer) => Find(peer)?.ConnectedAt;
@@ -96,6 +115,15 @@ public sealed class PeerNetwork(
         return link;
     }
 
+    private PeerLink OpenAhead(PeerLink beside)
+    {
+        var link = new PeerLink(HelloTo(beside.Peer) with { Role = ConnectionRole.Heartbeats }, options, observer: null, onGreeting: null);
+        link.SetAddresses(beside.Addresses);
+        _ahead = [.. _ahead, link];
+        _running.Add(RunAsync(link));
+        return link;
+    }
+
     private Task RunAsync(PeerLink link) => VitalTask.RunAsync(link.RunAsync, onFatal);
 
     private ClientHello HelloTo(NodeId peer) => new()
@@ -110,9 +138,11 @@ public sealed class PeerNetwork(
         Directory = _directory,
     };
 
-    private PeerLink? Find(NodeId peer)
+    private PeerLink? Find(NodeId peer) => Find(_links, peer);
+
+    private static PeerLink? Find(PeerLink[] links, NodeId peer)
     {
-        foreach (PeerLink link in _links)
+        foreach (PeerLink link in links)
         {
             if (link.Peer == peer) return link;
         }

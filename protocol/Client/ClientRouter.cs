@@ -19,6 +19,7 @@ public sealed partial class ClientRouter
     private bool _hasOthers;
     private readonly UnansweredAttempts _unanswered = new();
     private long _connection;
+    private int _payloadBytesMax;
     private TimeSpan _lastHeard;
     private TimeSpan? _leaderlessSince;
     private NodeId _leader;
@@ -66,6 +67,9 @@ public sealed partial class ClientRouter
         else _session.Submit(id, command, deadline, now);
     }
 
+    /// <inheritdoc cref="SessionClient.Cancel"/>
+    public void Cancel(ulong id) => _session.Cancel(id);
+
     /// <summary>There are so many endpoints from now on.</summary>
     internal void SetEndpoints(int count)
     {
@@ -73,8 +77,8 @@ public sealed partial class ClientRouter
         _dialer.Resize(count);
     }
 
-    /// <summary>A dialled node has greeted.</summary>
-    public void OnConnected(long connection, NodeId node, TimeSpan now)
+    /// <summary>A dialled node has greeted, and said how long a payload it takes.</summary>
+    public void OnConnected(long connection, NodeId node, TimeSpan now, int payloadBytesMax = int.MaxValue)
     {
         if (_isStopped || _connection != 0 || !_dialer.TryWin(connection, node))
         {
@@ -83,6 +87,7 @@ public sealed partial class ClientRouter
         }
 
         _connection = connection;
+        _payloadBytesMax = payloadBytesMax;
         Node = node;
         _lastHeard = now;
         _leaderlessSince = null;
@@ -118,11 +123,12 @@ public sealed partial class ClientRouter
         if (_connection == 0) _dialer.Tick(now);
     }
 
-    /// <summary>Gives everything back to its user now, and hangs up.</summary>
+    /// <summary>Gives everything back to its user now, closes the session, and hangs up.</summary>
     public void Stop(TimeSpan now)
     {
         _isStopped = true;
         _session.Stop(now);
+        _session.Close(now);
         StopReads();
         _dialer.Stop();
         if (_connection != 0) _port.HangUp(_connection);
@@ -182,8 +188,8 @@ public sealed partial class ClientRouter
 
     private void Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
-        bool isSent = _connection != 0 && _port.TrySend(_connection, attempt, kind, payload);
-        if (isSent) _unanswered.Add(attempt, now);
+        if (_connection != 0 && payload.Length > _payloadBytesMax) _session.OnResult(attempt, CommandStatus.Malformed, default, now);
+        else if (_connection != 0 && _port.TrySend(_connection, attempt, kind, payload)) _unanswered.Add(attempt, now);
         else _session.OnResult(attempt, CommandStatus.NoLeader, default, now);
     }
 

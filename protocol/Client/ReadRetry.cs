@@ -27,7 +27,7 @@ public static class ReadRetry
     public static ReadStep After(ReadStatus status, bool isElsewhere, TimeSpan deadline, TimeSpan now) => status switch
     {
         ReadStatus.Ready => ReadStep.Done,
-        ReadStatus.Overloaded => ReadStep.Failed,
+        ReadStatus.Overloaded or ReadStatus.TooLarge or ReadStatus.Unreadable or ReadStatus.NoStore => ReadStep.Failed,
         ReadStatus.Stopping when !isElsewhere => ReadStep.Failed,
         ReadStatus.NoLeader or ReadStatus.Stopping => now < deadline ? ReadStep.Again : ReadStep.Failed,
         _ => throw new InvariantViolationException($"unknown read status {status}"),

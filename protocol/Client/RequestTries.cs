@@ -70,13 +70,14 @@ public sealed class RequestTries
     public bool MayBegin(TimeSpan now) => now < _deadline;
 
     /// <summary>
-    /// How long to wait for a sign of life of <see cref="Endpoint"/> before anything is sent to it: one that hangs must leave time for those that have not had
-    /// their turn.
+    /// How long to wait for a sign of life of the endpoints before anything is sent: one that hangs must leave time to ask another. Longer after the first
+    /// round, for the way may be slow.
     /// </summary>
     public TimeSpan PatienceWith(TimeSpan now)
     {
-        TimeSpan share = (_deadline - now) / (_endpoints - ((_turn - First) % _endpoints));
-        return share < SignOfLifeMax ? share : SignOfLifeMax;
+        TimeSpan share = (_deadline - now) / 2;
+        TimeSpan most = _turn - First < _endpoints ? SignOfLifeMax : SignOfLifeMax * 2;
+        return share < most ? share : most;
     }
 
     /// <summary>Decides what comes after a try.</summary>

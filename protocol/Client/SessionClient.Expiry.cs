@@ -59,7 +59,7 @@ public sealed partial class SessionClient
     {
         foreach (Operation orphan in _orphans.ToArray())
         {
-            if (_now >= orphan.Deadline || _now >= orphan.NextStep) GiveUp(orphan);
+            if (IsOver(orphan) || _now >= orphan.NextStep) GiveUp(orphan);
         }
     }
 }

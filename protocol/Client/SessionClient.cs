@@ -26,6 +26,7 @@ public sealed partial class SessionClient
     /// <summary>Attempts of a session that is gone: each waits for an answer of its own, and is attempted no more in that session.</summary>
     private readonly List<Operation> _orphans = [];
     private readonly List<Operation> _sweep = [];
+    private readonly HashSet<ulong> _cancelled = [];
     private Registration _registration;
     private ulong _sessionId;
     private ulong _oldestSequence = 1;
@@ -78,6 +79,25 @@ public sealed partial class SessionClient
         Advance();
     }
 
+    /// <summary>The user no longer waits for an operation that has not been given back: its deadline is the next <see cref="Tick"/>.</summary>
+    public void Cancel(ulong id)
+    {
+        _cancelled.Add(id);
+        Wake(_now);
+    }
+
+    /// <summary>
+    /// Frees the session's place in the cluster, unless operations are under way. One attempt: a session whose end is lost is evicted in time. The next
+    /// operation opens another one.
+    /// </summary>
+    public void Close(TimeSpan now)
+    {
+        if (_sessionId == 0 || Count > 0) return;
+        ReadOnlyMemory<byte> closing = new CommandBuffer(0).Fill(_sessionId, SessionEnvelope.ClosingSequence, 0);
+        _sessionId = 0;
+        _port.Send(NewAttempt(), EntryKind.Command, closing, _now = now);
+    }
+
     /// <summary>An attempt was answered. Answers to attempts that are no longer waited for are ignored.</summary>
     public void OnResult(ulong attempt, CommandStatus status, ReadOnlySpan<byte> reply, TimeSpan now)
     {
@@ -113,18 +133,21 @@ public sealed partial class SessionClient
     {
         _now = now;
         if (now < _nextCheck) return;
+
+        // These first: what is given up below makes room in the window, and they would be sent.
+        Expire(_again);
+        Expire(_queued);
         if (_registration.IsNeeded && now >= _registration.NextStep) RegisterOrDrop();
         foreach (Operation operation in SnapshotInOrder())
         {
             // An attempt may be answered on the spot, so each one is looked up again.
             if (!_bySequence.TryGetValue(operation.Sequence, out Operation? current) || current != operation) continue;
-            if (now >= operation.Deadline) GiveUp(operation);
+            if (IsOver(operation)) GiveUp(operation);
             else if (now >= operation.NextStep) Repeat(operation);
         }
 
         ExpireOrphans();
         Expire(_again);
-        Expire(_queued);
         Advance();
         _nextCheck = EarliestStep();
     }
@@ -137,6 +160,8 @@ public sealed partial class SessionClient
         foreach (Operation orphan in _orphans.ToArray()) GiveUp(orphan);
         foreach (Operation operation in SnapshotInOrder()) GiveUp(operation);
     }
+
+    private bool IsOver(Operation operation) => _now >= operation.Deadline || _cancelled.Contains(operation.Id);
 
     private List<Operation> SnapshotInOrder()
     {
@@ -257,6 +282,11 @@ public sealed partial class SessionClient
         if (status == CommandStatus.Unknown) _registration.Unknowns++;
         _registration.NextStep = _now + Backoff(_registration.Attempts, _registration.Unknowns);
         Wake(_registration.NextStep);
+        if (status is not (CommandStatus.Overloaded or CommandStatus.StorageFull)) return;
+
+        // They would be refused as well, and at their deadline it would look like no leader.
+        for (int left = Waiting; left > 0 && TryTakeWaiting(out Operation? operation); left--)
+            Complete(operation, status == CommandStatus.Overloaded ? OperationOutcome.Overloaded : OperationOutcome.StorageFull, default);
     }
 
     private void Attempt(Operation operation)
@@ -358,6 +388,7 @@ public sealed partial class SessionClient
 
     private void Complete(Operation operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
+        _cancelled.Remove(operation.Id);
         Bytes -= operation.Command.Length;
         _port.Complete(operation.Id, outcome, reply);
     }
@@ -367,7 +398,7 @@ public sealed partial class SessionClient
         for (int i = waiting.Count; i > 0; i--)
         {
             Operation operation = waiting.Dequeue();
-            if (_now >= operation.Deadline) Complete(operation, OperationOutcome.NoLeader, default);
+            if (IsOver(operation)) Complete(operation, OperationOutcome.NoLeader, default);
             else waiting.Enqueue(operation);
         }
     }

@@ -12,7 +12,7 @@ public sealed record SessionClientOptions
     public int OperationsMax { get; init; } = 10_000;
 
     /// <summary>Most bytes of their commands; more are answered Overloaded at once, but for a single one.</summary>
-    public long OperationBytesMax { get; init; } = 256 << 20;
+    public long OperationBytesMax { get; init; } = 16 << 20;
 
     /// <summary>
     /// Wait before the first repeat of an attempt that got nowhere; doubles up to eight times this, and further while attempts end unknown. A new leader

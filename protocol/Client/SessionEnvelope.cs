@@ -13,6 +13,9 @@ public readonly ref struct SessionEnvelope
     /// <summary>Bytes in front of the command.</summary>
     public const int HeaderSize = 3 * sizeof(ulong);
 
+    /// <summary>The sequence of an envelope that <see cref="Closes"/>.</summary>
+    public const ulong ClosingSequence = ulong.MaxValue;
+
     /// <summary>A command within a session.</summary>
     /// <param name="sessionId">What the RegisterSession entry was answered with; 0 for no session.</param>
     /// <param name="sequence">Number of the request in its session: 1 and up, the same for every retry of it, never used for another.</param>
@@ -36,6 +39,9 @@ public readonly ref struct SessionEnvelope
     public ulong AcknowledgedBelow { get; }
 
     public ReadOnlySpan<byte> Command { get; }
+
+    /// <summary>The client leaves: its session is forgotten, and nothing is applied.</summary>
+    public bool Closes => Sequence == ClosingSequence && Command.IsEmpty;
 
     /// <summary>Exact number of bytes that <see cref="Write(Span{byte})"/> needs.</summary>
     public int Size => checked(HeaderSize + Command.Length);

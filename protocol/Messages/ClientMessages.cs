@@ -104,4 +104,13 @@ public enum ReadStatus : byte
 
     /// <summary>The node is stopping.</summary>
     Stopping = 3,
+
+    /// <summary>The key is longer than any that the node takes, or the answer would not fit into a frame.</summary>
+    TooLarge = 4,
+
+    /// <summary>The node cannot read the value from its disk.</summary>
+    Unreadable = 5,
+
+    /// <summary>The node has no key-value store.</summary>
+    NoStore = 6,
 }

@@ -6,9 +6,10 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>A follower hands a client's command to the leader. The payload (a <see cref="SessionEnvelope"/> or empty) is attached.</summary>
-/// <param name="Id">Chosen by the follower, never reused by it.</param>
+/// <param name="Id">Chosen by the follower, one more than the one before, never reused by it.</param>
 /// <param name="Kind"><see cref="EntryKind.Command"/> or <see cref="EntryKind.RegisterSession"/>.</param>
-public readonly record struct ForwardedCommand(ulong Id, EntryKind Kind) : IPeerMessage<ForwardedCommand>
+/// <param name="LeaderTerm">The only term in which it may be proposed.</param>
+public readonly record struct ForwardedCommand(ulong Id, EntryKind Kind, long LeaderTerm) : IPeerMessage<ForwardedCommand>
 {
     static MessageKind IMessage<ForwardedCommand>.Kind => MessageKind.ForwardedCommand;
 
@@ -16,13 +17,13 @@ public readonly record struct ForwardedCommand(ulong Id, EntryKind Kind) : IPeer
 
     public static ForwardedCommand Read(ref BodyReader body)
     {
-        var message = new ForwardedCommand(body.UInt64(), body.Enum<EntryKind>());
+        var message = new ForwardedCommand(body.UInt64(), body.Enum<EntryKind>(), body.Int64(min: 0));
         body.Require(message.Kind is EntryKind.Command or EntryKind.RegisterSession);
         body.Attachment();
         return message;
     }
 
-    public void Write(ref BodyWriter body) => body.UInt64(Id).Byte((byte)Kind);
+    public void Write(ref BodyWriter body) => body.UInt64(Id).Byte((byte)Kind).Int64(LeaderTerm);
 
     public string Describe() => $"{Kind}";
 }

@@ -17,6 +17,9 @@ public interface ICommandReceiver
 /// <summary>Gets what became of an operation. Called on the loop thread, once for each: must not block.</summary>
 public interface IOperationReceiver
 {
+    /// <summary>Kept for the loop, which finds the operation by it.</summary>
+    ulong Token { get; set; }
+
     /// <param name="outcome">What became of it.</param>
     /// <param name="reply">The state machine's; valid during the call only.</param>
     void OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply);

@@ -10,9 +10,6 @@ public interface INodeNetwork : INetwork
     /// <summary>Ends a pass: whatever was sent in it may leave now. Loop thread; does not block.</summary>
     void Flush();
 
-    /// <summary>Whether frames for this peer can leave at the moment. Any thread.</summary>
-    bool IsConnected(NodeId peer);
-
     /// <summary>The life of its directory in which a peer has answered when its address was last asked; none: nothing did. Any thread.</summary>
     Incarnation AnsweringAt(NodeId peer);
 }

@@ -5,16 +5,17 @@ using DEngine.Threads;
 namespace DEngine.Runtime.EventLoop;
 
 /// <summary>
-/// What has arrived for the loop and was not taken yet: many producers, one consumer, bounded by count and by the bytes that peers' frames hold. Order is that
-/// of arrival.
+/// What has arrived for the loop and was not taken yet: many producers, one consumer, in order of arrival. Peers and clients each have so many places and
+/// so many bytes, and take none of the others'.
 /// </summary>
-internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
+internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax)
     where TThreads : struct, IThreads
 {
     private readonly Gate<TThreads> _gate = new();
     private readonly Queue<InboxItem> _items = new();
     private TaskCompletionSource? _room;
-    private long _frameBytes;
+    private Share _peers;
+    private Share _clients;
     private long _waitingSince;
     private long _batches;
     private TimeSpan _lag;
@@ -38,13 +39,15 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
         }
     }
 
-    /// <summary>Takes an item unless the inbox is full or closed.</summary>
+    /// <summary>Takes an item unless the inbox is full or closed. What is short, like a heartbeat, needs a place only.</summary>
     public PostResult TryPost(in InboxItem item)
     {
         using (_gate.Hold())
         {
             if (_isClosed) return PostResult.Closed;
-            if (_items.Count >= itemsMax || (_frameBytes > 0 && _frameBytes + item.FrameBytesHeld > frameBytesMax)) return PostResult.Full;
+            Share share = ShareOf(item);
+            bool isWeighed = share.Bytes > 0 && item.BytesHeld > bytesMax / itemsMax;
+            if (share.Count >= itemsMax || (isWeighed && share.Bytes + item.BytesHeld > bytesMax)) return PostResult.Full;
             Add(item);
             return PostResult.Accepted;
         }
@@ -66,7 +69,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
     {
         using (_gate.Hold())
         {
-            bool full = !_isClosed && (_items.Count >= itemsMax || _frameBytes > 0);
+            bool full = !_isClosed && _peers.Count > 0;
             if (!full) return Task.CompletedTask;
             _room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             return _room.Task;
@@ -84,7 +87,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
             if (_items.Count > 0) CountBatch();
             while (count < output.Length && _items.TryDequeue(out InboxItem item))
             {
-                _frameBytes -= item.FrameBytesHeld;
+                Count(item, -1);
                 output[count++] = item;
             }
 
@@ -111,6 +114,14 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
         room?.SetResult();
     }
 
+    private ref Share ShareOf(in InboxItem item) => ref item.Kind is InboxKind.Command or InboxKind.Operation or InboxKind.Read ? ref _clients : ref _peers;
+
+    private void Count(in InboxItem item, int sign)
+    {
+        ref Share share = ref ShareOf(item);
+        share = new Share(share.Count + sign, share.Bytes + (sign * item.BytesHeld));
+    }
+
     private void CountBatch()
     {
         long now = Stopwatch.GetTimestamp();
@@ -123,7 +134,9 @@ internal sealed class Inbox<TThreads>(int itemsMax, long frameBytesMax)
     {
         if (_items.Count == 0) _waitingSince = Stopwatch.GetTimestamp();
         _items.Enqueue(item);
-        _frameBytes += item.FrameBytesHeld;
+        Count(item, 1);
         _gate.Wake();
     }
+
+    private readonly record struct Share(int Count, long Bytes);
 }

@@ -62,8 +62,8 @@ internal readonly struct InboxItem
     /// <summary>Bytes of frames in the array.</summary>
     public int Length { get; private init; }
 
-    /// <summary>What peers' frames keep from being used otherwise: the whole array, however few frames are in it.</summary>
-    public int FrameBytesHeld => Kind == InboxKind.PeerFrames ? ((byte[])Reference!).Length : 0;
+    /// <summary>What it keeps from being used otherwise: of peers' frames the whole array, however few are in it.</summary>
+    public int BytesHeld => Kind == InboxKind.PeerFrames ? ((byte[])Reference!).Length : Payload.Length;
 
     public EntryKind EntryKind { get; private init; }
 

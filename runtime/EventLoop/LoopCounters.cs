@@ -1,4 +1,5 @@
 using DEngine.Core.Identity;
+using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Messages;
@@ -18,6 +19,8 @@ public sealed class LoopCounters
     private long _standing;
     private long _recovery;
     private long _proposals;
+    private long _refusedWrites;
+    private volatile Membership _members = null!;
 
     /// <summary>A number of the node.</summary>
     public long this[NodeNumber number] => Volatile.Read(ref _numbers[number.Position]);
@@ -36,6 +39,12 @@ public sealed class LoopCounters
 
     /// <summary>Why this node may lack what it has acknowledged; none: it does not.</summary>
     public RecoveryReason Recovery => (RecoveryReason)Volatile.Read(ref _recovery);
+
+    /// <summary>The members in effect.</summary>
+    public Membership Members => _members;
+
+    /// <inheritdoc cref="Node.RefusedWrites"/>
+    public long RefusedWrites => Volatile.Read(ref _refusedWrites);
 
     /// <summary>Commands and operations that this node has taken on from clients.</summary>
     public long Proposals => Volatile.Read(ref _proposals);
@@ -60,5 +69,7 @@ public sealed class LoopCounters
         Volatile.Write(ref _digest, (long)node.Digest);
         Volatile.Write(ref _standing, (long)raft.Standing);
         Volatile.Write(ref _recovery, (long)raft.Recovery);
+        Volatile.Write(ref _refusedWrites, node.RefusedWrites);
+        _members = raft.Membership;
     }
 }

@@ -64,7 +64,7 @@ public sealed partial class NodeLoop : IPassPort
         _onFatal = ports.OnFatal;
         _observer = ports.Observer;
         _onDirectory = ports.OnDirectory;
-        _inbox = new Inbox<RealThreads>(options.InboxItemsMax, options.InboxFrameBytesMax);
+        _inbox = new Inbox<RealThreads>(options.InboxItemsMax, options.InboxBytesMax);
         _items = new InboxItem[options.PassItemsMax];
         _onScrubbed = ports.OnScrubbed;
         _disk = new DiskWorker<RealThreads>(
@@ -122,6 +122,12 @@ public sealed partial class NodeLoop : IPassPort
     /// <param name="deadline">On the loop's clock.</param>
     public PostResult TrySubmitOperation(IOperationReceiver receiver, CommandBuffer command, TimeSpan deadline) =>
         _refusing ? PostResult.Closed : _inbox.TryPost(InboxItem.Operation(receiver, command, deadline));
+
+    /// <summary>Has an accepted operation answered in the next pass, unless it has been answered. Its receiver is not used again. Any thread.</summary>
+    public void Cancel(IOperationReceiver receiver) => _inbox.Post(InboxItem.Action((node, _) =>
+    {
+        if (node is not null && _replies.IsWaiting(receiver)) node.CancelOperation(receiver.Token);
+    }));
 
     /// <summary>One attempt at a command of a client's own session. Any thread.</summary>
     /// <param name="receiver">Answered once if, and only if, accepted.</param>
@@ -197,7 +203,9 @@ public sealed partial class NodeLoop : IPassPort
                 Counters.Update(_node);
             }
         }
-        catch (Exception error) when (error is not OutOfMemoryException)
+#pragma warning disable CA1031 // Whatever it was: the node stops, and callers are answered.
+        catch (Exception error)
+#pragma warning restore CA1031
         {
             Fail(error is InvariantViolationException ? new InvariantViolationException($"{error.Message} ({_node.Raft})", error) : error);
         }
@@ -265,7 +273,8 @@ public sealed partial class NodeLoop : IPassPort
                 break;
             case InboxKind.Operation:
                 Counters.CountProposal();
-                _node.SubmitOperation(_replies.Add(item.Kind, item.Reference!, item.Id), new CommandBuffer(item.Payload), item.Deadline, now);
+                ulong token = ((IOperationReceiver)item.Reference!).Token = _replies.Add(item.Kind, item.Reference!, item.Id);
+                _node.SubmitOperation(token, new CommandBuffer(item.Payload), item.Deadline, now);
                 break;
             case InboxKind.Read:
                 _node.SubmitRead(_replies.Add(item.Kind, item.Reference!, item.Id), item.Consistency);

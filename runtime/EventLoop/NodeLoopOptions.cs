@@ -13,8 +13,8 @@ public sealed record NodeLoopOptions
     /// <summary>Most arrivals that wait for the loop; beyond it peers are slowed down and clients are answered Overloaded.</summary>
     public int InboxItemsMax { get; init; } = 32_768;
 
-    /// <summary>Most bytes of peers' frames that wait for the loop.</summary>
-    public long InboxFrameBytesMax { get; init; } = 128L << 20;
+    /// <summary>Most bytes of peers' frames that wait for the loop, and as many of clients' commands.</summary>
+    public long InboxBytesMax { get; init; } = 32L << 20;
 
     /// <summary>Whole snapshots that are kept; 1 and up.</summary>
     public int SnapshotsRetained { get; init; } = SnapshotWork.RetainCount;

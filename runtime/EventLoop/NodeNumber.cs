@@ -53,6 +53,15 @@ public sealed class NodeNumber
     /// <summary>Commands that wait.</summary>
     public static readonly NodeNumber PendingWrites = new("pending_writes", "Writes that wait", static node => node.PendingWrites);
 
+    /// <summary>Their bytes.</summary>
+    public static readonly NodeNumber PendingWriteBytes = new("pending_write_bytes", "Size of the writes that wait", static node => node.PendingWriteBytes, unit: "By");
+
+    /// <summary>Bytes of the entries that are in memory.</summary>
+    public static readonly NodeNumber LogBytes = new("log_bytes", "Size of the entries in memory", static node => node.Raft.Log.Bytes, unit: "By");
+
+    /// <summary>Open sessions of clients.</summary>
+    public static readonly NodeNumber Sessions = new("sessions", "Open sessions of clients", static node => node.Sessions);
+
     /// <summary>Reads that wait.</summary>
     public static readonly NodeNumber PendingReads = new("pending_reads", "Reads that wait", static node => node.PendingReads);
 

@@ -29,6 +29,8 @@ internal sealed class ReplyTable : IReplySink
         return (ulong)(_waiters.Count - 1);
     }
 
+    public bool IsWaiting(IOperationReceiver receiver) => _waiters[(int)receiver.Token].Receiver == receiver;
+
     public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
         Waiter waiter = Remove(token);

@@ -5,7 +5,7 @@ using DEngine.Server.CommandLine.KeyValue;
 namespace DEngine.Server.CommandLine;
 
 /// <summary>What the commands send.</summary>
-internal sealed record WriteRequest(string Key, string Value);
+internal sealed record WriteRequest(string Key, byte[] Value, string Encoding = "base64");
 
 internal sealed record KeyRequest(string Key);
 

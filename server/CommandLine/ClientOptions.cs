@@ -12,7 +12,7 @@ internal sealed class ClientOptions(bool oneNode)
     {
         Description = oneNode
             ? "The one node that is meant: HOST:PORT"
-            : "Nodes to ask, the first that answers: HOST:PORT,HOST:PORT,… (a port alone has the host of the one before it)",
+            : "Nodes to ask, the first that is ready: HOST:PORT,HOST:PORT,… (a port alone has the host of the one before it)",
         HelpName = oneNode ? "HOST:PORT" : "HOST:PORT,…",
         DefaultValueFactory = oneNode ? null : _ => Endpoints.Default,
     };
@@ -24,6 +24,7 @@ internal sealed class ClientOptions(bool oneNode)
         DefaultValueFactory = _ => SecondsDefault,
     };
 
+    private readonly Option<bool> _wait = new("--wait") { Description = "Wait for nodes that are down, until the timeout" };
     private readonly Option<bool> _json = new("--json") { Description = "Print the answer as one line of JSON" };
 
     public void AddTo(Command command)
@@ -50,6 +51,7 @@ internal sealed class ClientOptions(bool oneNode)
         });
         command.Add(_endpoints);
         command.Add(_timeout);
+        command.Add(_wait);
         command.Add(_json);
     }
 
@@ -58,6 +60,6 @@ internal sealed class ClientOptions(bool oneNode)
     public ClusterClient Open(ParseResult parsed)
     {
         _ = Endpoints.TryParse(parsed.GetValue(_endpoints) ?? "", out IReadOnlyList<NodeAddress>? endpoints, out _);
-        return new ClusterClient(endpoints!, TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
+        return new ClusterClient(endpoints!, TimeSpan.FromSeconds(parsed.GetValue(_timeout))) { Waits = parsed.GetValue(_wait) };
     }
 }

@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using DEngine.Network.Limits;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
 using DEngine.Server.CommandLine.Cluster;
@@ -19,6 +21,10 @@ internal readonly record struct ClusterReply(HttpStatusCode Status, byte[] Body)
 internal sealed class ClusterClient : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(150);
+
+    /// <summary>Nodes that have just started get so long to connect to each other.</summary>
+    private static readonly TimeSpan ConnectingTime = TimeSpan.FromMilliseconds(500);
+
     private readonly HttpClient _http;
     private readonly IReadOnlyList<NodeAddress> _endpoints;
     private readonly TimeSpan _timeout;
@@ -39,6 +45,17 @@ internal sealed class ClusterClient : IDisposable
         };
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
     }
+
+    /// <summary>Whether to go on until the time is over although no node runs, or no majority.</summary>
+    public bool Waits { get; init; }
+
+    /// <summary>The last one; null before the first request.</summary>
+    public ClusterSurvey? Survey { get; private set; }
+
+    /// <summary>What is true of a request that ends now without an answer.</summary>
+    public string Outcome => MayHaveChanged ? "It may or may not have happened." : "Nothing was changed.";
+
+    private bool MayHaveChanged { get; set; }
 
     public void Dispose() => _http.Dispose();
 
@@ -64,38 +81,36 @@ internal sealed class ClusterClient : IDisposable
         HttpMethod method, string path, byte[]? json, bool mayRepeat, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
     {
         long start = Stopwatch.GetTimestamp();
-        string last = "", refusal = "";
+        string refusal = "";
         NodeAddress? hint = null;
         bool isLeaderKnown = false;
         var tries = new RequestTries(_endpoints.Count, changes: !mayRepeat, first: 0, deadline: _timeout);
+        ClusterSurvey survey = Survey = BeginSurvey(tries.PatienceWith(TimeSpan.Zero), cancellationToken);
         while (true)
         {
+            TimeSpan patience = hint is null ? await PatienceAsync(survey, tries.Endpoint, path).ConfigureAwait(false) : _timeout;
             NodeAddress endpoint = hint ?? _endpoints[tries.Endpoint];
             hint = null;
             TimeSpan now = Stopwatch.GetElapsedTime(start);
             if (!tries.MayBegin(now))
-                throw refusal.Length == 0 ? Unreachable(last) : new UnreachableException($"not done within {_timeout.TotalSeconds:0.#} s: {refusal}");
+                throw await FailureAsync(survey, $"not done within {_timeout.TotalSeconds:0.#} s{(refusal.Length == 0 ? "" : $": {refusal}")}").ConfigureAwait(false);
 
-            (ClusterReply? reply, string failure, TryEnd end) = _endpoints.Count > 1
-                ? await TryAsync(endpoint, HttpMethod.Get, "/healthz", null, tries.PatienceWith(now), null, cancellationToken).ConfigureAwait(false)
-                : (null, "", TryEnd.Answered);
-
-            // What hangs is left alone while it is certain that nothing was sent to it.
-            if (end != TryEnd.Answered)
-                end = TryEnd.NotSent;
-            else
-                (reply, failure, end) = await TryAsync(endpoint, method, path, json, _timeout - now, receive, cancellationToken).ConfigureAwait(false);
+            (ClusterReply? reply, string failure, TryEnd end) = patience == TimeSpan.Zero
+                ? new Attempt(null, "", TryEnd.NotSent)
+                : await TryAsync(endpoint, method, path, json, Min(patience, _timeout - now), receive, cancellationToken).ConfigureAwait(false);
+            MayHaveChanged |= json is not null && (end == TryEnd.Broken || reply?.Status == HttpStatusCode.GatewayTimeout);
+            if (end == TryEnd.Broken && patience == _timeout && refusal.Length == 0)
+                refusal = failure;
             if (reply is { } answered && IsWorthRepeating(answered, path, method == HttpMethod.Post && mayRepeat, ref hint, ref failure))
             {
                 end = TryEnd.Refused;
                 isLeaderKnown |= hint is not null;
 
                 // A node that knows no leader may be cut off, or no member at all: what the others said counts.
-                if (hint is null && !((isLeaderKnown || refusal.Length > 0) && ReadError(answered)?.Error == ErrorCodes.NoLeader))
+                if (hint is null && !((isLeaderKnown || refusal.Length > 0) && ReadError(answered).Error == ErrorCodes.NoLeader))
                     refusal = failure;
             }
 
-            last = failure;
             switch (tries.After(end, namesAnother: hint is not null))
             {
                 case TryStep.Done:
@@ -103,7 +118,12 @@ internal sealed class ClusterClient : IDisposable
                 case TryStep.Unknown:
                     throw new UnreachableException($"{failure}: it may or may not have happened; read it back before you repeat it");
                 case TryStep.AgainLater:
+                    await ThrowIfHopelessAsync(survey, Stopwatch.GetElapsedTime(start)).ConfigureAwait(false);
                     await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
+
+                    // With too little time left, healthy nodes would be called silent.
+                    if (_timeout - Stopwatch.GetElapsedTime(start) is var left && left > Pause * 2)
+                        survey = Survey = BeginSurvey(tries.PatienceWith(_timeout - left), cancellationToken);
                     break;
                 case TryStep.Again:
                     break;
@@ -114,7 +134,40 @@ internal sealed class ClusterClient : IDisposable
         }
     }
 
-    private async Task<(ClusterReply? Reply, string Failure, TryEnd End)> TryAsync(
+    private ClusterSurvey BeginSurvey(TimeSpan patience, CancellationToken cancellationToken) =>
+        new(_endpoints, (endpoint, path) => TryAsync(endpoint, HttpMethod.Get, path, null, patience, null, cancellationToken));
+
+    /// <summary>
+    /// How long an endpoint gets for the request; 0: it is not asked, so the outcome stays certain. Without a leader a node can still say what it knows, accept
+    /// a loss, and read eventually, which may be how it is configured to read.
+    /// </summary>
+    private async Task<TimeSpan> PatienceAsync(ClusterSurvey survey, int endpoint, string path)
+    {
+        if (!await survey.IsWorthAskingAsync(endpoint).ConfigureAwait(false))
+            return TimeSpan.Zero;
+        bool isLocal = path is "/cluster" or "/accept-loss" || path.Contains("consistency=eventual", StringComparison.OrdinalIgnoreCase);
+        if (isLocal || !await survey.LacksLeaderAsync(endpoint).ConfigureAwait(false))
+            return _timeout;
+        return path.Split('?')[0] is "/get" or "/scan" ? Pause * 2 : TimeSpan.Zero;
+    }
+
+    /// <summary>An election is waited for; nodes that have to be started are not.</summary>
+    private async Task ThrowIfHopelessAsync(ClusterSurvey survey, TimeSpan now)
+    {
+        if (Waits)
+            return;
+        if (await survey.IsDesertedAsync().ConfigureAwait(false))
+            throw await FailureAsync(survey, "the cluster could not be reached: start it, correct --endpoints, or add --wait").ConfigureAwait(false);
+        if (now >= ConnectingTime && await survey.MissingMajorityAsync().ConfigureAwait(false) is { } missing)
+            throw await FailureAsync(survey, $"{missing}. Start them; if they are lost for good, see `dengine recover`").ConfigureAwait(false);
+    }
+
+    private async Task<UnreachableException> FailureAsync(ClusterSurvey survey, string reason) =>
+        new($"{reason.TrimEnd('.')}. {Outcome}{await survey.DescribeAsync().ConfigureAwait(false)}");
+
+    private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
+
+    private async Task<Attempt> TryAsync(
         NodeAddress endpoint, HttpMethod method, string path, byte[]? json, TimeSpan left, Action<ReadOnlyMemory<byte>>? receive,
         CancellationToken cancellationToken)
     {
@@ -124,32 +177,43 @@ internal sealed class ClusterClient : IDisposable
         try
         {
             using HttpRequestMessage request = new(method, $"http://{endpoint}{path}") { Content = content };
+
+            // A node that refuses a long body may hang up in the middle of it, and its certain answer would be lost.
+            request.Headers.ExpectContinue = json?.Length > ByteBudget.FreeBytes;
             HttpCompletionOption wait = receive is null ? HttpCompletionOption.ResponseContentRead : HttpCompletionOption.ResponseHeadersRead;
             using HttpResponseMessage response = await _http.SendAsync(request, wait, timeout.Token).ConfigureAwait(false);
             if (receive is not null && response.StatusCode == HttpStatusCode.OK)
             {
                 await ReceiveAsync(endpoint, response, receive, timeout, cancellationToken).ConfigureAwait(false);
-                return (new ClusterReply(response.StatusCode, []), "", TryEnd.Answered);
+                return new(new ClusterReply(response.StatusCode, []), "", TryEnd.Answered);
             }
 
             byte[] body = await response.Content.ReadAsByteArrayAsync(timeout.Token).ConfigureAwait(false);
-            return (new ClusterReply(response.StatusCode, body), "", TryEnd.Answered);
+            return new(new ClusterReply(response.StatusCode, body), "", TryEnd.Answered);
         }
         catch (HttpRequestException e) when (e.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError)
         {
-            return (null, $"{endpoint} cannot be reached", TryEnd.NotSent);
+            string reason = e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? "refuses the connection"
+                : e.HttpRequestError == HttpRequestError.NameResolutionError ? "has a name that cannot be resolved"
+                : $"cannot be reached: {e.InnerException?.Message}";
+            return new(null, $"{endpoint} {reason}", TryEnd.NotSent);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && content is { IsSent: false })
         {
-            return (null, $"{endpoint} did not take the connection in time", TryEnd.NotSent);
+            return new(null, $"{endpoint} did not take the connection in time", TryEnd.NotSent);
         }
         catch (HttpRequestException)
         {
-            return (null, $"{endpoint} broke the connection off", TryEnd.Broken);
+            return new(null, $"{endpoint} broke the connection off", content is { IsSent: false } ? TryEnd.NotSent : TryEnd.Broken);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return (null, $"{endpoint} gave no answer in time", TryEnd.Broken);
+            return new(null, $"{endpoint} gave no answer in time", TryEnd.Broken);
+        }
+        catch (OperationCanceledException) when (content is { IsSent: true })
+        {
+            MayHaveChanged = true;
+            throw;
         }
     }
 
@@ -189,22 +253,22 @@ internal sealed class ClusterClient : IDisposable
         if (!isNotLeader && !isUnderWay && reply.Status is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests))
             return false;
 
-        ErrorAnswer? error = ReadError(reply);
+        ErrorAnswer error = ReadError(reply);
         if (isNotLeader)
         {
-            if (error?.Leader?.Address is not { } address || !NodeAddress.TryParse(address, out NodeAddress leader))
+            if (error.Leader?.Address is not { } address || !NodeAddress.TryParse(address, out NodeAddress leader))
                 return false;
             hint = leader;
         }
-        failure = error?.Message ?? $"status {(int)reply.Status}";
+        failure = error.Message;
         return true;
     }
 
-    public static ErrorAnswer? ReadError(ClusterReply reply)
+    public static ErrorAnswer ReadError(ClusterReply reply)
     {
         try
         {
-            return JsonSerializer.Deserialize(reply.Body, ApiJson.Default.ErrorAnswer);
+            return JsonSerializer.Deserialize(reply.Body, ApiJson.Default.ErrorAnswer) is { Message: not null } error ? error : throw new JsonException();
         }
         catch (JsonException)
         {
@@ -212,10 +276,6 @@ internal sealed class ClusterClient : IDisposable
             return new ErrorAnswer("unexpected", $"status {(int)reply.Status}, and no answer of DEngine: {text.ReplaceLineEndings(" ")}", null);
         }
     }
-
-    private UnreachableException Unreachable(string last) => new(
-        $"the cluster at {string.Join(',', _endpoints)} could not be reached within {_timeout.TotalSeconds:0.#} s"
-        + $"{(last.Length == 0 ? "" : $" (last: {last})")}: are the nodes running, and is --endpoints right?");
 
     /// <summary>Knows whether any of it has left: a connection that was never made has carried nothing.</summary>
     private sealed class JsonBody : HttpContent

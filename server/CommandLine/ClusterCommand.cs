@@ -36,9 +36,9 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
+        using ClusterClient cluster = _options.Open(parsed);
         try
         {
-            using ClusterClient cluster = _options.Open(parsed);
             ClusterReply reply = await AskAsync(cluster, parsed, cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK)
                 return Refused(reply, _options.IsJson(parsed));
@@ -58,13 +58,13 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
         }
         catch (OperationCanceledException)
         {
-            return Terminal.Fail(ExitCode.Unreachable, "interrupted before an answer came; a write may or may not have happened");
+            return Terminal.Fail(ExitCode.Unreachable, $"interrupted before an answer came. {cluster.Outcome}");
         }
     }
 
     private int Refused(ClusterReply reply, bool isJson)
     {
-        ErrorAnswer error = ClusterClient.ReadError(reply)!;
+        ErrorAnswer error = ClusterClient.ReadError(reply);
         int exitCode = (error.Error, reply.Status) switch
         {
             ("key_not_found", _) => ExitCode.No,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using DEngine.Configuration.Loading;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Directories;
 using DEngine.Server.CommandLine.KeyValue;
@@ -23,7 +24,19 @@ internal static class DEngineCommandLine
 
     public static async Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal)
     {
-        ParseResult parsed = Build(terminal).Parse(arguments);
+        RootCommand root = Build(terminal);
+        if (arguments.Count == 0)
+        {
+            _ = await root.Parse("--help").InvokeAsync(new InvocationConfiguration { Output = terminal.Error }).ConfigureAwait(false);
+            return ExitCode.WrongUse;
+        }
+
+        ParseResult parsed = root.Parse(arguments);
+        if (parsed is { Action: ParseErrorAction, CommandResult.Command: RootCommand } && !arguments[0].StartsWith('-'))
+        {
+            string nearest = NearestName.Of(arguments[0], root.Subcommands.Select(command => command.Name));
+            return terminal.Fail(ExitCode.WrongUse, $"'{arguments[0]}' is no command; did you mean '{nearest}'? 'dengine --help' says what there is");
+        }
         if (parsed.Action is ParseErrorAction)
         {
             foreach (string mistake in parsed.Errors.Select(e => e.Message).Distinct())

@@ -13,7 +13,6 @@ internal static class LaterCommands
         {
             Argument<string[]> anything = new("ARGUMENTS") { Arity = ArgumentArity.ZeroOrMore, Hidden = true };
             Command command = new(name, "(not in this version)") { anything };
-            command.TreatUnmatchedTokensAsErrors = false;
             command.SetAction(_ => terminal.Fail(ExitCode.WrongUse, $"{name}: {reason}"));
             return command;
         }

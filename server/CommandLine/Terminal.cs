@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 
 namespace DEngine.Server.CommandLine;
 
@@ -6,6 +7,22 @@ namespace DEngine.Server.CommandLine;
 internal sealed record Terminal(TextWriter Out, TextWriter Error)
 {
     public static Terminal Standard { get; } = Make();
+
+    /// <summary>Standard input.</summary>
+    public Stream In { get; init; } = Stream.Null;
+
+    /// <summary>What lies under <see cref="Out"/>, for values that are no text.</summary>
+    public Stream RawOut { get; init; } = Stream.Null;
+
+    /// <summary>Writes a key or a value as it is.</summary>
+    public void Write(byte[] bytes, string end)
+    {
+        if (Utf8.IsValid(bytes))
+            Out.Write(Encoding.UTF8.GetString(bytes));
+        else
+            RawOut.Write(bytes);
+        Out.Write(end);
+    }
 
     /// <summary>One mistake or refusal: one line, and what to do about it.</summary>
     public int Fail(int exitCode, string message)
@@ -20,6 +37,10 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
         UTF8Encoding utf8 = new(encoderShouldEmitUTF8Identifier: false);
         return new Terminal(
             TextWriter.Synchronized(new StreamWriter(Console.OpenStandardOutput(), utf8) { AutoFlush = true }),
-            TextWriter.Synchronized(new StreamWriter(Console.OpenStandardError(), utf8) { AutoFlush = true }));
+            TextWriter.Synchronized(new StreamWriter(Console.OpenStandardError(), utf8) { AutoFlush = true }))
+        {
+            In = Console.OpenStandardInput(),
+            RawOut = Console.OpenStandardOutput(),
+        };
     }
 }

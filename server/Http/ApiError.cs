@@ -15,6 +15,9 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
 
     public static ApiError TooLarge(string message) => new(StatusCodes.Status413PayloadTooLarge, ErrorCodes.TooLarge, message);
 
+    public static ApiError NoRoom { get; } = new(StatusCodes.Status429TooManyRequests, ErrorCodes.Overloaded,
+        "this node holds too many long requests and answers at once (raft.backpressure.max_pending_write_bytes); nothing was done, ask again");
+
     public static ApiError NotFound(string message) => new(StatusCodes.Status404NotFound, "not_found", message);
 
     public static ApiError KeyNotFound() => new(StatusCodes.Status404NotFound, "key_not_found", "there is no such key");

@@ -12,11 +12,11 @@ namespace DEngine.Server.Http;
 /// </summary>
 internal static class ApiResponse
 {
-    private const string Json = "application/json";
+    public const string Json = "application/json";
     private const int KeptBufferBytesMax = 1 << 20;
 
     /// <summary>Answers are never parts of HTML, so letters stay letters.</summary>
-    private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
+    public static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _threadBuffer;
@@ -25,12 +25,7 @@ internal static class ApiResponse
     private static Utf8JsonWriter? _threadWriter;
 
     public static Task WriteAsync<TState>(HttpContext context, TState state, Action<Utf8JsonWriter, TState> write) =>
-        WriteAsync(context, StatusCodes.Status200OK, state, write, memory: null);
-
-    /// <summary>The same for an answer that may be long: it has its place in <paramref name="memory"/> until the client has taken it.</summary>
-    /// <exception cref="ApiException">There is no room for it, and nothing was sent.</exception>
-    public static Task WriteAsync<TState>(HttpContext context, TState state, Action<Utf8JsonWriter, TState> write, HttpMemory memory) =>
-        WriteAsync(context, StatusCodes.Status200OK, state, write, memory);
+        WriteAsync(context, StatusCodes.Status200OK, state, write);
 
     public static Task WriteErrorAsync(HttpContext context, ApiError error)
     {
@@ -42,7 +37,7 @@ internal static class ApiResponse
             json.WriteString("message"u8, error.Message);
             if (error.Leader is { } leader)
                 WriteLeader(json, leader.NodeId, leader.Address);
-        }, memory: null);
+        });
     }
 
     public static Task WriteTextAsync(HttpContext context, string contentType, ReadOnlyMemory<byte> text) =>
@@ -67,7 +62,7 @@ internal static class ApiResponse
 
     public static bool IsText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes);
 
-    private static Task WriteAsync<TState>(HttpContext context, int status, TState state, Action<Utf8JsonWriter, TState> write, HttpMemory? memory)
+    private static Task WriteAsync<TState>(HttpContext context, int status, TState state, Action<Utf8JsonWriter, TState> write)
     {
         ArrayBufferWriter<byte> buffer = _threadBuffer ??= new ArrayBufferWriter<byte>(1_024);
         Utf8JsonWriter json = _threadWriter ??= new Utf8JsonWriter(buffer, WriterOptions);
@@ -82,20 +77,7 @@ internal static class ApiResponse
         ReadOnlyMemory<byte> answer = buffer.WrittenMemory;
         if (buffer.Capacity > KeptBufferBytesMax)
             (_threadBuffer, _threadWriter) = (null, null);
-        long held = memory?.Take(answer.Length, "answers") ?? 0;
-        return held == 0 ? Send(context, status, Json, answer) : SendLongAsync(context, status, answer, held, memory!);
-    }
-
-    private static async Task SendLongAsync(HttpContext context, int status, ReadOnlyMemory<byte> answer, long held, HttpMemory memory)
-    {
-        try
-        {
-            await Send(context, status, Json, answer).ConfigureAwait(false);
-        }
-        finally
-        {
-            memory.GiveBack(held);
-        }
+        return Send(context, status, Json, answer);
     }
 
     private static Task Send(HttpContext context, int status, string contentType, ReadOnlyMemory<byte> body)

@@ -8,9 +8,14 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
 {
     public async Task ClusterAsync(HttpContext context)
     {
-        _ = new QueryText(context.Request.QueryString.Value);
+        string? view = new QueryText(context.Request.QueryString.Value, "view").FindText("view");
+        if (view is not (null or "own" or "leader"))
+            throw new ApiException(ApiError.InvalidRequest($"view is own or leader, not \"{view}\""));
         EngineStatus status = await node.Require().GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
-        await ApiResponse.WriteAsync(context, status, static (json, status) => Write(json, status)).ConfigureAwait(false);
+        string? members = view != "own" && status.Role != NodeRole.Leader && LeaderOf(status) is { } leader
+            ? await LeaderView.MembersAsync(leader, context.RequestAborted).ConfigureAwait(false)
+            : null;
+        await ApiResponse.WriteAsync(context, (status, members), static (json, seen) => Write(json, seen.status, seen.members)).ConfigureAwait(false);
     }
 
     public async Task TransferAsync(HttpContext context)
@@ -110,10 +115,10 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     private async Task RoleAsync(HttpContext context, NodeRole role)
     {
         EmbeddedEngine engine = node.RequireReady();
+        await ThrowUnlessReadyAsync(engine, context).ConfigureAwait(false);
         EngineStatus status = await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         if (status.Role != role)
             throw new ApiException(ApiError.NotReady($"this node is a {NameOf(status.Role)}, not a {NameOf(role)}") with { Leader = LeaderOf(status) });
-        await ThrowUnlessReadyAsync(engine, context).ConfigureAwait(false);
         await WriteRoleAsync(context, status).ConfigureAwait(false);
     }
 
@@ -137,7 +142,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     {
         Readiness readiness = await engine.GetReadinessAsync(context.RequestAborted).ConfigureAwait(false);
         if (!readiness.IsReady)
-            throw new ApiException(ApiError.NotReady(readiness.Reason));
+            throw new ApiException(ApiError.NotReady(readiness.Reason) with { Leader = engine.Leader });
     }
 
     private static Task WriteRoleAsync(HttpContext context, EngineStatus status) =>
@@ -148,7 +153,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             json.WriteNumber("term"u8, status.Term);
         });
 
-    private static void Write(Utf8JsonWriter json, EngineStatus status)
+    private static void Write(Utf8JsonWriter json, EngineStatus status, string? leadersMembers)
     {
         json.WriteNumber("node_id"u8, status.NodeId);
         json.WriteString("role"u8, NameOf(status.Role));
@@ -158,7 +163,17 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         json.WriteString("standing"u8, status.Standing);
         json.WriteString("feature_level"u8, status.FeatureLevel);
         if (status.Recovering is { } reason) json.WriteString("recovering"u8, reason);
-        json.WriteStartArray("members"u8);
+        json.WriteNumber("members_seen_by"u8, leadersMembers is null ? status.NodeId : status.LeaderId!.Value);
+        json.WritePropertyName("members"u8);
+        if (leadersMembers is null)
+            WriteMembers(json, status);
+        else
+            json.WriteRawValue(leadersMembers);
+    }
+
+    private static void WriteMembers(Utf8JsonWriter json, EngineStatus status)
+    {
+        json.WriteStartArray();
         foreach (EngineMember member in status.Members)
         {
             json.WriteStartObject();
@@ -166,6 +181,10 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             json.WriteString("address"u8, member.Address);
             json.WriteString("role"u8, NameOf(member.Role));
             json.WriteString("status"u8, member.Status);
+            json.WriteBoolean("voter"u8, member.IsVoter);
+            json.WriteString("problem"u8, member.Problem);
+            WriteNumberOrNull(json, "last_heard_ms"u8, (long?)member.LastHeard?.TotalMilliseconds);
+            WriteNumberOrNull(json, "round_trip_us"u8, (long?)member.RoundTrip?.TotalMicroseconds);
             WriteNumberOrNull(json, "match_index"u8, member.MatchIndex);
             WriteNumberOrNull(json, "lag"u8, member.Lag);
             WriteNumberOrNull(json, "digest_index"u8, member.DigestIndex);

@@ -20,11 +20,11 @@ internal static class ConsistencyNames
 
     public static bool TryParse(string text, out ReadConsistency consistency)
     {
-        (bool known, consistency) = text switch
+        (bool known, consistency) = text.ToUpperInvariant() switch
         {
-            "linearizable" => (true, ReadConsistency.Linearizable),
-            "lease" => (true, ReadConsistency.Lease),
-            "eventual" => (true, ReadConsistency.Eventual),
+            "LINEARIZABLE" or "LINEARIZABLEREAD" => (true, ReadConsistency.Linearizable),
+            "LEASE" or "LEASEREAD" => (true, ReadConsistency.Lease),
+            "EVENTUAL" or "EVENTUALCONSISTENCY" => (true, ReadConsistency.Eventual),
             _ => (false, default),
         };
         return known;

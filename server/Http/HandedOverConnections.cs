@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
+using DEngine.Network.Limits;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
@@ -11,11 +12,11 @@ namespace DEngine.Server.Http;
 /// </summary>
 internal sealed class HandedOverConnections(ILogger logger) : IConnectionListenerFactory
 {
-    /// <summary>Connections accepted and not yet taken on; beyond, they are closed.</summary>
-    private const int WaitingMax = 1_024;
+    /// <summary>What is logged here is Kestrel's.</summary>
+    public const string Category = "Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets";
 
-    private readonly Channel<Socket> _waiting =
-        Channel.CreateBounded<Socket>(new BoundedChannelOptions(WaitingMax) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
+    /// <summary>Each has a place at its port, so there are no more than those.</summary>
+    private readonly Channel<Socket> _waiting = Channel.CreateUnbounded<Socket>();
 
     /// <summary>Takes a connection over. False: it stays the caller's, to be closed. Never waits; any thread.</summary>
     public bool Offer(Socket socket) => _waiting.Writer.TryWrite(socket);
@@ -27,7 +28,9 @@ internal sealed class HandedOverConnections(ILogger logger) : IConnectionListene
 
     private sealed class Listener(EndPoint endpoint, Channel<Socket> waiting, ILogger logger) : IConnectionListener
     {
-        private readonly SocketConnectionContextFactory _contexts = new(new SocketConnectionFactoryOptions(), logger);
+        /// <summary>By default each connection reads a megabyte ahead of its handler, which no limit would know of.</summary>
+        private readonly SocketConnectionContextFactory _contexts = new(
+            new SocketConnectionFactoryOptions { MaxReadBufferSize = ByteBudget.FreeBytes, MaxWriteBufferSize = ByteBudget.FreeBytes }, logger);
 
         public EndPoint EndPoint => endpoint;
 

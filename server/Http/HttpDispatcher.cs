@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using DEngine.Server.Metrics;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
@@ -13,6 +15,7 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
     /// <summary>A context is kept with its connection and used again for the next request.</summary>
     public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
     {
+        contextFeatures.GetRequiredFeature<JsonRefusals>().IsHandled = true;
         if (contextFeatures is not IHostContextContainer<DefaultHttpContext> connection)
             return new DefaultHttpContext(contextFeatures);
         if (connection.HostContext is { } used)
@@ -23,10 +26,15 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         return connection.HostContext = new DefaultHttpContext(contextFeatures);
     }
 
-    public void DisposeContext(DefaultHttpContext context, Exception? exception) => context.Uninitialize();
+    public void DisposeContext(DefaultHttpContext context, Exception? exception)
+    {
+        context.Features.GetRequiredFeature<JsonRefusals>().IsHandled = false;
+        context.Uninitialize();
+    }
 
     public async Task ProcessRequestAsync(DefaultHttpContext context)
     {
+        long start = Stopwatch.GetTimestamp();
         try
         {
             await Find(context.Request).Handler(context).ConfigureAwait(false);
@@ -35,17 +43,21 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         {
             // The client is gone.
             context.Abort();
+            return;
         }
         catch (Exception e)
         {
             ApiError error = ApiError.From(e);
             if (error.Status == StatusCodes.Status500InternalServerError)
                 LogUnexpected(logger, e, context.Request.Path.Value);
+            else if (error.Status != StatusCodes.Status404NotFound)
+                LogRefused(logger, context.Request.Path.Value, error.Status, error.Message);
             if (context.Response.HasStarted)
                 context.Abort();
             else
                 await ApiResponse.WriteErrorAsync(context, error).ConfigureAwait(false);
         }
+        HttpMetrics.Count(context.Response.StatusCode, Stopwatch.GetElapsedTime(start));
     }
 
     private HttpRoute Find(HttpRequest request)
@@ -59,6 +71,9 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         }
         return route;
     }
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "{Path} is answered {Status}: {Reason}")]
+    private static partial void LogRefused(ILogger logger, string? path, int status, string reason);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Path} failed unexpectedly")]
     private static partial void LogUnexpected(ILogger logger, Exception exception, string? path);

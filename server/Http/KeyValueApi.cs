@@ -1,5 +1,4 @@
 using System.Buffers.Text;
-using System.Text.Json;
 using DEngine.Configuration;
 using DEngine.Protocol.Messages;
 
@@ -48,8 +47,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         if (found is not { } entry)
             throw new ApiException(ApiError.KeyNotFound());
 
-        await ApiResponse.WriteAsync(
-            context, (entry, wantsBase64), static (json, read) => WriteEntry(json, read.entry, read.wantsBase64), limits.Memory).ConfigureAwait(false);
+        await EntriesResponse.WriteAsync(context, entry, wantsBase64, limits.Memory).ConfigureAwait(false);
     }
 
     public async Task ScanAsync(HttpContext context)
@@ -61,19 +59,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         ReadOnlyMemory<byte>? after = query.Find("after") is { } key ? new ReadOnlyMemory<byte>(key) : null;
         ScanPage page = await node.Require().Client.ScanAsync(prefix, after, limit, Consistency(query), context.RequestAborted).ConfigureAwait(false);
         TellStanding(context);
-        await ApiResponse.WriteAsync(context, (page, wantsBase64), static (json, found) =>
-        {
-            json.WriteStartArray("entries"u8);
-            foreach (KeyValueEntry entry in found.page.Entries)
-            {
-                json.WriteStartObject();
-                WriteEntry(json, entry, found.wantsBase64);
-                json.WriteEndObject();
-            }
-            json.WriteEndArray();
-            json.WriteNumber("revision"u8, found.page.Revision);
-            json.WriteBoolean("more"u8, found.page.More);
-        }, limits.Memory).ConfigureAwait(false);
+        await EntriesResponse.WriteAsync(context, page, wantsBase64, limits.Memory).ConfigureAwait(false);
     }
 
     /// <summary>A node that does not count still answers eventual reads, for what can be rescued from it, and says so.</summary>
@@ -88,20 +74,6 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
             json.WriteBoolean("succeeded"u8, result.Succeeded);
             json.WriteNumber("revision"u8, result.Revision);
         });
-
-    private static void WriteEntry(Utf8JsonWriter json, KeyValueEntry entry, bool wantsBase64)
-    {
-        ReadOnlySpan<byte> key = entry.Key.Span;
-        bool keyAsBase64 = !ApiResponse.IsText(key);
-        bool valueAsBase64 = wantsBase64 || !ApiResponse.IsText(entry.Value.Span);
-        ApiResponse.WriteBytes(json, "key"u8, key, keyAsBase64);
-        if (keyAsBase64)
-            json.WriteString("key_encoding"u8, "base64"u8);
-        ApiResponse.WriteBytes(json, "value"u8, entry.Value.Span, valueAsBase64);
-        if (valueAsBase64)
-            json.WriteString("encoding"u8, "base64"u8);
-        json.WriteNumber("revision"u8, entry.Revision);
-    }
 
     /// <summary>Null: as configured.</summary>
     private ReadConsistency? Consistency(QueryText query)

@@ -1,3 +1,5 @@
+using DEngine.Network.Limits;
+
 namespace DEngine.Server.Http;
 
 /// <summary>The fields a body may have. Each request allows some of them.</summary>
@@ -48,7 +50,7 @@ internal sealed class RequestBody
 }
 
 /// <summary>What may be written, in bytes, and what all requests may hold together.</summary>
-internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, HttpMemory Memory)
+internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBudget Memory)
 {
     private const long Framing = 4_096;
 

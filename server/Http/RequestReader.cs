@@ -2,7 +2,6 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using System.Text.Unicode;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace DEngine.Server.Http;
 
@@ -33,15 +32,21 @@ internal static class RequestReader
         if (context.Request.ContentLength > bytesMax)
             throw TooLarge(bytesMax);
 
-        // Without a length any may come.
-        long held = limits.Memory.Take(context.Request.ContentLength ?? (HasBody(context) ? bytesMax : 0), "bodies");
+        if (!limits.Memory.HasRoomFor(context.Request.ContentLength ?? 0))
+            throw new ApiException(ApiError.NoRoom);
+
+        // What has come is counted, not what is announced: a few bodies that trickle would keep all others out.
+        long held = 0;
         PipeReader reader = context.Request.BodyReader;
         try
         {
             ReadResult read = await reader.ReadAsync(context.RequestAborted).ConfigureAwait(false);
             while (!read.IsCompleted && read.Buffer.Length <= bytesMax)
             {
-                reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+                bool hasRoom = limits.Memory.TryHold(ref held, read.Buffer.Length);
+                reader.AdvanceTo(hasRoom ? read.Buffer.Start : read.Buffer.End, read.Buffer.End);
+                if (!hasRoom)
+                    throw new ApiException(ApiError.NoRoom);
                 read = await reader.ReadAsync(context.RequestAborted).ConfigureAwait(false);
             }
 
@@ -56,11 +61,9 @@ internal static class RequestReader
         }
         finally
         {
-            limits.Memory.GiveBack(held);
+            limits.Memory.Release(ref held);
         }
     }
-
-    private static bool HasBody(HttpContext context) => context.Features.Get<IHttpRequestBodyDetectionFeature>() is not { CanHaveBody: false };
 
     /// <summary>The same for bytes at hand. The result keeps nothing of the buffer.</summary>
     public static RequestBody Parse(ReadOnlySequence<byte> json, RequestFields required, RequestFields allowed, RequestLimits limits)
@@ -251,7 +254,7 @@ internal static class RequestReader
     private static string FirstSentence(string message)
     {
         int end = message.IndexOf(" LineNumber:", StringComparison.Ordinal);
-        return (end < 0 ? message : message[..end]).TrimEnd('.');
+        return (end < 0 ? message : message[..end]).Replace(" Change the reader options.", "", StringComparison.Ordinal).TrimEnd('.');
     }
 
     private static ApiException Invalid(string message) => new(ApiError.InvalidRequest(message));

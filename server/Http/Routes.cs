@@ -11,13 +11,14 @@ internal static class Routes
     {
         KeyValueApi keys = new(node, limits, reads);
         ClusterApi cluster = new(node, limits);
-        Dictionary<string, HttpRoute> routes = Monitoring(cluster, metrics);
+        bool IsFull() => node.Engine?.Metrics is { } numbers && numbers.ClientConnections >= numbers.ClientConnectionsMax;
+        Dictionary<string, HttpRoute> routes = Monitoring(node, cluster, metrics, IsFull);
         routes.Add("/put", Post(keys.PutAsync));
         routes.Add("/get", Get(keys.GetAsync));
         routes.Add("/delete", Post(keys.DeleteAsync));
         routes.Add("/cas", Post(keys.SwapAsync));
         routes.Add("/scan", Get(keys.ScanAsync));
-        routes.Add("/cluster", Get(cluster.ClusterAsync));
+        routes.Add("/cluster", Check(cluster.ClusterAsync, IsFull));
         routes.Add("/transfer", Order(cluster.TransferAsync));
         routes.Add("/snapshot", Get(new SnapshotApi(node).SnapshotAsync));
         routes.Add("/accept-loss", Order(cluster.AcceptLossAsync));
@@ -31,14 +32,22 @@ internal static class Routes
     }
 
     /// <summary>On the port for metrics and health, when there is one: what shows state and changes none.</summary>
-    public static Dictionary<string, HttpRoute> Monitoring(ClusterApi cluster, MetricsCollector metrics) => new(StringComparer.Ordinal)
+    public static Dictionary<string, HttpRoute> Monitoring(NodeHandle node, ClusterApi cluster, MetricsCollector metrics, Func<bool> hangsUp) => new()
     {
-        ["/metrics"] = Get(context => MetricsAsync(context, metrics)),
-        ["/healthz"] = Get(cluster.HealthAsync),
-        ["/readyz"] = Get(cluster.ReadyAsync),
-        ["/primary"] = Get(cluster.PrimaryAsync),
-        ["/replica"] = Get(cluster.ReplicaAsync),
+        ["/metrics"] = Check(context => MetricsAsync(context, node, metrics), hangsUp),
+        ["/healthz"] = Check(cluster.HealthAsync, hangsUp),
+        ["/readyz"] = Check(cluster.ReadyAsync, hangsUp),
+        ["/primary"] = Check(cluster.PrimaryAsync, hangsUp),
+        ["/replica"] = Check(cluster.ReplicaAsync, hangsUp),
     };
+
+    /// <summary>Health checks have a few places of their own, and leave them after one answer.</summary>
+    private static HttpRoute Check(Func<HttpContext, Task> handler, Func<bool> hangsUp) => Get(context =>
+    {
+        if (hangsUp())
+            context.Response.Headers.Connection = "close";
+        return handler(context);
+    });
 
     private static HttpRoute Get(Func<HttpContext, Task> handler) => new(HttpMethods.Get, handler);
 
@@ -57,11 +66,13 @@ internal static class Routes
         }
     });
 
-    private static Task MetricsAsync(HttpContext context, MetricsCollector metrics)
+    private static async Task MetricsAsync(HttpContext context, NodeHandle node, MetricsCollector metrics)
     {
         PrometheusText page = new();
+        if (node.Engine is { } engine)
+            await ClusterMetrics.WriteToAsync(page, engine, context.RequestAborted).ConfigureAwait(false);
         metrics.WriteTo(page);
         ProcessMetrics.WriteTo(page);
-        return ApiResponse.WriteTextAsync(context, PrometheusText.ContentType, page.ToUtf8());
+        await ApiResponse.WriteTextAsync(context, PrometheusText.ContentType, page.ToUtf8()).ConfigureAwait(false);
     }
 }

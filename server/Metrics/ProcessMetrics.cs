@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using DEngine.Network.Limits;
 
 namespace DEngine.Server.Metrics;
 
@@ -12,6 +13,9 @@ internal static class ProcessMetrics
         page.Write("process_resident_memory_bytes", "Memory in use.", MetricKind.Gauge, self.WorkingSet64);
         page.Write("process_start_time_seconds", "Start of the process, in seconds since 1970.", MetricKind.Gauge,
             new DateTimeOffset(self.StartTime).ToUnixTimeMilliseconds() / 1_000.0);
+        page.Write("process_open_fds", "Open files and connections.", MetricKind.Gauge, self.HandleCount);
+        if (DescriptorLimit.Read() is { } limit)
+            page.Write("process_max_fds", "How many there may be.", MetricKind.Gauge, limit);
         page.Write("process_threads", "Threads of the process.", MetricKind.Gauge, self.Threads.Count);
         page.Write("dotnet_gc_heap_bytes", "Bytes on the managed heap.", MetricKind.Gauge, GC.GetTotalMemory(forceFullCollection: false));
         page.Write("dotnet_gc_allocated_bytes_total", "Bytes allocated on the managed heap.", MetricKind.Counter, GC.GetTotalAllocatedBytes());

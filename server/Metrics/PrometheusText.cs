@@ -33,6 +33,14 @@ internal sealed class PrometheusText
         WriteSample(name, "", value);
     }
 
+    public void WriteGauges(string name, string help, IReadOnlyList<(string Labels, double Value)> samples)
+    {
+        if (samples.Count > 0)
+            WriteHead(name, help, MetricKind.Gauge);
+        foreach ((string labels, double value) in samples)
+            WriteSample(name, labels, value);
+    }
+
     /// <summary>Letters, digits and underscores, with the unit and a counter's _total at the end: <c>raft.append (s)</c> is raft_append_seconds.</summary>
     public static string NameOf(string name, string? unit, MetricKind kind)
     {

@@ -1,12 +1,14 @@
-using System.Net;
+using System.Net.Sockets;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
+using DEngine.Engine;
+using DEngine.Network;
+using DEngine.Network.Limits;
 using DEngine.Server.CommandLine;
 using DEngine.Server.Http;
 using DEngine.Server.Logging;
 using DEngine.Server.Metrics;
 using DEngine.Storage.Identity;
-using Microsoft.AspNetCore.Connections;
 
 namespace DEngine.Server.Running;
 
@@ -35,12 +37,6 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
                 terminal.Error.WriteLine(mistake);
             return ExitCode.WrongUse;
         }
-        catch (IOException e) when (e.InnerException is AddressInUseException)
-        {
-            terminal.Error.WriteLine(new ConfigurationMistake("start", null, "monitoring.prometheus_port",
-                $"{options.Monitoring.PrometheusPort}, a port that another process listens on", "a port that this process can listen on"));
-            return ExitCode.WrongUse;
-        }
         catch (WrongDirectoryException e)
         {
             LogRefused(log, options.Cluster.NodeId, e.Message);
@@ -55,17 +51,24 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
 
     private async Task<int> RunAsync(StopSignal signal, LoggerFactory loggers, ILogger log)
     {
-        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new HttpMemory(options.Backpressure.MaxPendingWriteBytes));
+        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(2 * options.Backpressure.MaxPendingWriteBytes));
         using MetricsCollector metrics = new();
-        HandedOverConnections connections = new(loggers.CreateLogger("DEngine.Http"));
+        HandedOverConnections connections = new(loggers.CreateLogger(HandedOverConnections.Category));
         await using HttpServer http = await HttpServer.StartAsync(
             connections, Routes.Api(_node, limits, options.ReadConsistency, metrics), limits.SwapBodyBytesMax, loggers).ConfigureAwait(false);
-        await using HttpServer? monitoring = await StartMonitoringAsync(limits, metrics, loggers).ConfigureAwait(false);
-        EngineServices services = new() { LoggerFactory = loggers, HttpConnections = connections.Offer, OnFatal = e => _fatal.TrySetResult(e) };
+        HandedOverConnections checks = new(loggers.CreateLogger(HandedOverConnections.Category));
+        await using HttpServer monitoring = await HttpServer.StartAsync(
+            checks, Routes.Monitoring(_node, new ClusterApi(_node, limits), metrics, hangsUp: () => true), bodyBytesMax: 0, loggers).ConfigureAwait(false);
+        await using MonitoringPort? port = await ListenForMonitoringAsync().ConfigureAwait(false) is { } listener
+            ? new MonitoringPort(listener, checks.Offer, trouble => LogNotice(log, $"the port of the metrics takes no connections: {trouble}"), OnFatal)
+            : null;
+        using UnhandledExceptions unhandled = new(OnFatal);
+        await using GarbageLimit garbage = new();
+        EngineServices services = new() { LoggerFactory = loggers, HttpConnections = connections.Offer, OnFatal = OnFatal };
 
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(configuration with { Notices = [] }, services).ConfigureAwait(false);
         _node.Set(engine);
-        LogStart(log, options.Cluster.NodeId, options.Cluster.ListenAddress, options.Cluster.DbRootDir, options.Persistence.Strategy);
+        LogStart(log, options.Cluster.NodeId, options.Cluster.ListenAddress, EngineStorage.DirectoryOf(options), options.Persistence.Strategy);
         foreach (string notice in Gather(configuration.Notices))
             LogNotice(log, notice);
 
@@ -73,6 +76,8 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         if (ended == _fatal.Task)
         {
             LogFatal(log, Reason(await _fatal.Task.ConfigureAwait(false)));
+            _node.SetStopping();
+            await engine.StopAsync().WaitAsync(StopTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return ExitCode.Fatal;
         }
 
@@ -98,16 +103,32 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         }
     }
 
-    private async Task<HttpServer?> StartMonitoringAsync(RequestLimits limits, MetricsCollector metrics, LoggerFactory loggers)
+    /// <summary>Null: there is no such port. Where the node itself can be reached from, its metrics can be too, and from nowhere else.</summary>
+    /// <exception cref="ConfigurationException">With the node's own port too, if that is taken as well.</exception>
+    private async Task<Socket?> ListenForMonitoringAsync()
     {
-        if (!options.Monitoring.PrometheusEnabled || !NodeAddress.TryParse(options.Cluster.ListenAddress, out NodeAddress listening))
+        if (!options.Monitoring.PrometheusEnabled)
             return null;
-
-        // Where the node itself can be reached from, its metrics can be too.
-        IPAddress address = IPAddress.TryParse(listening.Host, out IPAddress? ip) ? ip : listening.IsLoopback ? IPAddress.Loopback : IPAddress.Any;
-        Dictionary<string, HttpRoute> routes = Routes.Monitoring(new ClusterApi(_node, limits), metrics);
-        return await HttpServer.StartAsync(new IPEndPoint(address, options.Monitoring.PrometheusPort), routes, loggers).ConfigureAwait(false);
+        try
+        {
+            return await EmbeddedEngine.ListenAsync(options, options.Monitoring.PrometheusPort, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (ConfigurationException first)
+        {
+            try
+            {
+                (await EmbeddedEngine.ListenAsync(options, monitoringPort: null, CancellationToken.None).ConfigureAwait(false)).Dispose();
+            }
+            catch (ConfigurationException second)
+            {
+                throw new ConfigurationException([.. second.Mistakes, .. first.Mistakes], second);
+            }
+            throw;
+        }
     }
+
+    /// <summary>Every exception that was not foreseen ends here, from the engine or from any other thread. The first one stops the node.</summary>
+    private void OnFatal(Exception error) => _fatal.TrySetResult(error);
 
     /// <summary>Fields of which the same is to be said share a line.</summary>
     internal static IEnumerable<string> Gather(IEnumerable<string> notices) => notices

@@ -25,7 +25,7 @@ internal sealed class RepeatedNumbers(SimulatedWorld world, RunPlan plan, int cl
     {
         DeterministicRandom random = _draws.Of(Concern.Careless, client, ++_answered);
         if (world.IsSettled || !random.Chance(plan.Workload.Careless)) return;
-        if (!SessionEnvelope.TryRead(request.Payload.Span, out SessionEnvelope used)) return;
+        if (!SessionEnvelope.TryRead(request.Payload.Span, out SessionEnvelope used) || used.Closes) return;
         ReadOnlySpan<byte> command = used.Command;
         byte[] key = Encoding.UTF8.GetBytes(WorkloadPlan.KeyOf(0));
         if (random.Chance(0.7)) command = Write(KeyValueCommand.Put(key, Encoding.UTF8.GetBytes($"again {client}-{_answered}")));

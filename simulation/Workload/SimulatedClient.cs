@@ -33,6 +33,7 @@ internal sealed class SimulatedClient : ISessionPort
     private readonly bool _ownsNative;
     private DeterministicRandom _routing;
     private ClientOperation? _current;
+    private ClientOperation? _cancels;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private bool _decides;
     private long _drawn;
@@ -137,7 +138,10 @@ internal sealed class SimulatedClient : ISessionPort
     {
         TimeSpan now = _world.Queue.Now;
         if (now >= _wakeAt) _wakeAt = TimeSpan.MaxValue;
+        ClientOperation? cancelled = _cancels == _current && now >= _cancels?.GiveUpAt ? _cancels : null;
+        if (cancelled is not null) _session.Cancel(cancelled.Number);
         _session.Tick(now);
+        if (cancelled is not null && cancelled == _current) throw new ViolationException($"ANS client {Index} has cancelled a write, and is told nothing");
         if (_current is { } operation && !operation.IsNative && now >= operation.GiveUpAt) GiveUp(operation);
         if (_current is { Tries: not null } asked && now >= asked.RetryAt) SendOperation(asked);
         if (_current is { IsRead: true, IsNative: false } read && now >= read.RetryAt)
@@ -278,7 +282,10 @@ internal sealed class SimulatedClient : ISessionPort
         }
         else
         {
-            _session.Submit(operation.Number, CommandBuffer.Copy(command), operation.GiveUpAt, now);
+            // A hasty client now and then leaves and comes back, and cancels what it has set no deadline for.
+            if (_plan.Workload.IsHasty && step.Number % 5 == 0) _session.Close(now);
+            _cancels = _plan.Workload.IsHasty && step.Number % 2 == 0 ? operation : null;
+            _session.Submit(operation.Number, CommandBuffer.Copy(command), _cancels is null ? operation.GiveUpAt : TimeSpan.MaxValue, now);
         }
     }
 

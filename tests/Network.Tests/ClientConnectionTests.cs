@@ -22,7 +22,7 @@ public sealed class ClientConnectionTests
     /// One task writes answers and another reads requests. When the first ends, no more requests may be taken on: they would not be answered.
     /// </summary>
     [Fact]
-    public async Task A_client_whose_answer_fails_is_hung_up_on_and_the_node_goes_on()
+    public async Task A_damaged_value_costs_its_read_and_a_mistake_costs_the_connection()
     {
         await using var alone = new LoopAlone(new MemoryLog());
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));
@@ -42,9 +42,11 @@ public sealed class ClientConnectionTests
         await using NativeConnection connection =
             await NativeConnection.ConnectAsync("127.0.0.1", number, "test", client, new TransportOptions(), CancellationToken.None);
         Assert.True(connection.TrySendGet(1, ReadConsistency.Eventual, "a"u8));
+        Assert.Equal(ReadStatus.Unreadable, await client.Read.Task.WaitAsync(Patience.Long));
+        Assert.True(connection.TrySendScan(new ClientScan(2, ReadConsistency.Eventual, 1), "a"u8, default));
         await client.Closed.Task.WaitAsync(Patience.Long);
         await Patience.UntilAsync(() => !observer.Failures.IsEmpty);
-        Assert.Contains("the store's disk", Assert.Single(observer.Failures).Message, StringComparison.Ordinal);
+        Assert.Contains("a mistake", Assert.Single(observer.Failures).Message, StringComparison.Ordinal);
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("b", "2"));
         Assert.Empty(alone.Fatal);
     }
@@ -54,20 +56,20 @@ public sealed class ClientConnectionTests
         public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record) => throw new IOException("the store's disk");
 
         public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output) =>
-            throw new IOException("the store's disk");
+            throw new InvalidOperationException("a mistake");
     }
 
     private sealed class Client : INativeReceiver
     {
         public TaskCompletionSource Closed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        public TaskCompletionSource<ReadStatus> Read { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
         public void OnResult(in ClientResult result, ReadOnlySpan<byte> reply)
         {
         }
 
-        public void OnGetResult(in ClientGetResult result, ReadOnlySpan<byte> value)
-        {
-        }
+        public void OnGetResult(in ClientGetResult result, ReadOnlySpan<byte> value) => Read.SetResult(result.Status);
 
         public void OnScanResult(in ClientScanResult result, ScanRecords records)
         {

@@ -1,53 +1,44 @@
 using System.Net.Sockets;
+using DEngine.Network.Limits;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Network.Tests;
 
-public sealed class ConnectionPlacesTests
+public sealed class ConnectionPlacesTests : IDisposable
 {
-    private readonly ConnectionPlaces _places = new(2);
+    private readonly ConnectionPlaces _places = new(clientsMax: 2, spare: 1);
+    private readonly Socket[] _sockets = [.. Enumerable.Range(0, 12).Select(_ => NewSocket())];
+
+    public void Dispose() => Array.ForEach(_sockets, socket => socket.Dispose());
 
     [Fact]
     public void Clients_get_so_many_places_and_get_them_again()
     {
-        using Socket first = NewSocket();
-        using Socket second = NewSocket();
-        using Socket third = NewSocket();
-        Assert.True(_places.Take(first));
-        Assert.True(_places.Take(second));
-        Assert.False(_places.Take(third));
-        _places.GiveBack(third);
-        _places.GiveBack(first);
-        Assert.True(_places.Take(third));
+        Assert.Equal([true, true, false], _sockets[..3].Select(_places.Take).ToArray());
+        _sockets[0].Dispose();
+        Assert.True(_places.Take(_sockets[3]));
     }
 
     [Fact]
-    public async Task What_the_http_server_has_taken_over_counts_until_it_is_closed()
+    public void A_member_needs_no_place_of_a_client()
     {
-        using SocketPair http = await SocketPair.CreateAsync();
-        using Socket other = NewSocket();
-        using Socket late = NewSocket();
-        Assert.True(_places.Take(http.Left));
-        _places.HandOn(http.Left);
-        Assert.True(_places.Take(other));
-        Assert.False(_places.Take(late));
-        _places.GiveBack(late);
-        http.Left.Dispose();
-        Assert.True(_places.Take(late));
+        _places.Take(_sockets[0]);
+        _places.OnMember(_sockets[0], new NodeId(2));
+        Assert.Equal(0, _places.Clients);
     }
 
-    /// <summary>A member says at once what it is. Connections that say nothing must not keep it out.</summary>
     [Fact]
-    public void Of_the_connections_that_say_nothing_the_oldest_gives_way()
+    public void Beyond_them_the_oldest_of_its_own_kind_gives_way()
     {
-        Socket[] idle = [.. Enumerable.Range(0, ConnectionPlaces.Undecided + 2).Select(_ => NewSocket())];
-        foreach (Socket socket in idle) _places.Take(socket);
-        _places.Stays(idle[3]);
-        using Socket one = NewSocket();
-        using Socket two = NewSocket();
-        Assert.False(_places.Take(one));
-        Assert.False(_places.Take(two));
-        Assert.Equal([2], Enumerable.Range(0, idle.Length).Where(i => idle[i].SafeHandle.IsClosed));
-        foreach (Socket socket in idle) socket.Dispose();
+        foreach ((int number, Socket socket) in _sockets.Index())
+        {
+            _places.Take(socket);
+            if (number == 2) _places.OnMember(socket, new NodeId(2));
+            if (number is 3 or 4) _places.OnGuest(socket);
+            if (number is 5 or 6) _places.OnHealthCheck(socket);
+        }
+
+        Assert.Equal([3, 5, 7, 8, 9], Enumerable.Range(0, _sockets.Length).Where(number => _sockets[number].SafeHandle.IsClosed));
     }
 
     [Fact]
@@ -60,7 +51,7 @@ public sealed class ConnectionPlacesTests
         ];
         Assert.Equal(1024, DescriptorLimit.Parse(lines));
         Assert.Null(DescriptorLimit.Parse(["Max open files            unlimited            unlimited            files     "]));
-        Assert.Equal(1024 - DescriptorLimit.Reserve, DescriptorLimit.Connections(10_000, 1024));
+        Assert.Equal(576, DescriptorLimit.Connections(10_000, 1024));
         Assert.Equal(1, DescriptorLimit.Connections(10_000, 100));
         Assert.Equal(500, DescriptorLimit.Connections(500, null));
     }

@@ -55,6 +55,25 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
+    public async Task Heartbeats_overtake_what_the_peer_has_not_read()
+    {
+        using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
+        await using PeerNetwork network = Network(listener, new Observer(), new TransportOptions { UnacknowledgedTimeout = TimeSpan.FromMinutes(5) });
+        using Socket unread = await AcceptAsync(listener, HandshakeStatus.Ok);
+        await Patience.UntilAsync(() => network.IsConnected(Peer));
+        network.Send(Peer, new byte[16 << 20]);
+        network.SendAhead(Peer, [7]);
+        using Socket ahead = await AcceptAsync(listener, HandshakeStatus.Ok, role: ConnectionRole.Heartbeats);
+        await Patience.UntilAsync(() =>
+        {
+            network.SendAhead(Peer, [7]);
+            network.Flush();
+            return ahead.Available > 0;
+        });
+        Assert.Equal([7], await ReceiveAsync(ahead, 1));
+    }
+
+    [Fact]
     public async Task A_refusal_is_reported_once_until_it_changes()
     {
         using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
@@ -202,7 +221,7 @@ public sealed class PeerNetworkTests
         return network;
     }
 
-    private static async Task<Socket> AcceptAsync(Socket listener, HandshakeStatus status, string cluster = "test")
+    private static async Task<Socket> AcceptAsync(Socket listener, HandshakeStatus status, string cluster = "test", ConnectionRole role = ConnectionRole.Peer)
     {
         while (true)
         {
@@ -215,7 +234,7 @@ public sealed class PeerNetworkTests
                 continue;
             }
 
-            Assert.Equal((ConnectionRole.Peer, Self, Peer), (hello.Role, hello.Sender, hello.Target));
+            Assert.Equal((role, Self, Peer), (hello.Role, hello.Sender, hello.Target));
             var theirs = new HandshakeIdentity { ClusterId = cluster, Node = Peer, Directory = Theirs };
             ServerHello answer = HandshakePolicy.Answer(hello, theirs) with { Status = status };
             await accepted.SendAsync(buffer.AsMemory(0, Handshake.Write(buffer, answer)));

@@ -1,5 +1,22 @@
 using System.Diagnostics;
+using System.Globalization;
+using DEngine.Server.Tests.Limits;
 using DEngine.Server.Tests.Rounds;
+
+if (args is ["soak", var minutes])
+{
+    using Soak soak = new();
+    try
+    {
+        await soak.RunAsync(Math.Max(3, int.Parse(minutes, CultureInfo.InvariantCulture)));
+        return 0;
+    }
+    catch (Exception failed)
+    {
+        Console.WriteLine($"Refused: {failed}");
+        return 1;
+    }
+}
 
 // What `make rounds` runs: the test without the test runner, so that each round is seen when it is over.
 RoundsPlan plan = RoundsPlan.FromEnvironment();

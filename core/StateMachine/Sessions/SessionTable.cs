@@ -28,10 +28,10 @@ internal sealed partial class SessionTable
     internal int Count => _byId.Count;
 
     /// <summary>
-    /// Index at which the least recently used session was last used; 0 without sessions. A session that is not known was last used before, if ever: it was the
-    /// least recent one when it went.
+    /// Index at which the least recently used session was last used; null without sessions. A session that is not known was last used before, if ever: it was
+    /// the least recent one when it went. Or it was closed, and then no caller waits for its commands.
     /// </summary>
-    internal long LeastRecentUse => _leastRecent?.LastUsedIndex ?? 0;
+    internal long? LeastRecentUse => _leastRecent?.LastUsedIndex;
 
     /// <summary>The log is on this branch of its history from here on (<see cref="HistoryId.Branch"/>).</summary>
     internal void OnBranch(ulong branch) => _branch = branch;
@@ -47,6 +47,11 @@ internal sealed partial class SessionTable
         _byId.Add(session.Id, session);
         AppendAsMostRecent(session, position.Index);
         return session.Id;
+    }
+
+    internal void Close(ulong id)
+    {
+        if (_byId.Remove(id, out Session? session)) Unlink(session);
     }
 
     private ulong NewId(LogPosition position)

@@ -127,7 +127,7 @@ internal static class ConfigurationSchema
             "Entries after which the next snapshot is written."),
         new ConfigurationField<DEngineOptions, long>("raft.snapshot.max_log_bytes_before_snapshot", new IntegerType<long>(1 << 20, 1L << 40, "bytes"),
             o => o.Snapshot.MaxLogBytesBeforeSnapshot, (o, v) => o.Snapshot.MaxLogBytesBeforeSnapshot = v,
-            "Bytes of entries in memory after which the next snapshot is written, and no older entries are kept. "
+            "Bytes of entries in memory after which the next snapshot is written, and no older entries are kept; beside a smaller snapshot its size, down to a quarter of this. "
             + "While a leader sends a snapshot, four times as much is allowed; beyond that the transfer starts again."),
         Integer("raft.snapshot.retained_log_entries", 0, 100_000_000, "entries",
             o => o.Snapshot.RetainedLogEntries, (o, v) => o.Snapshot.RetainedLogEntries = v,
@@ -148,7 +148,7 @@ internal static class ConfigurationSchema
             "Pending writes beyond which new ones are refused as overloaded."),
         new ConfigurationField<DEngineOptions, long>("raft.backpressure.max_pending_write_bytes", new IntegerType<long>(1 << 20, 1L << 40, "bytes"),
             o => o.Backpressure.MaxPendingWriteBytes, (o, v) => o.Backpressure.MaxPendingWriteBytes = v,
-            "The same by size. A single write is always accepted. HTTP bodies and answers may hold as much again."),
+            "The same by size. A single write is always accepted. Long requests and answers on their way may hold twice as much."),
         Integer("raft.backpressure.max_pending_reads", 1, 10_000_000, "requests",
             o => o.Backpressure.MaxPendingReads, (o, v) => o.Backpressure.MaxPendingReads = v,
             "Pending reads beyond which new ones are refused as overloaded."),
@@ -169,7 +169,7 @@ internal static class ConfigurationSchema
             o => o.Limits.MaxValueBytes, (o, v) => o.Limits.MaxValueBytes = v, "The longest value."),
         Integer("raft.limits.max_connections", 1, 1_000_000, "connections",
             o => o.Limits.MaxConnections, (o, v) => o.Limits.MaxConnections = v,
-            "Connections of clients at one time, HTTP included. Never more than the limit on open files leaves; 384 are kept for the node itself."),
+            "Connections of clients at one time, HTTP included. Never more than the limit on open files leaves: 576 of 1024."),
     ];
 
     private static IEnumerable<ConfigurationField<DEngineOptions>> Surroundings() =>

@@ -31,8 +31,12 @@ public static class FrameFormat
     /// </summary>
     public static int PayloadBytesMax(int frameBytesMax) => frameBytesMax - MessageOverheadBytesMax;
 
-    internal const int HeaderChecksumOffset = 4;
-    internal const int ChecksumOffset = 8;
+    /// <summary>Where the checksum of the length is.</summary>
+    public const int HeaderChecksumOffset = 4;
+
+    /// <summary>Where the checksum of the frame is.</summary>
+    public const int ChecksumOffset = 8;
+
     internal const int KindOffset = HeaderBytes;
     internal const int ReservedOffset = KindOffset + 1;
     internal const int LevelOffset = KindOffset + 2;

@@ -12,6 +12,9 @@ public enum ConnectionRole : byte
 
     /// <summary>A native client.</summary>
     Client = 2,
+
+    /// <summary>A second connection of another node, for heartbeats and their answers alone.</summary>
+    Heartbeats = 3,
 }
 
 /// <summary>The answer to a hello. After anything but <see cref="Ok"/> the connection is closed. On the wire: never renumber.</summary>
@@ -40,6 +43,9 @@ public enum HandshakeStatus : byte
 
     /// <summary>This node's log belongs to another history than the sender's: one of the two was restored from a backup, or formed anew (Z6).</summary>
     OtherHistory = 7,
+
+    /// <summary>The node has as many clients as it may. Try another, or later.</summary>
+    Full = 8,
 }
 
 /// <summary>The first bytes that the opening side of a connection sends.</summary>

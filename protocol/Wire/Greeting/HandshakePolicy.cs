@@ -52,8 +52,8 @@ public static class HandshakePolicy
             Status = status,
             ClusterId = own.ClusterId,
             Node = own.Node,
-            FrameBytesMax = hello.Role == ConnectionRole.Peer ? own.PeerFrameBytesMax : own.ClientFrameBytesMax,
-            Directory = hello.Role == ConnectionRole.Peer ? own.Directory : new DirectoryStamp(own.Directory.Directory, default, default),
+            FrameBytesMax = hello.Role != ConnectionRole.Client ? own.PeerFrameBytesMax : own.ClientFrameBytesMax,
+            Directory = hello.Role != ConnectionRole.Client ? own.Directory : new DirectoryStamp(own.Directory.Directory, default, default),
         };
     }
 
@@ -69,7 +69,7 @@ public static class HandshakePolicy
 
     private static HandshakeStatus Judge(ClientHello hello, HandshakeIdentity own)
     {
-        bool peer = hello.Role == ConnectionRole.Peer;
+        bool peer = hello.Role != ConnectionRole.Client;
         if (hello.VersionMin == 0 || hello.VersionMin > hello.VersionMax || peer == hello.Sender.IsNone) return HandshakeStatus.BadHello;
         if (hello.VersionMin > own.VersionMax || hello.VersionMax < own.VersionMin) return HandshakeStatus.UnsupportedVersion;
 

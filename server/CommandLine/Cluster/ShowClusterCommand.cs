@@ -5,10 +5,17 @@ namespace DEngine.Server.CommandLine.Cluster;
 
 internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(terminal)
 {
+    private string _troubles = "";
+
     protected override Command Define() => new("cluster", "Show members, leader, term and how far each one is");
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
-        cluster.GetAsync("/cluster", cancellationToken);
+    protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
+    {
+        ClusterReply reply = await cluster.GetAsync("/cluster", cancellationToken).ConfigureAwait(false);
+        if (await cluster.Survey!.DescribeAsync().ConfigureAwait(false) is { Length: > 0 } lines)
+            _troubles = (await cluster.Survey.MissingMajorityAsync().ConfigureAwait(false) ?? "not ready:") + lines + Environment.NewLine;
+        return reply;
+    }
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
@@ -25,14 +32,24 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
         Terminal.Out.WriteLine($"what it has applied comes to digest {answer.Digest ?? "-"}; a majority has applied the same up to {answer.ConfirmedDigestIndex}");
         if (answer.DoubtIndex > 0)
             Terminal.Out.WriteLine($"IT DIFFERS from another node at entry {answer.DoubtIndex}, and serves nothing until a majority has decided which is right");
-        Terminal.Out.WriteLine($"{"node",-6}{"address",-24}{"role",-14}{"status",-12}{"match",10}{"lag",8}  digest");
+        Terminal.Out.WriteLine($"the members as node {answer.MembersSeenBy} sees them:");
+        Terminal.Out.WriteLine($"{"node",-6}{"address",-24}{"role",-14}{"status",-15}{"match",10}{"lag",8}{"last heard",12}{"round trip",12}  digest");
         foreach (MemberAnswer member in answer.Members)
         {
             Terminal.Out.WriteLine(
-                $"{member.Id,-6}{member.Address,-24}{member.Role,-14}{member.Status,-12}{Number(member.MatchIndex),10}{Number(member.Lag),8}  {Digest(member)}");
+                $"{member.Id,-6}{member.Address,-24}{member.Role,-14}{member.Problem ?? member.Status,-15}{Number(member.MatchIndex),10}{Number(member.Lag),8}"
+                + $"{Time(member.LastHeardMs),12}{Time(member.RoundTripUs / 1000.0),12}  {Digest(member)}");
         }
+        Terminal.Out.Write(_troubles);
         return ExitCode.Done;
     }
+
+    private static string Time(double? milliseconds) => milliseconds switch
+    {
+        null => "-",
+        < 1000 => $"{milliseconds:0.#} ms",
+        _ => $"{milliseconds / 1000:0.#} s",
+    };
 
     /// <summary>Digests of different entries say nothing about each other, so the entry is beside it.</summary>
     private static string Digest(MemberAnswer member) => member.Digest is { } digest ? $"{digest} at {Number(member.DigestIndex)}" : "-";

@@ -30,6 +30,7 @@ internal sealed class RecordText(TextWriter output, long fromIndex)
         if (kind == EntryKind.Omitted) return "witnessed";
         if (kind != EntryKind.Command) return kind == EntryKind.Noop ? "noop" : kind == EntryKind.Membership ? "names the members" : "opens a session";
         if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return $"{payload.Length} bytes that are no command";
+        if (envelope.Closes) return $"closes session {envelope.SessionId}";
         string session = envelope.SessionId == 0 ? "" : $"  session {envelope.SessionId} request {envelope.Sequence}";
         return $"{Command(envelope.Command)}{session}";
     }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using System.Text.Json;
 
 namespace DEngine.Server.CommandLine.KeyValue;
@@ -32,7 +31,10 @@ internal sealed class ScanCommand(Terminal terminal) : ClusterCommand(terminal)
     {
         ScanAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.ScanAnswer)!;
         foreach (EntryAnswer entry in answer.Entries)
-            Terminal.Out.WriteLine($"{Encoding.UTF8.GetString(entry.KeyBytes)}\t{Encoding.UTF8.GetString(entry.ValueBytes)}");
+        {
+            Terminal.Write(entry.KeyBytes, "\t");
+            Terminal.Write(entry.ValueBytes, Environment.NewLine);
+        }
         if (answer.More)
             Terminal.Error.WriteLine($"dengine: there are more; go on with --after {answer.Entries[^1].Key}");
         return ExitCode.Done;

@@ -216,6 +216,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     string? INetwork.ConnectedAt(NodeId peer) => _world.Addresses.Reaches(Position, (int)peer.Value - 1) ? _world.Addresses.Of((int)peer.Value - 1) : null;
 
+    /// <summary>Without addresses a node goes down as a machine does: no connection ends.</summary>
+    bool INetwork.IsConnected(NodeId peer) =>
+        !_plan.HasAddresses || (_world.Addresses.Reaches(Position, (int)peer.Value - 1) && _world.Nodes[(int)peer.Value - 1].Node is not null);
+
     void INetwork.Send(NodeId target, ReadOnlySpan<byte> frame)
     {
         CountEffect(PassEffect.Message);

@@ -34,7 +34,7 @@ public sealed class RequestTriesTests
     public void An_endpoint_that_hangs_leaves_time_for_the_others()
     {
         var tries = new RequestTries(3, changes: true, first: 0, TimeSpan.FromSeconds(1.5));
-        Assert.Equal(TimeSpan.FromSeconds(0.5), tries.PatienceWith(TimeSpan.Zero));
+        Assert.Equal(TimeSpan.FromSeconds(0.75), tries.PatienceWith(TimeSpan.Zero));
         tries.After(TryEnd.NotSent);
         Assert.Equal(TimeSpan.FromSeconds(0.5), tries.PatienceWith(TimeSpan.FromSeconds(0.5)));
         Assert.Equal(TimeSpan.FromSeconds(1), new RequestTries(3, changes: true, first: 0, TimeSpan.FromMinutes(1)).PatienceWith(TimeSpan.Zero));

@@ -68,7 +68,7 @@ public sealed class LogCompactionTests
 
     [Fact]
     public void The_log_may_grow_while_a_snapshot_is_sent() =>
-        Assert.True(_compaction.BytesMax(isSendingSnapshot: true) > _compaction.BytesMax(isSendingSnapshot: false));
+        Assert.True(_compaction.BytesMax(long.MaxValue, isSendingSnapshot: true) > _compaction.BytesMax(long.MaxValue, isSendingSnapshot: false));
 
     private bool Compact(long snapshotIndex, long transferIndex = NoTransfer, long appliedIndex = 100, bool keepsLeast = false) =>
         _compaction.Compact(_log, snapshotIndex, transferIndex, appliedIndex, keepsLeast);

@@ -30,7 +30,7 @@ internal sealed class SessionModel(int sessionsMax, int window)
         _index++;
         if (attempt.Sequence == 0 || attempt.AcknowledgedBelow > attempt.Sequence) return (ApplyStatus.Malformed, []);
         Row? row = _rows.Find(candidate => candidate.Id == session);
-        if (row is null) return (ApplyStatus.SessionExpired, BitConverter.GetBytes(_rows.Count == 0 ? 0L : _lastUses[_rows[0].Id]));
+        if (row is null) return (ApplyStatus.SessionExpired, BitConverter.GetBytes(_rows.Count == 0 ? _index : _lastUses[_rows[0].Id]));
         _lastUses[session] = _index;
         _rows.Remove(row);
         _rows.Add(row);

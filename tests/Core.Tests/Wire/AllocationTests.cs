@@ -99,7 +99,7 @@ public sealed class AllocationTests
         MessageEncoder.Write(_buffer, new HeartbeatResponse(2, 1));
         MessageEncoder.Write(_buffer, new ReadIndexRequest(1, ReadConsistency.Lease));
         MessageEncoder.Write(_buffer, new ReadIndexResponse(1, 1));
-        MessageEncoder.Write(_buffer, new ForwardedCommand(1, EntryKind.Command), new(_payload));
+        MessageEncoder.Write(_buffer, new ForwardedCommand(1, EntryKind.Command, 5), new(_payload));
         MessageEncoder.Write(_buffer, new ForwardedResult(1, CommandStatus.Applied), new(_payload));
     }
 }

@@ -55,7 +55,7 @@ public sealed class GoldenFramesTests
         Sample.Of(new JoinProbe(11, "four:9081", IsReadOnly: false, IsPromotable: true)),
         Sample.Of(new ReadIndexRequest(0xFEDCBA9876543210, ReadConsistency.Lease)),
         Sample.Of(new ReadIndexResponse(0xFEDCBA9876543210, -1)),
-        Sample.Of(new ForwardedCommand(77, EntryKind.Command), [1, 2, 3]),
+        Sample.Of(new ForwardedCommand(77, EntryKind.Command, 5), [1, 2, 3]),
         Sample.Of(new ForwardedResult(77, CommandStatus.Unknown), [4, 5]),
         Sample.Of(new ClientCommand(78, EntryKind.RegisterSession), []),
         Sample.Of(new ClientGet(79, ReadConsistency.Linearizable), "key"u8.ToArray()),

@@ -199,7 +199,7 @@ public sealed class MalformedBodyTests
         AssertInvalid(MessageKind.TimeoutNow, 0, new byte[8], 0);
         AssertInvalid(MessageKind.ReadIndexRequest, 8, new byte[9], (byte)ReadConsistency.Eventual);
         AssertInvalid(MessageKind.ReadIndexResponse, 8, new byte[16], 0xFE, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF);
-        AssertInvalid(MessageKind.ForwardedCommand, 8, new byte[9], (byte)EntryKind.Noop);
+        AssertInvalid(MessageKind.ForwardedCommand, 8, new byte[17], (byte)EntryKind.Noop);
         AssertInvalid(MessageKind.ForwardedResult, 8, new byte[9], 100);
         AssertInvalid(MessageKind.ClientCommand, 8, new byte[9], (byte)EntryKind.Noop);
         AssertInvalid(MessageKind.ClientGet, 8, new byte[9], 3);

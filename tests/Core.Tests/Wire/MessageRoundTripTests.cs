@@ -100,7 +100,7 @@ public sealed class MessageRoundTripTests
         Sample[] samples =
         [
             Sample.Of(new ClientCommand(1, EntryKind.Command), payload),
-            Sample.Of(new ForwardedCommand(1, EntryKind.Command), payload),
+            Sample.Of(new ForwardedCommand(1, EntryKind.Command, 5), payload),
             Sample.Of(new AppendRequest(1, LogPosition.Origin, 0, 0, 1), [entry], 1),
             Sample.Of(new ForwardedResult(1, CommandStatus.Applied), payload),
             Sample.Of(new ClientResult(1, CommandStatus.Applied, NodeId.None), payload),

@@ -190,7 +190,7 @@ internal static class SampleGenerators
         [MessageKind.ReadIndexResponse] =
             from id in Id from index in Gen.OneOf(Number, Gen.Constant(-1L)) select Sample.Of(new ReadIndexResponse(id, index)),
         [MessageKind.ForwardedCommand] =
-            from id in Id from kind in CommandKind from payload in Bytes select Sample.Of(new ForwardedCommand(id, kind), payload),
+            from id in Id from kind in CommandKind from payload in Bytes select Sample.Of(new ForwardedCommand(id, kind, 5), payload),
         [MessageKind.ForwardedResult] =
             from id in Id from status in Any<CommandStatus>() from reply in Bytes select Sample.Of(new ForwardedResult(id, status), reply),
         [MessageKind.ClientCommand] =

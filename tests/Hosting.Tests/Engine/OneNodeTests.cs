@@ -108,13 +108,13 @@ public sealed class OneNodeTests
     }
 
     [Fact]
-    public async Task A_cancelled_write_ends_as_unknown_and_a_cancelled_read_as_cancelled()
+    public async Task What_is_cancelled_before_a_leader_has_it_ends_as_cancelled()
     {
         // Alone of three: nothing can be committed.
         await using var cluster = new EngineCluster(3);
         EmbeddedEngine lonely = await cluster.StartNodeAsync(1);
         using var soon = new CancellationTokenSource(TimeSpan.FromMilliseconds(50));
-        await Assert.ThrowsAsync<UnknownOutcomeException>(async () => await lonely.Client.PutAsync("a", "1", soon.Token));
+        await Assert.ThrowsAsync<OperationCanceledException>(async () => await lonely.Client.PutAsync("a", "1", soon.Token));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await lonely.Client.PutAsync("a", "1", soon.Token));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await lonely.Client.GetAsync("a", cancellationToken: soon.Token));
         Assert.Null(await lonely.Client.GetAsync("a", ReadConsistency.Eventual));

@@ -1,3 +1,4 @@
+using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
 using DEngine.Runtime.EventLoop;
 using DEngine.Threads;
@@ -31,6 +32,16 @@ public sealed class InboxTests
         Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(60)));
         Assert.Equal(PostResult.Full, inbox.TryPost(Frames(60)));
         Assert.True(inbox.Post(InboxItem.Persisted(1)));
+    }
+
+    [Fact]
+    public void Clients_are_limited_by_bytes_and_count_and_take_nothing_from_peers()
+    {
+        var inbox = new Inbox<RealThreads>(2, 100);
+        PostResult Write(int bytes) => inbox.TryPost(InboxItem.Operation(new OperationWaiter(), new CommandBuffer(new byte[bytes]), default));
+        Assert.Equal([PostResult.Accepted, PostResult.Full, PostResult.Accepted, PostResult.Full], [Write(60), Write(60), Write(30), Write(30)]);
+        Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(100)));
+        Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(10)));
     }
 
     /// <summary>A frame keeps the whole array from being used otherwise.</summary>

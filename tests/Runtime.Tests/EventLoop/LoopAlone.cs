@@ -83,6 +83,8 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
 
 internal sealed class OperationWaiter : IOperationReceiver
 {
+    public ulong Token { get; set; }
+
     public TaskCompletionSource<OperationOutcome> Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public void OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply) => Outcome.SetResult(outcome);

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using DEngine.Network.Limits;
 using DEngine.Server.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -8,7 +9,7 @@ namespace DEngine.Server.Tests.Http;
 /// <summary>Bodies that trickle in and answers that are not taken: there is a bound to what they hold.</summary>
 public sealed class HttpMemoryTests
 {
-    private readonly HttpMemory _memory = new(100_000);
+    private readonly ByteBudget _memory = new(100_000);
     private readonly RequestLimits _limits;
 
     public HttpMemoryTests() => _limits = new RequestLimits(1_000, 60_000, _memory);
@@ -17,6 +18,7 @@ public sealed class HttpMemoryTests
     public async Task A_long_body_is_refused_before_it_is_read_while_others_fill_the_memory()
     {
         var first = new Pipe();
+        await first.Writer.WriteAsync(System.Text.Encoding.UTF8.GetBytes(new string(' ', 59_000)));
         Task<RequestBody> reading = Read(first, 60_000);
         ApiException refused = await Assert.ThrowsAsync<ApiException>(() => Read(new Pipe(), 60_000));
         Assert.Equal(StatusCodes.Status429TooManyRequests, refused.Error.Status);
@@ -30,7 +32,8 @@ public sealed class HttpMemoryTests
     [Fact]
     public async Task A_short_body_is_always_read_and_one_alone_may_have_more_than_all_together()
     {
-        var alone = new Pipe();
+        var alone = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
+        await alone.Writer.WriteAsync(System.Text.Encoding.UTF8.GetBytes(new string(' ', 110_000)));
         Task<RequestBody> reading = Read(alone, 120_000);
         var brief = new Pipe();
         await Send(brief, """{"key":"b"}""");
@@ -41,14 +44,25 @@ public sealed class HttpMemoryTests
     }
 
     [Fact]
+    public async Task A_body_holds_what_has_come_of_it_and_is_refused_when_that_is_too_much()
+    {
+        (Pipe first, Pipe second) = (new Pipe(), new Pipe());
+        Task<RequestBody>[] reading = [Read(first, 60_000), Read(second, 60_000)];
+        Assert.Equal(0, _memory.Held);
+        await first.Writer.WriteAsync(new byte[59_000]);
+        await second.Writer.WriteAsync(new byte[59_000]);
+        Task refused = await Task.WhenAny(reading).WaitAsync(TimeSpan.FromSeconds(60));
+        Assert.True((await Assert.ThrowsAsync<ApiException>(() => refused)).Error.IsWorthRetrying);
+    }
+
+    [Fact]
     public async Task An_answer_has_its_place_until_it_is_taken()
     {
         var client = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
         Task sending = Answer(client, 60_000);
         Assert.False(sending.IsCompleted);
         Assert.Equal(StatusCodes.Status429TooManyRequests, (await Assert.ThrowsAsync<ApiException>(() => Answer(new Pipe(), 60_000))).Error.Status);
-        ReadResult taken = await client.Reader.ReadAsync();
-        client.Reader.AdvanceTo(taken.Buffer.End);
+        await client.Reader.CompleteAsync();
         await sending;
         Assert.Equal(0, _memory.Held);
     }
@@ -63,7 +77,7 @@ public sealed class HttpMemoryTests
     {
         var context = new DefaultHttpContext();
         context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(client.Writer.AsStream()));
-        await ApiResponse.WriteAsync(context, bytes, static (json, bytes) => json.WriteString("value", new string('a', bytes)), _memory);
+        await EntriesResponse.WriteAsync(context, new KeyValueEntry(new byte[1], new byte[bytes], 1), wantsBase64: false, _memory);
     }
 
     private Task<RequestBody> Read(Pipe body, int length)

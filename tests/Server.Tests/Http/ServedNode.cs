@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using DEngine.Configuration;
+using DEngine.Network.Limits;
 using DEngine.Server.Http;
 using DEngine.Server.Metrics;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -45,7 +46,7 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
             Replication = { HeartbeatIntervalMs = 100 },
             ReadConsistency = { LeaseDurationMs = 300 },
         };
-        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new HttpMemory(options.Backpressure.MaxPendingWriteBytes));
+        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(options.Backpressure.MaxPendingWriteBytes));
         HandedOverConnections connections = new(NullLogger.Instance);
         Dictionary<string, HttpRoute> routes = Routes.Api(_node, limits, options.ReadConsistency, _metrics);
         Paths = [.. routes.Keys];

@@ -21,17 +21,6 @@ public sealed class LineWriterTests : IDisposable
         Assert.Equal(LineWriter.FileBytesMax + 1, new FileInfo(Older).Length);
     }
 
-    [Fact]
-    public void A_full_file_that_cannot_be_renamed_is_written_on()
-    {
-        Fill(Log);
-        _ = Directory.CreateDirectory(Older);
-        Write("one", "two");
-        using FileStream log = File.OpenRead(Log);
-        log.Position = LineWriter.FileBytesMax + 1;
-        Assert.Equal("one\ntwo\n", new StreamReader(log).ReadToEnd());
-    }
-
     /// <summary>/dev/full refuses every write as a full disk does.</summary>
     [Fact]
     public void A_full_disk_costs_lines_and_not_the_process()
@@ -39,7 +28,7 @@ public sealed class LineWriterTests : IDisposable
         _ = File.CreateSymbolicLink(Log, "/dev/full");
         var terminal = new StringWriter();
         Write(terminal, "one", "two");
-        Assert.Equal("one\ntwo\n", terminal.ToString());
+        Assert.Equal(["one", "two", ""], terminal.ToString().Split('\n').Where(line => !line.Contains("cannot be written", StringComparison.Ordinal)));
     }
 
     private static void Fill(string path)

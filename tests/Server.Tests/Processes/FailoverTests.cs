@@ -39,7 +39,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
     {
         using RealCluster cluster = new();
         cluster.Start(1);
-        Assert.Equal(0, (await Session.Run("cluster", "--endpoints", cluster.Addresses[0], "--timeout", "60")).ExitCode);
+        Assert.Equal(0, (await Session.Run("cluster", "--endpoints", cluster.Addresses[0], "--wait", "--timeout", "60")).ExitCode);
         Session alone = await Session.Run("replace", "2", "--endpoints", cluster.Addresses[0], "--timeout", "5");
         Assert.Equal(3, alone.ExitCode);
         Assert.Contains("there is none at the moment", alone.Error, StringComparison.Ordinal);

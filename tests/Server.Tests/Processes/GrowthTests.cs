@@ -72,7 +72,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
     /// <summary>As a node has them once a read has shown that it is up to date.</summary>
     private static async Task<string> MembersAsync(RealCluster cluster, int node)
     {
-        Assert.Equal(0, (await Session.Run("get", "first", "--endpoints", cluster.Addresses[node - 1], "--timeout", "60")).ExitCode);
+        Assert.Equal(0, (await Session.Run("get", "first", "--endpoints", cluster.Addresses[node - 1], "--wait", "--timeout", "60")).ExitCode);
         using JsonDocument shown = JsonDocument.Parse((await Session.Run("cluster", "--json", "--endpoints", cluster.Addresses[node - 1])).Out);
         return string.Join(", ", shown.RootElement.GetProperty("members").EnumerateArray().Select(m => $"{m.GetProperty("id")} {m.GetProperty("status")}"));
     }

@@ -83,7 +83,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     }
 
     public Task<Session> Run(params string[] arguments) =>
-        Session.Run([.. arguments, "--endpoints", Endpoints, "--timeout", $"{Patience.TotalSeconds}"]);
+        Session.Run([.. arguments, "--endpoints", Endpoints, "--wait", "--timeout", $"{Patience.TotalSeconds}"]);
 
     /// <summary>Writes, and writes again while the outcome is unknown: a busy machine may take longer than a node waits.</summary>
     public async Task PutAsync(string key, string value)
@@ -112,7 +112,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         throw new TimeoutException("no leader: " + string.Join(Environment.NewLine, _nodes.Select(n => n?.Said)));
     }
 
-    private string PathOfLog(int node) => Path.Combine(_directory.FullName, "logs", $"{node}", "d.log");
+    public string PathOfLog(int node) => Path.Combine(_directory.FullName, "logs", $"{node}", "d.log");
 
     public void Dispose()
     {

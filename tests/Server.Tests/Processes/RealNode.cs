@@ -105,6 +105,16 @@ internal sealed class RealNode : IDisposable
         }
     }
 
+    /// <summary>Open files and connections.</summary>
+    public int Descriptors => Directory.GetFileSystemEntries($"/proc/{_process.Id}/fd").Length;
+
+    /// <summary>Lets <see cref="PeakMemory"/> begin anew; the memory that it has now.</summary>
+    public long ResetPeakMemory()
+    {
+        File.WriteAllText($"/proc/{_process.Id}/clear_refs", "5");
+        return PeakMemory!.Value;
+    }
+
     public void Dispose()
     {
         if (!_process.HasExited) _process.Kill(entireProcessTree: true);

@@ -58,7 +58,7 @@ public sealed class RescueTests
         using RealCluster cluster = new(RealCluster.Quick);
         for (int node = 1; node <= 3; node++) cluster.Start(node);
         await cluster.PutAsync("kept", "yes");
-        Assert.Equal(0, (await Session.Run("get", "kept", "--endpoints", cluster.Addresses[0], "--timeout", "60")).ExitCode);
+        Assert.Equal(0, (await Session.Run("get", "kept", "--endpoints", cluster.Addresses[0], "--wait", "--timeout", "60")).ExitCode);
         for (int node = 2; node <= 3; node++) await cluster[node].KillAsync();
         Assert.Contains("dengine recover", (await Session.Run("remove", "2", "3", "--endpoints", cluster.Addresses[0])).Error, StringComparison.Ordinal);
         await cluster[1].TerminateAsync();

@@ -1,0 +1,15 @@
+using System.Runtime.CompilerServices;
+
+namespace DEngine.Threads;
+
+internal static class Timeouts
+{
+    private static readonly TimeSpan Century = TimeSpan.FromDays(36_500);
+
+    /// <summary>A timeout of the user's as one that can be added to any instant.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">It is neither above 0 nor infinite.</exception>
+    public static TimeSpan Finite(TimeSpan timeout, [CallerArgumentExpression(nameof(timeout))] string name = "") =>
+        timeout == Timeout.InfiniteTimeSpan || timeout > Century ? Century
+        : timeout > TimeSpan.Zero ? timeout
+        : throw new ArgumentOutOfRangeException(name, timeout, "A timeout is above 0, or Timeout.InfiniteTimeSpan.");
+}

@@ -1,0 +1,49 @@
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Replication;
+
+/// <summary>What a leader knows of the other copies of a forwarded command.</summary>
+internal enum ForwardedCopy : byte
+{
+    /// <summary>None has come before.</summary>
+    First = 0,
+
+    /// <summary>One may have been proposed.</summary>
+    Later = 1,
+
+    /// <summary>One may have been refused for good, so this one must not be proposed.</summary>
+    Barred = 2,
+}
+
+/// <summary>
+/// Lets a leader refuse a forwarded command for certain, although its frame may come twice (X4). Ids count up from a random start in each life of a follower,
+/// so two numbers for each range of ids are enough.
+/// </summary>
+internal sealed class ForwardedCopies
+{
+    /// <summary>Beyond so many in one term, refusals in further ranges are not certain.</summary>
+    private const int RangesMax = 1024;
+
+    private readonly Dictionary<(NodeId From, ulong Range), (long Seen, long Refused)> _ranges = [];
+    private long _term;
+
+    /// <summary>A command has come that is meant for this term, which this node leads.</summary>
+    public ForwardedCopy Note(NodeId from, ulong id, long term)
+    {
+        if (term != _term) _ranges.Clear();
+        _term = term;
+        if (!_ranges.TryGetValue((from, id >> 32), out (long Seen, long Refused) range))
+        {
+            if (_ranges.Count == RangesMax) return ForwardedCopy.Later;
+            range = (-1, -1);
+        }
+
+        if ((uint)id <= range.Refused) return ForwardedCopy.Barred;
+        if ((uint)id <= range.Seen) return ForwardedCopy.Later;
+        _ranges[(from, id >> 32)] = ((uint)id, range.Refused);
+        return ForwardedCopy.First;
+    }
+
+    /// <summary>The command that was just noted as the first copy is refused.</summary>
+    public void Bar(NodeId from, ulong id) => _ranges[(from, id >> 32)] = ((uint)id, (uint)id);
+}

@@ -1,0 +1,37 @@
+namespace DEngine.Network.Limits;
+
+/// <summary>The bytes that clients may hold of a node at once: long requests as they arrive, and long answers until they are taken (S3). Any thread.</summary>
+/// <param name="bytesMax">The most, all together; one holder alone may have more.</param>
+public sealed class ByteBudget(long bytesMax)
+{
+    /// <summary>So many bytes a connection may hold without asking: connections have a limit of their own.</summary>
+    public const int FreeBytes = 16 << 10;
+
+    private long _held;
+
+    /// <summary>Bytes held now.</summary>
+    public long Held => Volatile.Read(ref _held);
+
+    /// <summary>Whether a new holder would get so many bytes at this moment.</summary>
+    public bool HasRoomFor(long bytes) => bytes <= FreeBytes || Held is var held && (held == 0 || held + bytes <= bytesMax);
+
+    /// <summary>Changes what one holder has. Less is always granted.</summary>
+    /// <param name="share">Kept by the holder: 0 at first, and given to <see cref="Release"/> in the end.</param>
+    /// <param name="bytes">What it needs from now on.</param>
+    /// <returns>False: there is no room, and it holds what it held.</returns>
+    public bool TryHold(ref long share, long bytes)
+    {
+        long wanted = bytes <= FreeBytes ? 0 : bytes;
+        while (wanted != share)
+        {
+            long held = Held;
+            if (wanted > share && held != share && held - share + wanted > bytesMax) return false;
+            if (Interlocked.CompareExchange(ref _held, held - share + wanted, held) == held) share = wanted;
+        }
+
+        return true;
+    }
+
+    /// <summary>A holder needs nothing any more.</summary>
+    public void Release(ref long share) => TryHold(ref share, 0);
+}

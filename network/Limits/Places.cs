@@ -1,0 +1,81 @@
+using System.Net.Sockets;
+using DEngine.Threads;
+
+namespace DEngine.Network.Limits;
+
+/// <summary>So many connections of one kind. One that is closed, such as by the HTTP server, frees its place by that. Any thread.</summary>
+internal sealed class Places(int max)
+{
+    private const int PausesMax = 50;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan Impatience = TimeSpan.FromSeconds(2);
+
+    private readonly MonotonicClock _clock = new();
+    private readonly Lock _gate = new();
+    private readonly Dictionary<Socket, long> _arrivals = [];
+    private long _arrived;
+    private int _sweepAt;
+    private TimeSpan _waitsFrom;
+
+    public int Count
+    {
+        get
+        {
+            lock (_gate) return Sweep();
+        }
+    }
+
+    /// <summary>False: all places are taken.</summary>
+    public bool TryTake(Socket socket)
+    {
+        lock (_gate)
+        {
+            if (_arrivals.Count >= _sweepAt && Sweep() >= max) return false;
+            _arrivals[socket] = ++_arrived;
+            return true;
+        }
+    }
+
+    /// <summary>Closes the oldest connection if all places are taken.</summary>
+    public void Take(Socket socket)
+    {
+        Socket oldest;
+        lock (_gate)
+        {
+            if (TryTake(socket)) return;
+            oldest = _arrivals.MinBy(place => place.Value).Key;
+            _arrivals.Remove(oldest);
+            _arrivals[socket] = ++_arrived;
+        }
+
+        oldest.Dispose();
+    }
+
+    /// <summary>For the accept loop: waits a moment while all places are taken. If none comes free by that, it does not wait again for a while.</summary>
+    public async Task WaitForRoomAsync()
+    {
+        for (int pauses = 1; Count == max && _clock.Now >= _waitsFrom; pauses++)
+        {
+            await Task.Delay(Pause).ConfigureAwait(false);
+            if (pauses == PausesMax) _waitsFrom = _clock.Now + Impatience;
+        }
+    }
+
+    /// <summary>False: it had no place here.</summary>
+    public bool GiveBack(Socket socket)
+    {
+        lock (_gate) return _arrivals.Remove(socket);
+    }
+
+    private int Sweep()
+    {
+        foreach (Socket socket in _arrivals.Keys)
+        {
+            if (socket.SafeHandle.IsClosed) _arrivals.Remove(socket);
+        }
+
+        _sweepAt = Math.Min(max, 64 + (2 * _arrivals.Count));
+        return _arrivals.Count;
+    }
+}

@@ -1,0 +1,69 @@
+using System.Net.Sockets;
+using DEngine.Connection;
+using DEngine.Network.Limits;
+using DEngine.Threads;
+
+namespace DEngine.Network;
+
+/// <summary>
+/// The port of metrics and health. The HTTP server gets a connection only when its request has come, so that idle ones keep no health check out.
+/// </summary>
+public sealed class MonitoringPort : IAsyncDisposable
+{
+    private static readonly TimeSpan HeadTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly Socket _listener;
+    private readonly Func<Socket, bool> _http;
+    private readonly Action<Exception> _onFatal;
+    private readonly Places _waiting;
+    private readonly Places _served;
+    private readonly Task _accepting;
+
+    /// <summary>Starts accepting.</summary>
+    /// <param name="listener">Bound and listening (<see cref="TcpPort.Listen"/>); the port's from here on.</param>
+    /// <param name="http">Takes a connection over, and closes it after one answer; false when it does not want it.</param>
+    /// <param name="onTrouble">Told why no connection can be accepted at the moment.</param>
+    /// <param name="onFatal">Told of an unexpected exception.</param>
+    public MonitoringPort(Socket listener, Func<Socket, bool> http, Action<string> onTrouble, Action<Exception> onFatal)
+    {
+        (_listener, _http, _onFatal) = (listener, http, onFatal);
+        int places = DescriptorLimit.Spare(DescriptorLimit.Read());
+        (_waiting, _served) = (new Places(places), new Places(places));
+        _accepting = VitalTask.RunAsync(() => AcceptLoop.RunAsync(listener, TakeAsync, onTrouble), onFatal);
+    }
+
+    /// <summary>Takes no more connections.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _listener.Dispose();
+        await _accepting.ConfigureAwait(false);
+    }
+
+    private async Task TakeAsync(Socket socket)
+    {
+        await _served.WaitForRoomAsync().ConfigureAwait(false);
+        _waiting.Take(socket);
+        _ = HandOnAsync(socket);
+    }
+
+    private async Task HandOnAsync(Socket socket)
+    {
+        try
+        {
+            using var deadline = new CancellationTokenSource(HeadTimeout);
+            if (await PlainHttp.PeekHeadAsync(socket, new byte[PlainHttp.HeadBytesMax], deadline.Token).ConfigureAwait(false) > 0 && _waiting.GiveBack(socket))
+            {
+                _served.Take(socket);
+                if (_http(socket)) return;
+            }
+        }
+#pragma warning disable CA1031 // Whatever it was: it must not be lost.
+        catch (Exception error)
+#pragma warning restore CA1031
+        {
+            if (!TcpSockets.IsConnectionGone(error)) _onFatal(error);
+        }
+
+        socket.Dispose();
+    }
+}

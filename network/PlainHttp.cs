@@ -1,0 +1,52 @@
+using System.Net.Sockets;
+using System.Text;
+
+namespace DEngine.Network;
+
+/// <summary>What a port does about HTTP without the HTTP server: tell a health check from other requests, and refuse.</summary>
+internal static class PlainHttp
+{
+    /// <summary>A head that has not ended after so many bytes is no health check's.</summary>
+    public const int HeadBytesMax = 4096;
+
+    public static readonly ReadOnlyMemory<byte> NoApi = Answer("400 Bad Request", ErrorCodes.InvalidRequest,
+        "This node runs inside an application and has no HTTP API. Nothing was done. "
+        + "Call the method of EmbeddedEngine there, such as GetStatusAsync or ReplaceMemberAsync (docs/embedding.md).");
+
+    public static readonly ReadOnlyMemory<byte> NoPlace = Answer("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded,
+        "This node has as many connections as it may (raft.limits.max_connections, ulimit -n). Nothing was done. Ask again, or another node.");
+
+    private static readonly TimeSpan HeadPause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Waits until the head of a request has come, or fills the buffer, and leaves it unread.</summary>
+    /// <returns>Bytes in the buffer; 0: the other side has closed.</returns>
+    public static async ValueTask<int> PeekHeadAsync(Socket socket, Memory<byte> buffer, CancellationToken deadline)
+    {
+        while (true)
+        {
+            int count = await socket.ReceiveAsync(buffer, SocketFlags.Peek, deadline).ConfigureAwait(false);
+            if (count == 0 || count == buffer.Length || IsWhole(buffer.Span[..count])) return count;
+            await Task.Delay(HeadPause, deadline).ConfigureAwait(false);
+        }
+    }
+
+    public static bool IsHealthCheck(ReadOnlySpan<byte> head) =>
+        IsWhole(head) && Encoding.ASCII.GetString(head[..Math.Min(head.Length, 16)]).Split(' ', '?')
+            is ["GET" or "HEAD", "/healthz" or "/readyz" or "/primary" or "/replica" or "/metrics" or "/cluster", ..];
+
+    /// <summary>Reads the request to its end: a socket that is closed with unread bytes is reset, and the answer lost.</summary>
+    public static async Task AnswerAsync(Socket socket, ReadOnlyMemory<byte> answer, Memory<byte> buffer, CancellationToken deadline)
+    {
+        await socket.SendAsync(answer, deadline).ConfigureAwait(false);
+        socket.Shutdown(SocketShutdown.Send);
+        while (await socket.ReceiveAsync(buffer, deadline).ConfigureAwait(false) > 0) await Task.Yield();
+    }
+
+    private static bool IsWhole(ReadOnlySpan<byte> head) => head.IndexOf("\n\r\n"u8) >= 0 || head.IndexOf("\n\n"u8) >= 0;
+
+    private static byte[] Answer(string status, string code, string message)
+    {
+        string body = $"{{\"error\":\"{code}\",\"message\":\"{message}\"}}\n";
+        return Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n{body}");
+    }
+}

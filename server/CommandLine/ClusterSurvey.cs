@@ -1,0 +1,90 @@
+using System.Net;
+using System.Text.Json;
+using DEngine.Protocol.Client;
+using DEngine.Server.CommandLine.Cluster;
+
+namespace DEngine.Server.CommandLine;
+
+/// <summary>What came of one request to one endpoint.</summary>
+/// <param name="Reply">Null: none.</param>
+/// <param name="Failure">Why not, with the endpoint.</param>
+/// <param name="End">What may have happened.</param>
+internal readonly record struct Attempt(ClusterReply? Reply, string Failure, TryEnd End);
+
+/// <summary>All endpoints, asked side by side whether they are ready. It changes nothing, so a command that ends after it has certainly done nothing.</summary>
+internal sealed class ClusterSurvey
+{
+    private readonly IReadOnlyList<NodeAddress> _endpoints;
+    private readonly Task<Sign>[] _signs;
+
+    /// <param name="endpoints">In the user's order.</param>
+    /// <param name="get">Asks an endpoint for a path, with little patience.</param>
+    public ClusterSurvey(IReadOnlyList<NodeAddress> endpoints, Func<NodeAddress, string, Task<Attempt>> get)
+    {
+        _endpoints = endpoints;
+        _signs = [.. endpoints.Select(endpoint => AskAsync(endpoint, get))];
+    }
+
+    /// <summary>Whether it answers, and no other one is ready where it is not.</summary>
+    public async Task<bool> IsWorthAskingAsync(int endpoint)
+    {
+        Sign sign = await _signs[endpoint].ConfigureAwait(false);
+        return sign.IsReady || (sign.Attempt.Reply is not null && !(await AllAsync().ConfigureAwait(false)).Any(other => other.IsReady));
+    }
+
+    /// <summary>Whether it would keep a request waiting for a leader.</summary>
+    public async Task<bool> LacksLeaderAsync(int endpoint) =>
+        (await _signs[endpoint].ConfigureAwait(false)).View is { Standing: EngineStatus.MemberStanding } view
+        && (view.Leader is null || MissingOf(view, await AllAsync().ConfigureAwait(false)) is not null);
+
+    /// <summary>Whether no process takes a connection at any endpoint.</summary>
+    public async Task<bool> IsDesertedAsync() => (await AllAsync().ConfigureAwait(false)).All(sign => sign.Attempt.End == TryEnd.NotSent);
+
+    /// <summary>Which voters are missing for a majority, if every node that answers lacks one; else null.</summary>
+    public async Task<string?> MissingMajorityAsync()
+    {
+        Sign[] signs = await AllAsync().ConfigureAwait(false);
+        string?[] missing = [.. signs.Where(sign => sign.Attempt.Reply is not null).Select(sign => sign.View is { } view ? MissingOf(view, signs) : null)];
+        return missing.Contains(null) ? null : missing.FirstOrDefault();
+    }
+
+    /// <summary>A line for each endpoint that is not ready, each with a line break in front.</summary>
+    public async Task<string> DescribeAsync() => string.Concat((await AllAsync().ConfigureAwait(false)).Select((sign, place) => sign switch
+    {
+        { IsReady: true } => "",
+        { Attempt.Reply: { } reply } =>
+            $"{Environment.NewLine}  {_endpoints[place]}{(sign.View is { } view ? $" (node {view.NodeId})" : "")} answers: {ClusterClient.ReadError(reply).Message}",
+        _ => $"{Environment.NewLine}  {sign.Attempt.Failure}",
+    }));
+
+    private Task<Sign[]> AllAsync() => Task.WhenAll(_signs);
+
+    /// <summary>A voter that has just frozen is still connected to the others. That it is silent here counts too.</summary>
+    private string? MissingOf(ClusterAnswer view, Sign[] signs)
+    {
+        string[] silent = [.. _endpoints.Where((_, place) => signs[place].Attempt.End == TryEnd.Broken).Select(endpoint => endpoint.ToString())];
+        MemberAnswer[] voters = [.. view.Members.Where(member => member.Voter)];
+        MemberAnswer[] away = [.. voters.Where(voter => voter.Problem == EngineMember.Unreachable || silent.Contains(voter.Address))];
+        int majority = (voters.Length / 2) + 1;
+        return voters.Length - away.Length >= majority
+            ? null
+            : $"a majority is missing: {majority} of {voters.Length} voters must run, and node {view.NodeId} does not reach "
+                + string.Join(", ", away.Select(voter => $"node {voter.Id} at {voter.Address}"));
+    }
+
+    private static async Task<Sign> AskAsync(NodeAddress endpoint, Func<NodeAddress, string, Task<Attempt>> get)
+    {
+        Attempt ready = await get(endpoint, "/readyz").ConfigureAwait(false);
+        if (ready.Reply is not { Status: HttpStatusCode.ServiceUnavailable } refusal || ClusterClient.ReadError(refusal).Error != ErrorCodes.NotReady)
+            return new Sign(ready, null);
+        Attempt view = await get(endpoint, "/cluster?view=own").ConfigureAwait(false);
+        return new Sign(ready, view.Reply is { Status: HttpStatusCode.OK } seen ? JsonSerializer.Deserialize(seen.Body, ApiJson.Default.ClusterAnswer) : null);
+    }
+
+    /// <param name="Attempt">At /readyz.</param>
+    /// <param name="View">Of a node that is not ready.</param>
+    private sealed record Sign(Attempt Attempt, ClusterAnswer? View)
+    {
+        public bool IsReady => Attempt.Reply is { Status: HttpStatusCode.OK };
+    }
+}

@@ -1,0 +1,84 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Text;
+using Microsoft.AspNetCore.Connections;
+
+namespace DEngine.Server.Http;
+
+/// <summary>
+/// The output of one connection. Kestrel refuses what is no HTTP without a body, and has no way to give it one. What it writes while no handler runs is such a
+/// refusal, and gets its JSON here.
+/// </summary>
+internal sealed class JsonRefusals(IDuplexPipe transport) : PipeWriter, IDuplexPipe
+{
+    private const string NoBody = "Content-Length: 0\r\n";
+
+    private readonly PipeWriter _output = transport.Output;
+    private ArrayBufferWriter<byte>? _refusal;
+
+    /// <summary>From when a request goes to its handler until its answer has been written.</summary>
+    public bool IsHandled { get; set; }
+
+    public PipeReader Input { get; } = transport.Input;
+
+    public PipeWriter Output => this;
+
+    public override bool CanGetUnflushedBytes => _output.CanGetUnflushedBytes;
+
+    public override long UnflushedBytes => _output.UnflushedBytes;
+
+    private IBufferWriter<byte> Target => IsHandled ? _output : _refusal ??= new ArrayBufferWriter<byte>();
+
+    public static ConnectionDelegate Around(ConnectionDelegate next) => async connection =>
+    {
+        JsonRefusals refusals = new(connection.Transport);
+        connection.Transport = refusals;
+        connection.Features.Set(refusals);
+        await next(connection).ConfigureAwait(false);
+        refusals.WriteRefusal();
+    };
+
+    public override Memory<byte> GetMemory(int sizeHint = 0) => Target.GetMemory(sizeHint);
+
+    public override Span<byte> GetSpan(int sizeHint = 0) => Target.GetSpan(sizeHint);
+
+    public override void Advance(int bytes) => Target.Advance(bytes);
+
+    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
+    {
+        WriteRefusal();
+        return _output.FlushAsync(cancellationToken);
+    }
+
+    public override void CancelPendingFlush() => _output.CancelPendingFlush();
+
+    public override void Complete(Exception? exception = null)
+    {
+        WriteRefusal();
+        _output.Complete(exception);
+    }
+
+    private void WriteRefusal()
+    {
+        if (_refusal is null)
+            return;
+        string head = Encoding.Latin1.GetString(_refusal.WrittenSpan);
+        _refusal = null;
+        if (head.Split(' ', 3) is ["HTTP/1.1", var status, _] && head.Contains(NoBody, StringComparison.Ordinal))
+        {
+            (string code, string message) = status switch
+            {
+                "405" => ("method_not_allowed", "this method does not go with this target"),
+                "408" => (ErrorCodes.InvalidRequest, "the request did not come in time"),
+                "413" => (ErrorCodes.TooLarge, "the body is larger than any request may be"),
+                "414" => (ErrorCodes.TooLarge, "the URL is too long"),
+                "431" => (ErrorCodes.TooLarge, "the headers are too long, or too many"),
+                "505" => (ErrorCodes.InvalidRequest, "this version of HTTP is not spoken here; use HTTP/1.1"),
+                _ => (ErrorCodes.InvalidRequest, "this is no well-formed HTTP/1.1 request: percent-encode the URL, and send one Host and at most one Content-Length"),
+            };
+            string body = $"{{\"error\":\"{code}\",\"message\":\"{message}\"}}\n";
+            head = head.Replace(NoBody, $"Content-Length: {body.Length}\r\nContent-Type: {ApiResponse.Json}\r\n", StringComparison.Ordinal) + body;
+        }
+        _output.Write(Encoding.Latin1.GetBytes(head));
+    }
+}

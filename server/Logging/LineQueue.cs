@@ -1,0 +1,96 @@
+using System.Text;
+
+namespace DEngine.Server.Logging;
+
+/// <summary>
+/// Lines on their way to one place, written by a thread of its own: the caller may be the node's loop. Lines that find the queue full, or cannot be written, are
+/// counted, and the count is written as soon as that can be done.
+/// </summary>
+internal sealed class LineQueue
+{
+    private const int WaitingCharactersMax = 2 << 20;
+
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LastLinesWait = TimeSpan.FromSeconds(2);
+    private readonly StringBuilder _waiting = new();
+    private readonly string _name;
+    private readonly Action<string> _write;
+    private readonly LineQueue? _other;
+    private readonly Thread _thread;
+    private long _lost;
+    private bool _isFinished;
+    private string? _fault;
+
+    /// <param name="name">Of the place, for people.</param>
+    /// <param name="write">Takes whole lines; may block or throw.</param>
+    /// <param name="other">Told when this place fails, and when it works again.</param>
+    public LineQueue(string name, Action<string> write, LineQueue? other)
+    {
+        (_name, _write, _other) = (name, write, other);
+        _thread = new Thread(Run) { Name = "log", IsBackground = true };
+        _thread.Start();
+    }
+
+    /// <summary>Never waits for the place. Any thread.</summary>
+    public void Add(string line)
+    {
+        lock (_waiting)
+        {
+            if (_waiting.Length > WaitingCharactersMax)
+                _lost++;
+            else
+                _waiting.AppendLine(line);
+            Monitor.Pulse(_waiting);
+        }
+    }
+
+    /// <summary>Gives what waits a little time to be written.</summary>
+    public void Finish()
+    {
+        lock (_waiting)
+        {
+            _isFinished = true;
+            Monitor.Pulse(_waiting);
+        }
+        _ = _thread.Join(LastLinesWait);
+    }
+
+    private void Run()
+    {
+        for (bool isLast = false; !isLast;)
+        {
+            string lines;
+            long lost;
+            lock (_waiting)
+            {
+                if (_waiting.Length == 0 && !_isFinished)
+                    _ = Monitor.Wait(_waiting, _lost > 0 ? RetryPause : Timeout.InfiniteTimeSpan);
+                (lines, lost, _lost, isLast) = (_waiting.ToString(), _lost, 0, _isFinished);
+                _waiting.Clear();
+            }
+            if (lines.Length > 0 || lost > 0)
+                Write(lines, lost);
+        }
+    }
+
+    private void Write(string lines, long lost)
+    {
+        try
+        {
+            string? loss = lost == 0 ? null : Warning($"{_name} is written again; {lost} lines were lost: {_fault ?? "they came faster than they could be written"}");
+            _write(loss is null ? lines : lines + loss + Environment.NewLine);
+            _fault = null;
+            if (loss is not null)
+                _other?.Add(loss);
+        }
+        catch (Exception e)
+        {
+            if (_fault is null)
+                _other?.Add(Warning($"{_name} cannot be written or rotated, and lacks its lines until it can: {e.Message}"));
+            _fault = e.Message;
+            lock (_waiting) _lost += lost + lines.AsSpan().Count('\n');
+        }
+    }
+
+    private static string Warning(string text) => LogLine.Format(LogLevel.Warning, "DEngine.Log", text);
+}

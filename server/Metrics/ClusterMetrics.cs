@@ -1,0 +1,32 @@
+using System.Reflection;
+
+namespace DEngine.Server.Metrics;
+
+/// <summary>What a node has to be asked for: whether it is ready, and what it knows of the members if it leads.</summary>
+internal static class ClusterMetrics
+{
+    /// <summary>A loop that hangs costs these numbers, and not the page.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+
+    public static async Task WriteToAsync(PrometheusText page, EmbeddedEngine engine, CancellationToken cancellationToken)
+    {
+        Task<EngineStatus> asked = engine.GetStatusAsync(cancellationToken).WaitAsync(Patience, cancellationToken);
+        Readiness readiness = await engine.GetReadinessAsync(cancellationToken).ConfigureAwait(false);
+        KeyValuePair<string, object?> node = new("node_id", engine.NodeId);
+        string? version = typeof(EmbeddedEngine).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion;
+        page.WriteGauges("dengine_build_info", "The version, as a label", [(PrometheusText.Labels([node, new("version", version)]), 1)]);
+        page.WriteGauges("dengine_is_ready", "1 while /readyz answers 200", [(PrometheusText.Labels([node]), readiness.IsReady ? 1 : 0)]);
+        await ((Task)asked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!asked.IsCompletedSuccessfully || await asked.ConfigureAwait(false) is not { Role: NodeRole.Leader } status)
+            return;
+        Write("dengine_member_is_well", "0 while this leader knows of a problem with the member", member => member.Problem is null ? 1 : 0);
+        Write("dengine_member_lag_entries", "Entries of this leader that the member is not known to hold", member => member.Lag);
+        Write("dengine_member_last_heard_seconds", "Since the member last answered this leader", member => member.LastHeard?.TotalSeconds);
+        Write("dengine_member_round_trip_seconds", "From the last answered heartbeat to its answer", member => member.RoundTrip?.TotalSeconds);
+
+        void Write(string name, string help, Func<EngineMember, double?> read) => page.WriteGauges(name, help,
+            [.. status.Members.Where(member => read(member) is not null).Select(member => (LabelsOf(member), read(member)!.Value))]);
+
+        string LabelsOf(EngineMember member) => PrometheusText.Labels([node, new("member", member.Id)]);
+    }
+}

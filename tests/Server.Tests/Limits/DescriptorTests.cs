@@ -1,0 +1,115 @@
+using System.Diagnostics;
+using System.Net;
+using System.Text;
+using DEngine.Server.Tests.Processes;
+using DEngine.Server.Tests.Rounds;
+using Xunit.Abstractions;
+
+namespace DEngine.Server.Tests.Limits;
+
+[Collection(nameof(Flood))]
+public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
+{
+    private static readonly (string Name, Func<int, byte[]> Opening)[] Kinds =
+    [
+        ("silent", _ => []),
+        ("half a greeting", _ => Flood.Hello(0)[..1]),
+        ("idle native client", _ => Flood.Hello(0)),
+        ("node that is no member", number => Flood.Hello(100 + number)),
+        ("half a request", _ => "GET /h"u8.ToArray()),
+        ("idle after a request", _ => "GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray()),
+        ("half a body", _ => "POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: 99\r\n\r\n{"u8.ToArray()),
+    ];
+
+    private readonly RealCluster _cluster = new("[monitoring]\nprometheus_enabled = true");
+    private readonly int[] _metrics = FreePorts.Take(3);
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, PooledConnectionLifetime = TimeSpan.Zero });
+
+    private static int Connections => Flood.IsFullSize ? 4000 : 1200;
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _cluster.Dispose();
+    }
+
+    [Fact]
+    public async Task Floods_keep_out_no_member_and_no_health_check_and_leave_no_trace()
+    {
+        using NodeEyes eyes = new(_cluster);
+        Start(1);
+        await _cluster.UntilLoggedAsync(1, "listens on");
+        await using (await Flood.StartAsync(_cluster.Addresses[0], Connections, number => Kinds[number % Kinds.Length].Opening(number)))
+        {
+            Start(2);
+            Start(3);
+            for (int node = 1; node <= 3; node++) await eyes.ReadyAsync(node);
+        }
+
+        for (int turn = 0; turn < Kinds.Length * (Flood.IsFullSize ? 3 : 1); turn++) await FloodAsync(eyes, (turn % 3) + 1, Kinds[turn % Kinds.Length]);
+        Assert.Null(await eyes.FindDifferenceAsync());
+        for (int node = 1; node <= 3; node++) Assert.DoesNotContain("Too many open files", _cluster.LogOf(node), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_client_too_many_is_told_so_and_the_log_says_it_once()
+    {
+        Start(1, files: 400);
+        await _cluster.UntilLoggedAsync(1, "listens on");
+        await using Flood flood = await Flood.StartAsync(_cluster.Addresses[0], 108, _ => Flood.Hello(0));
+        using HttpResponseMessage refused = await _http.GetAsync(new Uri($"http://{_cluster.Addresses[0]}/get?key=a"));
+        Assert.Equal((HttpStatusCode.TooManyRequests, TimeSpan.FromSeconds(1)), (refused.StatusCode, refused.Headers.RetryAfter?.Delta));
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = [_cluster.Addresses[0]], RequestTimeout = TimeSpan.FromSeconds(2) });
+        NoLeaderException told = await Assert.ThrowsAsync<NoLeaderException>(() => client.PutAsync("a", "1").AsTask());
+        Assert.Contains("as many connections as it may", told.Message, StringComparison.Ordinal);
+        Assert.Single(_cluster.LogOf(1).Split('\n'), line => line.Contains("108 connections are open already", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task With_too_few_files_a_node_does_not_start()
+    {
+        Start(1, files: 160);
+        Assert.Equal(2, await _cluster[1].WaitForExitAsync());
+        Assert.Contains("ulimit -n: found 160 open files", _cluster[1].Said, StringComparison.Ordinal);
+    }
+
+    private void Start(int node, int files = 1024) =>
+        _cluster.Start(node, "env", $"DENGINE__MONITORING__PROMETHEUS_PORT={_metrics[node - 1]}", "prlimit", $"--nofile={files}");
+
+    /// <summary>The flooded node leads, so the member that starts again and the clients of the third one all need it.</summary>
+    private async Task FloodAsync(NodeEyes eyes, int node, (string Name, Func<int, byte[]> Opening) kind)
+    {
+        (int restarted, int third) = ((node % 3) + 1, ((node + 1) % 3) + 1);
+        Assert.Equal("", (await _cluster.Run("transfer", $"{node}")).Error);
+        string[] ports = [_cluster.Addresses[node - 1], $"127.0.0.1:{_metrics[node - 1]}"];
+        await using (await Flood.StartAsync(ports[0], Connections, kind.Opening))
+        await using (await Flood.StartAsync(ports[1], Connections / 4, kind.Opening))
+        {
+            for (DateTime end = DateTime.UtcNow + RealCluster.Patience; _cluster[node].Descriptors < 700; await PutAsync(third))
+                Assert.True(DateTime.UtcNow < end, "the flood does not arrive");
+            await _cluster[restarted].KillAsync();
+            Start(restarted);
+            while (!_cluster[restarted].Said.Contains("listens on", StringComparison.Ordinal) && !_cluster[restarted].HasExited) await PutAsync(third);
+            long start = Stopwatch.GetTimestamp();
+            await eyes.ReadyAsync(restarted);
+            TimeSpan back = Stopwatch.GetElapsedTime(start);
+            foreach (string port in ports)
+            {
+                Assert.Contains("alive", await _http.GetStringAsync(new Uri($"http://{port}/healthz")), StringComparison.Ordinal);
+                Assert.Contains("process_max_fds 1024", await _http.GetStringAsync(new Uri($"http://{port}/metrics")), StringComparison.Ordinal);
+            }
+            output.WriteLine($"{kind.Name} at node {node}: {_cluster[node].Descriptors} descriptors, a member is ready {back.TotalMilliseconds:0} ms after it listens");
+        }
+
+        for (DateTime end = DateTime.UtcNow + RealCluster.Patience; _cluster[node].Descriptors > 230; await Task.Delay(50))
+            Assert.True(DateTime.UtcNow < end, $"{_cluster[node].Descriptors} descriptors stay");
+        await PutAsync(node);
+    }
+
+    private async Task PutAsync(int node)
+    {
+        using StringContent body = new("""{"key":"a","value":"1"}""", Encoding.UTF8);
+        using HttpResponseMessage answer = await _http.PostAsync(new Uri($"http://{_cluster.Addresses[node - 1]}/put"), body);
+        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+    }
+}

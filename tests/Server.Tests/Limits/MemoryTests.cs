@@ -1,0 +1,137 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Wire;
+using DEngine.Protocol.Wire.Frames;
+using DEngine.Server.Tests.Processes;
+using Xunit.Abstractions;
+
+namespace DEngine.Server.Tests.Limits;
+
+[Collection(nameof(Flood))]
+public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
+{
+    private const int MiB = 1 << 20;
+    private const long MB = 1_000_000;
+
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+
+    private static TimeSpan Duration => TimeSpan.FromSeconds(Flood.IsFullSize ? 60 : 4);
+
+    public void Dispose() => _http.Dispose();
+
+    [Theory]
+    [InlineData("HTTP")]
+    [InlineData("native")]
+    public async Task Four_hundred_writers_of_a_megabyte_are_refused_before_memory_grows(string way)
+    {
+        using RealCluster cluster = await StartAsync(nodes: 3);
+        byte[][] bodies = [.. Enumerable.Range(0, 16).Select(key => Encoding.UTF8.GetBytes($$"""{"key":"{{key}}","value":"{{new string('a', MiB)}}"}"""))];
+        ConcurrentDictionary<string, int> outcomes = [];
+        DateTime end = DateTime.UtcNow + Duration;
+        await Task.WhenAll(Enumerable.Range(0, 400).Select(writer => Task.Run(async () =>
+        {
+            string address = cluster.Addresses[writer % 3];
+            await using DEngineClient? client = way == "native" ? DEngineClient.Connect(address) : null;
+            do
+            {
+                string outcome = await (client is null ? PutAsync(address, bodies[writer % 16]) : PutAsync(client, bodies[writer % 16]));
+                outcomes.AddOrUpdate(outcome, 1, (_, count) => count + 1);
+                if (outcome != "ok") await Task.Delay(1000);
+            }
+            while (DateTime.UtcNow < end);
+        })));
+        await JudgeAsync(cluster, $"400 {way} writers of 1 MiB, {string.Join(", ", outcomes.Select(pair => $"{pair.Value} {pair.Key}"))}");
+        Assert.Superset(new HashSet<string> { "ok", ErrorCodes.Overloaded }, outcomes.Keys.ToHashSet());
+    }
+
+    [Theory]
+    [InlineData("bodies that trickle")]
+    [InlineData("frames that trickle")]
+    [InlineData("HTTP answers that are not read")]
+    [InlineData("native answers that are not read")]
+    public async Task Slow_clients_hold_little(string kind)
+    {
+        using RealCluster cluster = await StartAsync(nodes: 1);
+        for (int key = 0; key < 4; key++) await cluster.PutAsync($"k{key}", new string('\0', MiB));
+        FrameBuffer frames = new();
+        if (kind.StartsWith("frames", StringComparison.Ordinal)) MessageEncoder.Write(frames, new ClientCommand(1, EntryKind.Command), new(new byte[MiB]));
+        for (ulong id = 0; id < 100; id++) MessageEncoder.Write(frames, new ClientScan(id, ReadConsistency.Eventual, 10), "k"u8, false, default);
+        (byte[] opening, int count) = kind switch
+        {
+            "bodies that trickle" => ([.. "POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: 1048576\r\n\r\n"u8, .. new byte[900_000]], Flood.IsFullSize ? 10_000 : 1000),
+            "frames that trickle" => ([.. Flood.Hello(0), .. frames.WrittenSpan[..900_000]], Flood.IsFullSize ? 10_000 : 1000),
+            "native answers that are not read" => ([.. Flood.Hello(0), .. frames.WrittenSpan], 300),
+            _ => ("GET /scan HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray(), 300),
+        };
+        await using (await Flood.StartAsync(cluster.Addresses[0], count, _ => opening, trickles: true)) await Task.Delay(Flood.IsFullSize ? Duration : Duration / 4);
+        await JudgeAsync(cluster, $"{count} {kind}");
+        Assert.DoesNotContain(" warn ", cluster.LogOf(1), StringComparison.Ordinal);
+    }
+
+    /// <summary>Zeros, each of which is six bytes of JSON.</summary>
+    [Theory]
+    [InlineData("memory")]
+    [InlineData("faster")]
+    public async Task A_scan_of_everything_takes_little(string store)
+    {
+        using RealCluster cluster = await StartAsync(nodes: 1, $"[storage]\nstate_machine = '{store}'");
+        int keys = Flood.IsFullSize ? 1024 : 40;
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        for (int key = 0; key < keys; key++) await client.PutAsync($"k{key:0000}", new string('\0', MiB));
+        long before = cluster[1].ResetPeakMemory();
+        int seen = 0;
+        for (bool more = true; more;)
+        {
+            using JsonDocument page = JsonDocument.Parse(
+                await _http.GetByteArrayAsync(new Uri($"http://{cluster.Addresses[0]}/scan?prefix=k&limit=10000&after=k{seen - 1:0000}")));
+            foreach (JsonElement entry in page.RootElement.GetProperty("entries").EnumerateArray())
+                Assert.Equal(($"k{seen++:0000}", MiB), (entry.GetProperty("key").GetString(), entry.GetProperty("value").GetString()!.Length));
+            more = page.RootElement.GetProperty("more").GetBoolean();
+        }
+        long growth = cluster[1].PeakMemory!.Value - before;
+        output.WriteLine($"a scan over {keys} MiB in {store}: {growth / MB} MB beside {before / MB} MB");
+        Assert.Equal(keys, seen);
+        Assert.InRange(growth, long.MinValue, 64 * MB);
+    }
+
+    private static async Task<RealCluster> StartAsync(int nodes, string settings = "")
+    {
+        RealCluster cluster = new(settings, nodes);
+        for (int node = 1; node <= nodes; node++) cluster.Start(node);
+        await cluster.PutAsync("first", "1");
+        return cluster;
+    }
+
+    private static async Task<string> PutAsync(DEngineClient client, byte[] body)
+    {
+        try
+        {
+            await client.PutAsync(body.AsMemory(0, 12), body.AsMemory(0, MiB));
+            return "ok";
+        }
+        catch (DEngineException e)
+        {
+            return e.Code;
+        }
+    }
+
+    private async Task<string> PutAsync(string address, byte[] body)
+    {
+        using ByteArrayContent content = new(body);
+        using HttpResponseMessage answer = await _http.PostAsync(new Uri($"http://{address}/put"), content);
+        if (answer.StatusCode == HttpStatusCode.TooManyRequests) Assert.NotNull(answer.Headers.RetryAfter);
+        return answer.IsSuccessStatusCode ? "ok" : JsonDocument.Parse(await answer.Content.ReadAsStringAsync()).RootElement.GetProperty("error").GetString()!;
+    }
+
+    private async Task JudgeAsync(RealCluster cluster, string what)
+    {
+        await cluster.PutAsync("afterwards", new string('a', MiB));
+        long[] peaks = [.. cluster.Addresses.Select((_, place) => cluster[place + 1].PeakMemory!.Value / MB)];
+        output.WriteLine($"{what}: at most {string.Join(", ", peaks)} MB");
+        Assert.All(peaks, peak => Assert.InRange(peak, 1, 600));
+    }
+}

@@ -1,0 +1,97 @@
+using System.Diagnostics;
+using DEngine.Server.Tests.Processes;
+using DEngine.Server.Tests.Rounds;
+using DEngine.Simulation.Checking.Histories;
+
+namespace DEngine.Server.Tests.Limits;
+
+/// <summary>
+/// What <c>make soak</c> runs: 1,000 operations a second, and a kill -9 each minute. Nodes 1 and 2 take turns, as leader and as follower. Node 3 lives through
+/// all of it, so that a leak would show.
+/// </summary>
+internal sealed class Soak : IDisposable
+{
+    private const int Callers = 40;
+    private const int KeysEach = 50;
+
+    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(Callers / 1000.0);
+    private readonly RealCluster _cluster = new();
+    private long _done;
+    private long _notDone;
+
+    public void Dispose() => _cluster.Dispose();
+
+    /// <exception cref="FindingException">A read was stale, a write was lost, or something grew.</exception>
+    public async Task RunAsync(int minutes)
+    {
+        using NodeEyes eyes = new(_cluster);
+        for (int node = 1; node <= 3; node++) _cluster.Start(node);
+        await _cluster.PutAsync("first", "1");
+        await using NativeStoreClient native = new(_cluster.Addresses, TimeSpan.FromSeconds(5));
+        IStoreClient[] ways = [native, .. _cluster.Addresses.Select(address => new HttpStoreClient(address))];
+        using CancellationTokenSource stop = new();
+        Task[] callers = [.. Enumerable.Range(0, Callers).Select(caller => CallAsync(caller, ways, stop.Token))];
+        List<long[]> samples = [];
+        using PeriodicTimer timer = new(TimeSpan.FromMinutes(1));
+        for (int minute = 1; minute <= minutes && await timer.WaitForNextTickAsync() && !callers.Any(caller => caller.IsFaulted); minute++)
+        {
+            long[][] now = [Measure(1), Measure(2), Measure(3)];
+            samples.Add([.. now.SelectMany(node => node)]);
+            Console.WriteLine($"minute {minute}: {_done} done, {_notDone} failed or unknown; MB of memory/descriptors/MB on disk: "
+                + string.Join(", ", now.Select(node => string.Join('/', node))));
+            int victim = (minute % 2) + 1;
+            await _cluster.Run("transfer", $"{(minute % 4 < 2 ? victim : 3)}");
+            await _cluster[victim].KillAsync();
+            _cluster.Start(victim);
+            await eyes.ReadyAsync(victim);
+        }
+
+        await stop.CancelAsync();
+        await Task.WhenAll(callers);
+        if (await eyes.FindDifferenceAsync() is { } difference) throw new FindingException(difference);
+        Console.WriteLine("Nothing was lost or stale, and the digests are equal.");
+        JudgeGrowth(samples);
+    }
+
+    /// <summary>Log and memory rise and fall with the snapshots, so the highest values of two thirds of the run are compared. The first one warms up.</summary>
+    private static void JudgeGrowth(List<long[]> samples)
+    {
+        int third = samples.Count / 3;
+        double growth = samples[0].Select((_, at) => (double)samples[^third..].Max(one => one[at]) / samples[third..^third].Max(one => one[at])).Max();
+        Console.WriteLine($"Memory, descriptors and disk of the last third are at most {growth:0.00} times those of the second.");
+        if (growth > 1.25) throw new FindingException("that is not flat");
+    }
+
+    private long[] Measure(int node)
+    {
+        long peak = _cluster[node].PeakMemory!.Value;
+        _cluster[node].ResetPeakMemory();
+        long disk = new DirectoryInfo(_cluster.DataOf(node)).EnumerateFiles().Sum(file => file.Exists ? file.Length : 0);
+        return [peak / 1_000_000, _cluster[node].Descriptors, disk / 1_000_000];
+    }
+
+    /// <summary>A key has one writer, so it holds what was last acknowledged, or a value whose fate is unknown.</summary>
+    private async Task CallAsync(int caller, IStoreClient[] ways, CancellationToken stop)
+    {
+        string?[] known = new string?[KeysEach];
+        HashSet<(int Slot, string? Value)> unknown = [];
+        long start = Stopwatch.GetTimestamp();
+        for (int step = 0, last = int.MaxValue; step < last; step++)
+        {
+            if (stop.IsCancellationRequested) last = Math.Min(last, step + (2 * KeysEach));
+            if ((Pace * step) - Stopwatch.GetElapsedTime(start) is { Ticks: > 0 } early) await Task.Delay(early, CancellationToken.None);
+
+            // In every other round a key is read right after its write, in the others just before the next.
+            int slot = (step + (step / (2 * KeysEach) % 2)) / 2 % KeysEach;
+            string? value = step % 2 == 0 && !stop.IsCancellationRequested ? $"{step}".PadRight(200) : null;
+            StoreCommand command = new(value is null ? HistoryFunction.Read : HistoryFunction.Write, $"soak/{caller}/{slot}", value);
+            StoreAnswer answer = await ways[Random.Shared.Next(ways.Length)].RunAsync(command);
+            Interlocked.Increment(ref answer.Type == HistoryEventType.Ok ? ref _done : ref _notDone);
+            if (answer.Type == HistoryEventType.Info && value is not null) unknown.Add((slot, value));
+            if (answer.Type != HistoryEventType.Ok) continue;
+            if (value is null && answer.Read != known[slot] && !unknown.Remove((slot, answer.Read)))
+                throw new FindingException($"{command.Key} holds {answer.Read?.Trim()}, and {known[slot]?.Trim()} was acknowledged");
+            known[slot] = value ?? answer.Read;
+        }
+    }
+}
