@@ -33,6 +33,7 @@ public sealed partial class EmbeddedEngine
         _services = services;
         _storage = storage;
         _log = loggers.CreateLogger(EngineLog.EngineCategory);
+        storage.WaitForDescriptors(new DescriptorWait(_log, options.Cluster.NodeId));
         _board = new ClusterBoard(AddressOf);
         Metrics = new EngineMetrics(NodeId);
 

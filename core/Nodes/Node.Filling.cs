@@ -16,9 +16,6 @@ namespace DEngine.Core.Nodes;
 /// </summary>
 public sealed partial class Node
 {
-    /// <summary>The most that one answer carries, unless it is one entry.</summary>
-    private const long FillBytesMax = 1 << 20;
-
     private readonly List<Entry> _fillEntries = [];
     private readonly List<LogFill> _earlierFills = [];
 
@@ -69,7 +66,7 @@ public sealed partial class Node
 
     private void OnFillRequest(NodeId from, in FillRequest request)
     {
-        if (!LogFill.TryAnswer(request, _raft.Log, _pieces, FillBytesMax, _fillEntries, out LogPosition previous)) return;
+        if (!LogFill.TryAnswer(request, _raft.Log, _pieces, _options.Raft.AppendBytesMax, _fillEntries, out LogPosition previous)) return;
         if (_fillEntries.Exists(entry => entry.Kind == EntryKind.Omitted)) return;
         _sender.Send(from, new FillAnswer(request.Anchor, previous, _fillEntries.Count), new(CollectionsMarshal.AsSpan(_fillEntries)));
         _fillEntries.Clear();

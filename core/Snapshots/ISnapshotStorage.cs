@@ -87,9 +87,12 @@ public interface ISnapshotStorage : IDisposable
     /// <exception cref="DiskFullException">No room for its name. It may be checked again, from its beginning, with a new restore.</exception>
     SnapshotCheck FinishReceive(SnapshotRestore restore);
 
+    /// <summary>Removes what has come of a snapshot that ends before an index. To receive it, it has to be begun again.</summary>
+    void DropReceivedBefore(long index);
+
     /// <summary>Removes everything that no start needs: it takes room that is needed now.</summary>
     void MakeRoom() => Retain(1);
 
-    /// <summary>Removes all whole snapshots but the newest <paramref name="count"/>.</summary>
+    /// <summary>Removes all whole snapshots but the newest <paramref name="count"/>, and likewise those that were set aside.</summary>
     void Retain(int count);
 }

@@ -123,6 +123,7 @@ public sealed class SnapshotWork(
 
             SnapshotId saved = storage.FinishWrite();
             storage.Retain(retainCount);
+            if (_finishing is null) DropReceivedBefore(saved.Last.Index);
             EndSave();
             return new SnapshotResult.Saved(saved);
         }
@@ -140,6 +141,13 @@ public sealed class SnapshotWork(
             EndSave();
             return new SnapshotResult.NotSaved(unfit.Message);
         }
+    }
+
+    /// <summary>No sender says that it has given a transfer up. A newer snapshot of the node's own state shows it (S3).</summary>
+    private void DropReceivedBefore(long index)
+    {
+        if (_receiving.Last.Index < index) _receiving = default;
+        storage.DropReceivedBefore(index);
     }
 
     private void EndSave()

@@ -9,6 +9,17 @@ public sealed class StorageOptions
     /// <summary>Default: <see cref="StateMachineKind.Memory"/>.</summary>
     public StateMachineKind StateMachine { get; set; } = StateMachineKind.Memory;
 
+    /// <summary>Memory for the newest values of the state on FASTER, in bytes, rounded down to a power of two. Default: 256 MiB. 4 MiB to 1 TiB.</summary>
+    public long FasterMemoryBytes { get; set; } = 256L << 20;
+
+    /// <summary>Memory for the index of the state on FASTER, in bytes, rounded down to a power of two. Default: 64 MiB. 4 KiB to 64 GiB.</summary>
+    public long FasterIndexBytes { get; set; } = 64L << 20;
+
+    /// <summary>
+    /// The files of the state on FASTER are compacted when they exceed twice the values by so many bytes (docs/storage.md). Default: 64 MiB. 4 MiB to 1 TiB.
+    /// </summary>
+    public long FasterGarbageBytes { get; set; } = 64L << 20;
+
     /// <summary>
     /// How fast log and snapshots are read again while the node runs, to find what the disk no longer gives back as it was written (docs/recovery.md): in MB
     /// (1,000,000 bytes) a second, for the log and for the snapshots each; 0: not at all. Default: 4. 0 to 10,000.

@@ -69,6 +69,13 @@ internal sealed class EngineStorage : IDisposable
     /// <inheritdoc cref="LostLogNote.TryWrite"/>
     public bool TryNoteLostFile() => _disk is RealDisk disk && LostLogNote.TryWrite(disk);
 
+    /// <summary>A start without descriptors fails; a node that runs waits for them.</summary>
+    public void WaitForDescriptors(DescriptorWait wait)
+    {
+        (_disk as RealDisk)?.WaitForDescriptors(wait.Until);
+        (Reader as FasterKeyValueStore)?.WaitForDescriptors(wait.Until);
+    }
+
     /// <summary>What had been written before.</summary>
     public NodeRecovery Recovery { get; private set; } = null!;
 
@@ -195,12 +202,25 @@ internal sealed class EngineStorage : IDisposable
         }
     }
 
-    private static IStateMachine? MakeStore(DEngineOptions options, string directory) => options.Storage.StateMachine switch
+    private static IStateMachine? MakeStore(DEngineOptions options, string directory)
     {
-        StateMachineKind.Faster => new FasterKeyValueStore(Path.Combine(directory, StateDirectory)),
-        StateMachineKind.Memory => new KeyValueStore(),
-        _ => null,
+        string state = Path.Combine(directory, StateDirectory);
+        if (options.Storage.StateMachine == StateMachineKind.Faster) return new FasterKeyValueStore(state, ToFaster(options.Storage));
+        if (Directory.Exists(state)) FasterKeyValueStore.DeleteFiles(state);
+        return options.Storage.StateMachine == StateMachineKind.Memory ? new KeyValueStore() : null;
+    }
+
+    private static FasterKeyValueOptions ToFaster(StorageOptions options) => new()
+    {
+        MemoryBytes = PowerOfTwoIn(options.FasterMemoryBytes),
+        IndexBytes = PowerOfTwoIn(options.FasterIndexBytes),
+        GarbageBytes = options.FasterGarbageBytes,
+
+        // Space comes back by whole files.
+        SegmentBytes = (int)Math.Min(PowerOfTwoIn(options.FasterGarbageBytes), 1 << 30),
     };
+
+    private static long PowerOfTwoIn(long bytes) => 1L << (int)long.Log2(bytes);
 
     private static string Describe(DEngineOptions options, string log) =>
         options.Storage.StateMachine == StateMachineKind.Faster ? $"{log}, state on FASTER" : log;

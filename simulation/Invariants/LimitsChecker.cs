@@ -1,9 +1,12 @@
 using DEngine.Core.Nodes;
+using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
 using DEngine.Core.Replication;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Plans;
+using DEngine.Storage.Wal;
 
 namespace DEngine.Simulation.Invariants;
 
@@ -42,10 +45,29 @@ internal sealed class LimitsChecker(RunPlan plan)
         Hold(node, "promises wait for the disk", node.HeldPromises, PromiseKinds * (plan.NodeCount - 1) * writes);
     }
 
+    /// <summary>A log has taken one write.</summary>
+    public void OnWritten(NodeId node, PersistBatch write, WriteAheadLog log)
+    {
+        long bytes = 0;
+        foreach (Entry fill in write.Fills) bytes += fill.Size;
+        foreach (ref readonly Entry entry in write.Entries) bytes += entry.Size;
+        if (write.Fills.Count + write.EntryCount > 1) Hold(node, "bytes of entries are in one write", bytes, plan.Disk.WriteBytesMax);
+
+        // A write asks for more than it uses, for notes that it may need.
+        (int used, int kept) = log.BufferBytes;
+        if (used > 0 && used <= plan.Disk.KeptBytesMax / 2) Hold(node, "bytes are kept after a short write", kept, plan.Disk.KeptBytesMax);
+    }
+
     /// <summary>A leader sends entries.</summary>
     public void OnAppend(Node node, in AppendRequest request, ReadOnlySpan<Entry> entries)
     {
         Hold(node, "entries are in one message", request.EntryCount, plan.Node.Raft.AppendEntriesMax);
+        OnEntries(node, entries);
+    }
+
+    /// <summary>A node sends entries, as a leader or for a peer's gap.</summary>
+    public void OnEntries(Node node, ReadOnlySpan<Entry> entries)
+    {
         long bytes = 0;
         foreach (ref readonly Entry entry in entries) bytes += entry.Size;
         if (entries.Length > 1) Hold(node, "bytes of entries are in one message", bytes, plan.Node.Raft.AppendBytesMax);
@@ -86,9 +108,11 @@ internal sealed class LimitsChecker(RunPlan plan)
     /// <summary>Bytes of a snapshot that may be on their way to one peer: a chunk is sent as long as there is any room.</summary>
     private long Window => plan.Node.Snapshots.WindowBytes + plan.Node.Snapshots.ChunkBytes - 1;
 
-    private static void Hold(Node node, string what, long count, long max)
+    private static void Hold(Node node, string what, long count, long max) => Hold(node.Id, what, count, max);
+
+    private static void Hold(NodeId node, string what, long count, long max)
     {
-        if (count > max) throw new ViolationException($"LIM at {node.Id} {count} {what}; {max} are allowed");
+        if (count > max) throw new ViolationException($"LIM at {node} {count} {what}; {max} are allowed");
     }
 
     /// <summary>In which rounds are counted: a new leader's and a new member's begin anew.</summary>

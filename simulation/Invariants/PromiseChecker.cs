@@ -90,6 +90,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
     /// <summary>What is given for a gap is what precedes the entry behind it, and nothing else (Y5).</summary>
     private void JudgeFill(Node node, in FillAnswer answer, ReadOnlySpan<Entry> entries)
     {
+        _limits.OnEntries(node, entries);
         if (entries.IsEmpty && !answer.KnowsPrevious) return;
         LogPosition previous = entries.IsEmpty ? answer.Previous : entries[^1].Position;
         if (checker.PreviousTermOf(answer.Anchor) is { } term && term != previous.Term)

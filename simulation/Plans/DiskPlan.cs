@@ -29,6 +29,9 @@ public sealed record DiskPlan
     /// <summary>Bytes of payload that one write of the log has at most.</summary>
     public long WriteBytesMax { get; init; } = 16 << 20;
 
+    /// <summary>Memory that a log keeps between writes: in the same proportion as in production, and enough for its notes.</summary>
+    internal long KeptBytesMax => Math.Max(2 * WriteBytesMax, 256);
+
     /// <summary>Bytes that fit on each disk, by the lengths of files.</summary>
     public long CapacityBytes { get; init; } = long.MaxValue;
 

@@ -80,8 +80,8 @@ internal sealed class DirectoryLock : IDisposable
     private bool IsDirectoryThere()
     {
         if (_directory is null) return false;
-        using SafeFileHandle found = UnixLock.OpenToRead(Path.GetDirectoryName(_path)!, out _);
-        return !found.IsInvalid && UnixLock.TryTake(found, isShared: true) == LockAnswer.Held;
+        using SafeFileHandle found = UnixLock.OpenToRead(Path.GetDirectoryName(_path)!, out bool isMissing);
+        return found.IsInvalid ? !isMissing : UnixLock.TryTake(found, isShared: true) == LockAnswer.Held;
     }
 
     private static SafeFileHandle Open(string directory, string path)

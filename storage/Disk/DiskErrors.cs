@@ -2,7 +2,7 @@ using DEngine.Core.Persistence;
 
 namespace DEngine.Storage.Disk;
 
-/// <summary>Tells "full", which may pass, from every other I/O error, which is final.</summary>
+/// <summary>Tells "full" and "no descriptor", which may pass, from every other I/O error, which is final.</summary>
 internal static class DiskErrors
 {
     private const int NoSpaceUnix = 28; // ENOSPC, the same number on Linux and macOS
@@ -11,12 +11,18 @@ internal static class DiskErrors
     private const int DiskFullWindows = unchecked((int)0x80070070); // ERROR_DISK_FULL
     private const int HandleDiskFullWindows = unchecked((int)0x80070027); // ERROR_HANDLE_DISK_FULL
 
+    private const int SystemFilesUnix = 23; // ENFILE, the same number on Linux and macOS
+    private const int ProcessFilesUnix = 24; // EMFILE, likewise
+
     private const int WouldBlockLinux = 11; // EWOULDBLOCK
     private const int WouldBlockMacOs = 35;
     private const int SharingViolationWindows = unchecked((int)0x80070020); // ERROR_SHARING_VIOLATION
     private const int NotPermittedUnix = 1; // EPERM, the same number on Linux and macOS
     private const int NotSupportedLinux = 95; // EOPNOTSUPP
     private const int NotSupportedMacOs = 45; // ENOTSUP
+
+    /// <summary>Nothing was opened or made, and the device was not asked.</summary>
+    public static bool LacksDescriptor(IOException error) => error.HResult is ProcessFilesUnix or SystemFilesUnix && !OperatingSystem.IsWindows();
 
     /// <summary>Another process has the file's lock.</summary>
     public static bool IsTaken(IOException error) => error.HResult switch

@@ -13,6 +13,7 @@ public sealed class RealDisk : IDisk
     private readonly string _directory;
     private readonly DirectoryLock _lock;
     private readonly OpenFiles _open = new();
+    private volatile Action<IOException, Func<bool>>? _wait;
 
     /// <summary>
     /// Takes the directory, which is made when it is not there, with its parents, durably. Only the user of the process may look into what is made.
@@ -31,6 +32,10 @@ public sealed class RealDisk : IDisk
 
     /// <summary>Full path of the directory.</summary>
     public string DirectoryPath => _directory;
+
+    /// <summary>From now on a call that gets no descriptor (EMFILE, ENFILE) does not fail, but takes longer.</summary>
+    /// <param name="wait">Gets the error and another attempt, on the thread of the call. Returns when an attempt has succeeded.</param>
+    public void WaitForDescriptors(Action<IOException, Func<bool>> wait) => _wait = wait;
 
     public IDiskFile Create(string name) => Open(name, FileMode.CreateNew);
 
@@ -62,7 +67,9 @@ public sealed class RealDisk : IDisk
     public IReadOnlyList<string> List()
     {
         var names = new List<string>();
-        foreach (string path in Directory.EnumerateFiles(_directory))
+        string[] paths = [];
+        WithDescriptor(() => paths = Directory.GetFiles(_directory));
+        foreach (string path in paths)
         {
             string name = Path.GetFileName(path);
             if (name != LockName && name[0] != '.') names.Add(name);
@@ -71,7 +78,7 @@ public sealed class RealDisk : IDisk
         return names;
     }
 
-    public void SyncDirectory() => UnixSync.Directory(_directory);
+    public void SyncDirectory() => WithDescriptor(() => UnixSync.Directory(_directory));
 
     /// <summary>Makes creations, renames and deletions in any directory durable, those of other processes too.</summary>
     /// <exception cref="IOException">The device failed: which names there are is unknown.</exception>
@@ -101,7 +108,8 @@ public sealed class RealDisk : IDisk
         {
             // FileShare.Delete: Windows renames and deletes open files only with it.
             const FileShare share = FileShare.ReadWrite | FileShare.Delete;
-            SafeFileHandle handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, share, FileOptions.None);
+            SafeFileHandle handle = null!;
+            WithDescriptor(() => handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, share, FileOptions.None));
             if (mode == FileMode.CreateNew) PrivateFiles.Restrict(handle);
             _open.Add(handle, name);
             return new RealDiskFile(handle, path, _open);
@@ -109,6 +117,24 @@ public sealed class RealDisk : IDisk
         catch (IOException error) when (DiskErrors.IsFull(error))
         {
             throw DiskErrors.Full(path, error);
+        }
+    }
+
+    private void WithDescriptor(Action open)
+    {
+        if (FindRefusal(open) is { } refusal) _wait!(refusal, () => FindRefusal(open) is null);
+    }
+
+    private IOException? FindRefusal(Action open)
+    {
+        try
+        {
+            open();
+            return null;
+        }
+        catch (IOException error) when (_wait is not null && DiskErrors.LacksDescriptor(error))
+        {
+            return error;
         }
     }
 

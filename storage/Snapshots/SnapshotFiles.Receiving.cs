@@ -87,6 +87,21 @@ public sealed partial class SnapshotFiles
         return isIt ? SnapshotCheck.Whole : SnapshotCheck.Wrong;
     }
 
+    /// <inheritdoc/>
+    public void DropReceivedBefore(long index)
+    {
+        if (_partId.Last.Index < index)
+        {
+            _part?.Dispose();
+            _part = null;
+        }
+
+        foreach (string name in _disk.List())
+        {
+            if (SnapshotName.IsPartBefore(name, index)) _disk.Delete(name);
+        }
+    }
+
     /// <summary>Reads the next few pieces; false when there are more.</summary>
     private bool Check(IDiskFile part, SnapshotRestore restore, out bool isIt)
     {

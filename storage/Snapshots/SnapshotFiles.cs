@@ -228,6 +228,8 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
             _disk.Delete(SnapshotName.Of(whole[i]));
             _damaged.Remove(whole[i]);
         }
+
+        foreach (string name in _disk.List().Where(SnapshotName.IsDamaged).Order(StringComparer.Ordinal).SkipLast(count)) _disk.Delete(name);
     }
 
     /// <summary>Closes the files.</summary>

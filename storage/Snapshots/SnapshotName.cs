@@ -39,6 +39,9 @@ internal static class SnapshotName
 
     public static bool IsPart(string name) => name.StartsWith(Prefix, StringComparison.Ordinal) && name.EndsWith(PartSuffix, StringComparison.Ordinal);
 
+    /// <summary>Names sort by their index.</summary>
+    public static bool IsPartBefore(string name, long index) => IsPart(name) && string.CompareOrdinal(name, Position(new LogPosition(0, index))) < 0;
+
     private static bool TryParse(string name, string suffix, out LogPosition last)
     {
         last = default;

@@ -23,7 +23,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     private readonly SegmentFiles _files;
     private readonly HardStateFile _hardStates;
     private readonly LossNote _lossNote;
-    private readonly RecordBuffer _buffer = new();
+    private readonly RecordBuffer _buffer;
     private readonly List<SegmentSummary> _closed = [];
     private readonly WriteAheadLogOptions _options;
     private FilledGaps _gaps = new();
@@ -45,6 +45,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     {
         _options = options ?? new WriteAheadLogOptions();
         _options.Check();
+        _buffer = new RecordBuffer(_options.KeptBytesMax);
         _disk = disk;
         _files = new SegmentFiles(disk, _options);
         _hardStates = new HardStateFile(disk, _options.Owner, _options.Life);
@@ -54,6 +55,9 @@ public sealed partial class WriteAheadLog : ILogStorage
 
     /// <summary>Segments in use, the one that is written to included; 0 before <see cref="Open"/>.</summary>
     public int SegmentCount => _segment is null ? 0 : _closed.Count + 1;
+
+    /// <summary>Bytes of the last write, and of the memory that is kept after it.</summary>
+    internal (int Used, int Kept) BufferBytes => (_buffer.Length, _buffer.Capacity);
 
     /// <inheritdoc/>
     public long FreeBytes => _disk.FreeBytes;

@@ -71,6 +71,9 @@ public sealed record WriteAheadLogOptions
     /// </summary>
     public bool IsForReading { get; init; }
 
+    /// <summary>The most memory that is kept from one write to the next: twice what one write has, unless a single entry is larger.</summary>
+    internal long KeptBytesMax { get; init; } = 32 << 20;
+
     internal void Check()
     {
         ArgumentOutOfRangeException.ThrowIfEqual(AcknowledgesUnsynced && BootId == 0, true, nameof(BootId));

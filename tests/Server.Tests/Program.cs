@@ -2,6 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using DEngine.Server.Tests.Limits;
 using DEngine.Server.Tests.Rounds;
+using DEngine.Server.Tests.Storage;
+
+if (args is [BlockedPool.Verb, string part, string directory]) return BlockedPool.Run(part, directory);
 
 if (args is ["soak", var minutes])
 {

@@ -38,7 +38,7 @@ internal sealed class StoreFixture(FasterKeyValueOptions options) : StateMachine
         MemoryBytes = 16384,
         SegmentBytes = 16384,
         IndexBytes = 4096,
-        GarbageMin = 20,
+        GarbageBytes = 16384,
     };
 
     private readonly TemporaryDirectory _directory = new();

@@ -42,6 +42,73 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
         Assert.True(largest < 4_000_000, $"{largest}");
     }
 
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(40, 1)]
+    [InlineData(0, 40)]
+    public void Files_stay_within_their_bound_however_fast_values_are_replaced(int cold, int hot)
+    {
+        using var directory = new TemporaryDirectory();
+        FasterKeyValueOptions options = new() { PageBytes = 64 << 10, MemoryBytes = 256 << 10, SegmentBytes = 1 << 20, GarbageBytes = 1 << 20 };
+        using var store = new FasterKeyValueStore(directory.Path, options);
+        var memory = new KeyValueStore();
+        var random = new DeterministicRandom(4);
+        byte[] value = new byte[100_000];
+        long largest = 0;
+        for (long index = 1; index <= 2000; index++)
+        {
+            Array.Fill(value, (byte)index);
+            Apply(Bytes(KeyValueCommand.Put([(byte)(index <= cold ? hot + index : random.Next(hot))], value)), index, store, memory);
+            store.Publish(index);
+            largest = Math.Max(largest, store.ValueBytes);
+        }
+
+        output.WriteLine($"at most {largest} bytes for {(cold + hot) * value.Length}");
+        Assert.InRange(largest, 0, (3 * (cold + hot) * value.Length) + (2 * options.GarbageBytes) + options.MemoryBytes);
+        Assert.Equal(memory.ComputeDigest(), store.ComputeDigest());
+    }
+
+    [Theory]
+    [InlineData(270_000)]
+    [InlineData(1 << 20)]
+    public void Large_values_take_little_more_than_their_bytes(int bytes)
+    {
+        using var directory = new TemporaryDirectory();
+        using var store = new FasterKeyValueStore(directory.Path);
+        for (byte key = 1; key <= 30; key++) store.Apply(new(key), Bytes(KeyValueCommand.Put([key], new byte[bytes])), new ArrayBufferWriter<byte>());
+        output.WriteLine($"{store.ValueBytes / (30.0 * bytes):F3} times");
+        Assert.InRange(store.ValueBytes / (30.0 * bytes), 1, 1.07);
+    }
+
+    [Fact]
+    public void Keys_of_one_revision_keep_their_own_values()
+    {
+        using var directory = new TemporaryDirectory();
+        using var store = new FasterKeyValueStore(directory.Path, StoreFixture.Tiny);
+        List<byte[]> pieces = [];
+        for (byte key = 1; key <= 2; key++)
+        {
+            var one = new KeyValueStore();
+            one.Apply(new(1), Bytes(KeyValueCommand.Put([key], [key])), new ArrayBufferWriter<byte>());
+            one.Publish(1);
+            pieces.AddRange(Snapshot(one));
+        }
+
+        Restore(store, pieces, 1);
+        for (byte key = 1; key <= 2; key++) Assert.True(store.TryGet([key], out KeyValueRecord? record) && record.Value.Span[0] == key);
+    }
+
+    [Fact]
+    public async Task A_file_that_cannot_be_written_is_told_also_within_a_value_larger_than_memory()
+    {
+        using var directory = new TemporaryDirectory();
+        var store = new FasterKeyValueStore(directory.Path, StoreFixture.Tiny);
+        Directory.CreateDirectory(Path.Combine(directory.Path, "values-1-00000000.seg"));
+        Task put = Task.Run(() => store.Apply(new(1), Bytes(KeyValueCommand.Put([1], new byte[100_000])), new ArrayBufferWriter<byte>()));
+        await Assert.ThrowsAsync<IOException>(() => put.WaitAsync(TimeSpan.FromSeconds(60)));
+        store.Dispose();
+    }
+
     [Fact]
     public void Values_larger_than_a_page_are_kept_and_replaced()
     {

@@ -66,6 +66,27 @@ public sealed class LogDeviceTests
         }
     }
 
+    [Theory]
+    [InlineData(270_000)]
+    [InlineData(1 << 20)]
+    public void Large_entries_take_little_more_than_their_bytes(int bytes)
+    {
+        var disk = new SimulatedDisk { CapacityBytes = 100 << 20 };
+        using FasterLogStorage log = FasterLogHarness.Open(disk, new FasterLogOptions());
+        log.Write(FasterLogHarness.Batch(1, 1, 30, bytes));
+        log.Sync();
+        Assert.InRange(disk.UsedBytes / (30.0 * bytes), 1, 1.07);
+        Assert.Equal(disk.FreeBytes, ((ILogStorage)log).FreeBytes);
+    }
+
+    [Fact]
+    public void A_batch_is_refused_if_it_would_fit_only_without_the_empty_ends_of_pages()
+    {
+        var disk = new SimulatedDisk { CapacityBytes = 1_000_000 };
+        using FasterLogStorage log = FasterLogHarness.Open(disk);
+        Assert.Throws<DiskFullException>(() => log.Write(FasterLogHarness.Batch(1, 1, 1000, 800)));
+    }
+
     [Fact]
     public void Room_is_given_back_by_whole_files()
     {

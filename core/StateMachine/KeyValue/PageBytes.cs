@@ -6,11 +6,11 @@ public struct PageBytes(long bytesMax)
 {
     private long _bytes;
 
-    /// <summary>Counts a record; false: it is for the next page.</summary>
-    public bool TryTake(KeyValueRecord record)
+    /// <summary>Counts a record's key and value; false: it is for the next page.</summary>
+    public bool TryTake(int bytes)
     {
         bool isFirst = _bytes == 0;
-        _bytes += record.Key.Length + record.Value.Length;
+        _bytes += bytes;
         return isFirst || _bytes <= bytesMax;
     }
 
@@ -22,7 +22,7 @@ public struct PageBytes(long bytesMax)
     {
         for (int i = first; i < page.Count; i++)
         {
-            if (TryTake(page[i])) continue;
+            if (TryTake(page[i].Key.Length + page[i].Value.Length)) continue;
             RemoveFrom(page, i);
             return true;
         }

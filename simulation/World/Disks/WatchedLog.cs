@@ -9,7 +9,7 @@ namespace DEngine.Simulation.World.Disks;
 /// A node's log with a witness in front of it, which counts what has been written and not synced by itself: what the log's work believes of that is judged
 /// by it.
 /// </summary>
-internal sealed class WatchedLog(ILogStorage log, WriteOrderChecker order) : ILogStorage
+internal sealed class WatchedLog(ILogStorage log, WriteOrderChecker order, Action<PersistBatch> onWritten) : ILogStorage
 {
     /// <summary>Entries written and not synced.</summary>
     public int UnsyncedEntries { get; private set; }
@@ -29,6 +29,7 @@ internal sealed class WatchedLog(ILogStorage log, WriteOrderChecker order) : ILo
     {
         order.OnWrite(batch);
         log.Write(batch);
+        onWritten(batch);
         UnsyncedEntries += batch.EntryCount;
         IsDirty = true;
     }

@@ -179,7 +179,7 @@ internal sealed partial class SimulatedNode
         Home.Reads.OnStarted(Position, mayForget: Faults.TakeRefusal() || !wasAsStopped || recovery.Storage.Recovery != RecoveryReason.None);
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
-        _worker.Start(new WatchedLog(log, new WriteOrderChecker(Id, _worker.CountWaiting)));
+        _worker.Start(new WatchedLog(log, new WriteOrderChecker(Id, _worker.CountWaiting), write => _world.Limits.OnWritten(Id, write, log)));
         NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), machine, life.Stamp) with { Listed = _world.FileOf(this) };
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
         BeginPasses();
@@ -311,6 +311,7 @@ internal sealed partial class SimulatedNode
     {
         SegmentBytes = _plan.Disk.SegmentBytes,
         ZeroAheadBytes = 4096,
+        KeptBytesMax = _plan.Disk.KeptBytesMax,
         MendBytesMax = _plan.Disk.MendBytesMax,
         AcknowledgesUnsynced = _plan.Disk.Flush is not null,
         BootId = _machineRuns,

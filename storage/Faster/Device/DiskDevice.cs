@@ -9,8 +9,8 @@ namespace DEngine.Storage.Faster.Device;
 /// returns; FASTER allows that, and it leaves no request under way that a caller does not wait for. Syncs nothing by itself.
 /// </summary>
 /// <remarks>
-/// An error is kept in <see cref="Failure"/> and told to FASTER as a number; its owner looks for it after each use of FASTER. A read that fails gives zeros,
-/// because FASTER does not carry a failed read back to every caller. Reading behind a file's end gives zeros too: FASTER reads whole sectors.
+/// An error is kept, and its owner looks for it after each use of FASTER. FASTER is not told: after a failed write it frees no page and waits for one for ever,
+/// and it does not carry a failed read back to every caller. A read that fails gives zeros, and so does one behind a file's end: FASTER reads whole sectors.
 /// Several threads may read and write at once where the disk's files allow it, as those of a <see cref="RealDisk"/> do.
 /// </remarks>
 /// <param name="disk">Holds the files. Stays the caller's.</param>
@@ -23,8 +23,6 @@ internal sealed class DiskDevice(IDisk disk, string prefix, int firstSegment, De
     /// <summary>What FASTER writes at least, and may write again with more behind what is there.</summary>
     public const uint SectorBytes = 512;
 
-    private const uint DeviceError = 5;
-
     private readonly Lock _gate = new();
     private readonly Dictionary<int, IDiskFile> _files = [];
     private readonly HashSet<int> _unsynced = [];
@@ -32,9 +30,6 @@ internal sealed class DiskDevice(IDisk disk, string prefix, int firstSegment, De
     private bool _isDirectoryUnsynced;
     private volatile Exception? _failure;
     private volatile bool _isClosed;
-
-    /// <summary>The first error; null: none so far.</summary>
-    public Exception? Failure => _failure;
 
     /// <summary>Throws the first error there was, again.</summary>
     public void ThrowIfFailed()
@@ -65,12 +60,12 @@ internal sealed class DiskDevice(IDisk disk, string prefix, int firstSegment, De
     public override unsafe void WriteAsync(
         IntPtr sourceAddress, int segmentId, ulong destinationAddress, uint numBytesToWrite, DeviceIOCompletionCallback callback, object context)
     {
-        uint error = Guard(() =>
+        Guard(() =>
         {
             IDiskFile file = OpenOrCreate(segmentId);
             file.Write((long)destinationAddress, new ReadOnlySpan<byte>((void*)sourceAddress, (int)numBytesToWrite));
         });
-        callback(error, error == 0 ? numBytesToWrite : 0, context);
+        callback(0, numBytesToWrite, context);
     }
 
     public override unsafe void ReadAsync(
@@ -102,20 +97,17 @@ internal sealed class DiskDevice(IDisk disk, string prefix, int firstSegment, De
         }
     }
 
-    private uint Guard(Action action)
+    private void Guard(Action action)
     {
-        if (_isClosed) return 0;
-        if (_failure is not null) return DeviceError;
+        if (_isClosed || _failure is not null) return;
         try
         {
             action();
-            return 0;
         }
         catch (Exception error)
         {
             // Whatever it is must not unwind through FASTER, which would be left half way; the end of a simulated process included.
             _failure = error;
-            return DeviceError;
         }
     }
 

@@ -12,16 +12,16 @@ public sealed record FasterKeyValueOptions
     /// <summary>What is written at a time, in bytes: a power of two, 4 KiB to 64 MiB. Larger values are kept in several records. Default 1 MiB.</summary>
     public int PageBytes { get; init; } = 1 << 20;
 
-    /// <summary>Size of a file, in bytes: a power of two, one page to 1 GiB. Default 256 MiB.</summary>
-    public int SegmentBytes { get; init; } = 256 << 20;
+    /// <summary>Size of a file, in bytes: a power of two, one page to 1 GiB. Default 64 MiB.</summary>
+    public int SegmentBytes { get; init; } = 64 << 20;
 
     /// <summary>Memory of the hash index that finds a value, in bytes: a power of two, 4 KiB to 64 GiB; about 16 for each key. Default 64 MiB.</summary>
     public long IndexBytes { get; init; } = 64L << 20;
 
     /// <summary>
-    /// When so many values are no longer needed, and more than are still needed, the files are written anew without them. 1 and up; default 100,000.
+    /// The files are compacted when they exceed twice the values by so many bytes (docs/storage.md has their bound). 1 and up; default 64 MiB.
     /// </summary>
-    public int GarbageMin { get; init; } = 100_000;
+    public long GarbageBytes { get; init; } = 64L << 20;
 
     internal void Check()
     {
@@ -33,7 +33,7 @@ public sealed record FasterKeyValueOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(SegmentBytes, 1 << 30);
         ArgumentOutOfRangeException.ThrowIfLessThan(IndexBytes, 4 << 10);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(IndexBytes, 64L << 30);
-        ArgumentOutOfRangeException.ThrowIfLessThan(GarbageMin, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(GarbageBytes, 1);
         if (!long.IsPow2(MemoryBytes) || !int.IsPow2(PageBytes) || !int.IsPow2(SegmentBytes) || !long.IsPow2(IndexBytes))
             throw new ArgumentException("Memory, pages, segments and index have sizes that are powers of two.");
     }

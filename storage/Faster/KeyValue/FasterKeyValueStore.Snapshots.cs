@@ -73,9 +73,8 @@ public sealed partial class FasterKeyValueStore
             {
                 if (!RecordCodec.TryRead(ref piece, out KeyValueRecord? record))
                     throw new InvalidDataException("A snapshot of the key-value store holds a record that cannot be read: another version wrote it.");
-                _volume.Put(record.ModifyRevision, record.Value.Span);
                 ulong digest = record.Digest();
-                Tree.Add(WithDigest(record, digest));
+                Tree.Add(_volume.Put(record.Value.Span, digest).In(record));
                 StateDigest += digest;
             }
         }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
@@ -14,7 +13,7 @@ namespace DEngine.Storage.Faster.KeyValue;
 /// the order of keys in memory and the values in FASTER. One thread (the loop) applies and publishes; any thread reads, and may wait for the disk then.
 /// </summary>
 /// <remarks>
-/// A value is written once, under the index of the entry that wrote it, and stays until no published state with a reader shows it. So every state is
+/// A value is written once, under a number of its own, and stays until no published state with a reader shows it. So every state is
 /// consistent for as long as it is read, and a snapshot is captured by keeping its state from being tidied up. The files are room to work in, not a copy to
 /// come back to: a start begins with none and takes snapshot and log. Only commands that compare a value that is not in memory wait for the disk.
 /// </remarks>
@@ -25,9 +24,10 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     private readonly RealDisk _disk;
     private readonly FasterKeyValueOptions _options;
     private readonly Generations _generations;
+    private readonly Housekeeper _housekeeper;
     private KeyValueTree _tree = new();
     private ValueVolume _volume;
-    private List<long> _superseded = [];
+    private List<StoredValue> _superseded = [];
     private long _lastApplied;
     private ulong _digest;
     private ulong _publishedDigest;
@@ -42,16 +42,15 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
         _options = options ?? new FasterKeyValueOptions();
         _options.Check();
         _disk = new RealDisk(directory);
+        _housekeeper = new Housekeeper();
         try
         {
-            foreach (string name in _disk.List())
-            {
-                if (name.StartsWith(Prefix, StringComparison.Ordinal)) _disk.Delete(name);
-            }
+            DeleteFiles(_disk);
             _volume = NewVolume();
         }
         catch
         {
+            _housekeeper.Dispose();
             _disk.Dispose();
             throw;
         }
@@ -60,6 +59,17 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
 
     /// <summary>Bytes of values in memory and files, those that have not been tidied away included. The loop's thread.</summary>
     public long ValueBytes => _volume.LogBytes;
+
+    /// <summary>Deletes the files that a store has left in a directory.</summary>
+    /// <exception cref="IOException">Another process has the directory, or the device failed.</exception>
+    public static void DeleteFiles(string directory)
+    {
+        using var disk = new RealDisk(directory);
+        DeleteFiles(disk);
+    }
+
+    /// <inheritdoc cref="RealDisk.WaitForDescriptors"/>
+    public void WaitForDescriptors(Action<IOException, Func<bool>> wait) => _disk.WaitForDescriptors(wait);
 
     /// <inheritdoc/>
     /// <remarks>See <see cref="KeyValueStore.Apply"/>.</remarks>
@@ -119,10 +129,13 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
             var page = new PageBytes(bytesMax);
             for (int i = first; i < output.Count; i++)
             {
+                if (!page.TryTake(output[i].Key.Length + StoredValue.Of(output[i]).Length))
+                {
+                    PageBytes.RemoveFrom(output, i);
+                    return new KeyValueScan(generation.AppliedIndex, HasMore: true);
+                }
+
                 output[i] = WithValue(output[i], generation.Volume);
-                if (page.TryTake(output[i])) continue;
-                PageBytes.RemoveFrom(output, i);
-                hasMore = true;
             }
 
             return new KeyValueScan(generation.AppliedIndex, hasMore);
@@ -156,12 +169,21 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     public void Dispose()
     {
         _generations.Dispose();
+        _housekeeper.Dispose();
         _disk.Dispose();
     }
 
-    private static KeyValueRecord WithValue(KeyValueRecord record, ValueVolume volume) => record.WithStoredValue(volume.Read(record.ModifyRevision));
+    private static KeyValueRecord WithValue(KeyValueRecord record, ValueVolume volume) => record.WithStoredValue(volume.Read(StoredValue.Of(record)));
 
-    private ValueVolume NewVolume() => new(_disk, $"{Prefix}{Interlocked.Increment(ref _volumeCount)}-", _options);
+    private ValueVolume NewVolume() => new(_disk, $"{Prefix}{Interlocked.Increment(ref _volumeCount)}-", _options, _housekeeper);
+
+    private static void DeleteFiles(RealDisk disk)
+    {
+        foreach (string name in disk.List())
+        {
+            if (name.StartsWith(Prefix, StringComparison.Ordinal)) disk.Delete(name);
+        }
+    }
 
     private bool Execute(long index, in KeyValueCommand command)
     {
@@ -179,7 +201,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
             case KeyValueOperation.CompareAndSwap:
                 bool asExpected = command.ExpectsAbsent
                     ? current is null
-                    : current is not null && command.Expected.SequenceEqual(_volume.Read(current.ModifyRevision));
+                    : current is not null && command.Expected.SequenceEqual(_volume.Read(StoredValue.Of(current)));
                 if (asExpected) Put(index, current, in command);
                 return asExpected;
             default:
@@ -190,24 +212,17 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
 
     private void Put(long index, KeyValueRecord? current, in KeyValueCommand command)
     {
-        _volume.Put(index, command.Value);
         if (current is not null) Supersede(current);
         KeyValueRecord added = _tree.Put(command.Key, [], index, out _);
         ulong digest = added.Digest(command.Value);
-        _tree.Add(WithDigest(added, digest));
+        _tree.Add(_volume.Put(command.Value, digest).In(added));
         _digest += digest;
     }
 
     private void Supersede(KeyValueRecord record)
     {
-        _superseded.Add(record.ModifyRevision);
-        _digest -= BinaryPrimitives.ReadUInt64LittleEndian(record.Value.Span);
-    }
-
-    private static KeyValueRecord WithDigest(KeyValueRecord record, ulong digest)
-    {
-        byte[] bytes = new byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes, digest);
-        return record.WithStoredValue(bytes);
+        StoredValue stored = StoredValue.Of(record);
+        _superseded.Add(stored);
+        _digest -= stored.Digest;
     }
 }

@@ -16,8 +16,8 @@ internal sealed class Generation(TreeNode root, long appliedIndex, ValueVolume v
     /// <summary>How many reads of it are under way; guarded by <see cref="Generations"/>.</summary>
     public int Readers { get; set; }
 
-    /// <summary>Revisions whose values the next state does not show any more. The loop's.</summary>
-    public List<long> Superseded { get; set; } = [];
+    /// <summary>Values that the next state does not show any more. The loop's.</summary>
+    public List<StoredValue> Superseded { get; set; } = [];
 }
 
 /// <summary>
@@ -76,8 +76,8 @@ internal sealed class Generations(Generation first)
 
     /// <summary>Makes a state the newest. The loop only.</summary>
     /// <param name="next">No reader has seen it yet.</param>
-    /// <param name="superseded">Revisions that the one before shows, and this one does not; taken over.</param>
-    public void Publish(Generation next, List<long> superseded)
+    /// <param name="superseded">Values that the one before shows, and this one does not; taken over.</param>
+    public void Publish(Generation next, List<StoredValue> superseded)
     {
         lock (_gate)
         {

@@ -2,17 +2,17 @@ using FASTER.core;
 
 namespace DEngine.Storage.Faster.KeyValue;
 
-/// <summary>Names a part of a value. No two values of one state have the same revision: an entry changes one key.</summary>
-/// <param name="Revision">Index of the entry that wrote the value.</param>
+/// <summary>Names a part of a value.</summary>
+/// <param name="Number">Of the value, in its volume.</param>
 /// <param name="Part">From 0.</param>
-internal readonly record struct ValueKey(long Revision, long Part);
+internal readonly record struct ValueKey(long Number, long Part);
 
 /// <summary>How FASTER compares <see cref="ValueKey"/>s.</summary>
 internal sealed class ValueKeyComparer : IFasterEqualityComparer<ValueKey>
 {
     public bool Equals(ref ValueKey k1, ref ValueKey k2) => k1 == k2;
 
-    public long GetHashCode64(ref ValueKey k) => Utility.GetHashCode(k.Revision) ^ (k.Part * 0x1E3779B97F4A7C15);
+    public long GetHashCode64(ref ValueKey k) => Utility.GetHashCode(k.Number) ^ (k.Part * 0x1E3779B97F4A7C15);
 }
 
 /// <summary>What FASTER does with values: they are written once, read, and deleted; never changed.</summary>

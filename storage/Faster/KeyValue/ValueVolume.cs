@@ -12,16 +12,19 @@ using ValueSession = FASTER.core.ClientSession<
 namespace DEngine.Storage.Faster.KeyValue;
 
 /// <summary>
-/// The values of one state in a FasterKV of their own, under the revisions that wrote them; gone, files and all, when disposed of. One thread puts and removes;
-/// any thread reads, each call with a session that no other has. A thread of its own writes files anew when most of what they hold has been removed.
+/// The values of one state in a FasterKV of their own, each under a number; gone, files and all, when disposed of. One thread puts and removes; any thread
+/// reads, each call with a session that no other has. The <see cref="Housekeeper"/> writes files anew when most of their bytes have been removed.
 /// </summary>
 /// <remarks>
-/// A part of a value: CRC-32C over the rest and the key (u32), length of the whole value (i32), bytes. Scratch files have no other protection.
+/// A part of a value: CRC-32C over the rest and the key (u32), bytes. Scratch files have no other protection.
 /// </remarks>
 internal sealed class ValueVolume : IDisposable
 {
-    private const int HeaderBytes = 8;
-    private const int PartsOfPage = 4;
+    private const int HeaderBytes = sizeof(uint);
+    private const int PagesOfStep = 4;
+
+    /// <summary>The most that a part takes beside its bytes: its header, and FASTER's own header, key, length and alignment.</summary>
+    private const int OverheadBytes = HeaderBytes + 36;
 
     /// <summary>Far more often than files can be tidied away under one read.</summary>
     private const int LooksMax = 100;
@@ -34,21 +37,25 @@ internal sealed class ValueVolume : IDisposable
     private readonly ValueSession _writer;
     private readonly ConcurrentBag<ValueSession> _readers = [];
     private readonly int _partBytesMax;
-    private readonly Dictionary<long, long> _partsOfLarge = [];
+    private readonly Housekeeper _housekeeper;
+    private readonly CompactionPace _pace;
     private byte[] _buffer = new byte[4 << 10];
-    private long _garbage;
-    private Thread? _compacting;
-    private volatile Exception? _compactionFailure;
+    private long _lastNumber;
+    private long _liveBytes;
+    private volatile bool _isDisposed;
 
     /// <param name="disk">Holds the files; several threads use it at once. Stays the caller's.</param>
     /// <param name="prefix">How the names of the files begin; nothing else's names do.</param>
     /// <param name="options">Checked.</param>
-    public ValueVolume(IDisk disk, string prefix, FasterKeyValueOptions options)
+    /// <param name="housekeeper">Stays the caller's.</param>
+    public ValueVolume(IDisk disk, string prefix, FasterKeyValueOptions options, Housekeeper housekeeper)
     {
+        _housekeeper = housekeeper;
+        _pace = new CompactionPace(options.GarbageBytes / 2);
         _options = options;
         _disk = disk;
         _prefix = prefix;
-        _partBytesMax = (options.PageBytes / PartsOfPage) - HeaderBytes;
+        _partBytesMax = PageShare.RecordBytesMax(options.PageBytes) - OverheadBytes;
         _device = new DiskDevice(disk, prefix, firstSegment: 0, DeviceRemoval.WhenAsked);
         _store = new FasterKV<ValueKey, SpanByte>(new FasterKVSettings<ValueKey, SpanByte>
         {
@@ -63,25 +70,22 @@ internal sealed class ValueVolume : IDisposable
         _writer = NewSession();
     }
 
-    /// <summary>Values put and not removed; the writer's thread only.</summary>
-    public long Count { get; private set; }
-
     /// <summary>Bytes that the values' records take, in memory and files, removed ones that have not been tidied away included.</summary>
     public long LogBytes => _store.Log.TailAddress - _store.Log.BeginAddress;
 
     /// <summary>Keeps a value. The writer's thread only.</summary>
     /// <exception cref="IOException">The device failed or is full.</exception>
-    public unsafe void Put(long revision, ReadOnlySpan<byte> value)
+    public unsafe StoredValue Put(ReadOnlySpan<byte> value, ulong digest)
     {
+        var stored = new StoredValue(++_lastNumber, digest, value.Length);
         ReadOnlySpan<byte> rest = value;
         long part = 0;
         do
         {
             int count = Math.Min(rest.Length, _partBytesMax);
-            var key = new ValueKey(revision, part++);
+            var key = new ValueKey(stored.Number, part++);
             if (_buffer.Length < HeaderBytes + count) _buffer = new byte[Math.Max(HeaderBytes + count, 2 * _buffer.Length)];
             Span<byte> bytes = _buffer.AsSpan(0, HeaderBytes + count);
-            BinaryPrimitives.WriteInt32LittleEndian(bytes[4..], value.Length);
             rest[..count].CopyTo(bytes[HeaderBytes..]);
             BinaryPrimitives.WriteUInt32LittleEndian(bytes, Checksum(key, bytes));
             fixed (byte* pointer = bytes)
@@ -93,43 +97,59 @@ internal sealed class ValueVolume : IDisposable
             rest = rest[count..];
         }
         while (!rest.IsEmpty);
-        if (part > 1) _partsOfLarge.Add(revision, part);
-        Count++;
+        _liveBytes += BytesOf(stored);
+        _pace.OnWritten(BytesOf(stored));
         ThrowIfFailed();
+        return stored;
     }
 
     /// <summary>Reads a value; a new array. Any thread.</summary>
     /// <exception cref="StorageDamagedException">The file holds something else than what was written.</exception>
     /// <exception cref="IOException">The device failed.</exception>
-    public byte[] Read(long revision)
+    public byte[] Read(StoredValue stored)
     {
         if (!_readers.TryTake(out ValueSession? session)) session = NewSession();
-        byte[] first = Read(session, new ValueKey(revision, 0));
-        byte[] value = GC.AllocateUninitializedArray<byte>(BinaryPrimitives.ReadInt32LittleEndian(first.AsSpan(4)));
-        int filled = Copy(first, value, 0, revision);
-        for (long part = 1; filled < value.Length; part++) filled += Copy(Read(session, new ValueKey(revision, part)), value, filled, revision);
-        _readers.Add(session);
-        return value;
+        try
+        {
+            byte[] value = GC.AllocateUninitializedArray<byte>(stored.Length);
+            for (int part = 0; part < PartsOf(stored); part++)
+                Read(session, new ValueKey(stored.Number, part)).AsSpan(HeaderBytes).CopyTo(value.AsSpan(part * _partBytesMax));
+            return value;
+        }
+        finally
+        {
+            _readers.Add(session);
+        }
     }
 
     /// <summary>Lets go of a value that will not be read again. The writer's thread only.</summary>
-    public void Remove(long revision)
+    public void Remove(StoredValue stored)
     {
-        long parts = _partsOfLarge.Remove(revision, out long many) ? many : 1;
-        for (long part = 0; part < parts; part++)
+        for (int part = 0; part < PartsOf(stored); part++)
         {
-            var key = new ValueKey(revision, part);
+            var key = new ValueKey(stored.Number, part);
             if (_writer.Delete(ref key).IsPending) _writer.CompletePending(wait: true);
         }
-        Count--;
-        _garbage++;
+        _liveBytes -= BytesOf(stored);
+        _pace.OnWritten(PartsOf(stored) * OverheadBytes);
         ThrowIfFailed();
-        if (_garbage >= _options.GarbageMin && _garbage > Count) BeginCompaction();
+        long fileBytes = _store.Log.SafeReadOnlyAddress - _store.Log.BeginAddress;
+        if (fileBytes - (2 * _liveBytes) > _options.GarbageBytes && _pace.TryBegin()) _housekeeper.Post(Compact);
     }
 
+    /// <summary>Does not wait: deleting large files takes longer than the loop may be held up.</summary>
     public void Dispose()
     {
-        _compacting?.Join();
+        _isDisposed = true;
+        _housekeeper.Post(Close);
+    }
+
+    private int PartsOf(StoredValue stored) => 1 + ((stored.Length - 1) / _partBytesMax);
+
+    private long BytesOf(StoredValue stored) => stored.Length + ((long)PartsOf(stored) * OverheadBytes);
+
+    private void Close()
+    {
         _device.Close();
         _writer.Dispose();
         foreach (ValueSession session in _readers) session.Dispose();
@@ -172,48 +192,39 @@ internal sealed class ValueVolume : IDisposable
     }
 
     private StorageDamagedException Unreadable(ValueKey key) => new(
-        $"Part {key.Part} of the value that entry {key.Revision} wrote cannot be read back from the state's files ({_prefix}*): they hold something else than was "
+        $"Part {key.Part} of value {key.Number} cannot be read back from the state's files ({_prefix}*): they hold something else than was "
         + "written. The state is rebuilt from snapshot and log at the next start; look after the device first.");
 
     private static uint Checksum(ValueKey key, ReadOnlySpan<byte> bytes) =>
-        Crc32C.Compute(bytes[sizeof(uint)..], (uint)key.Revision ^ (uint)(key.Part << 20));
+        Crc32C.Compute(bytes[sizeof(uint)..], (uint)key.Number ^ (uint)(key.Part << 20));
 
-    private static int Copy(byte[] part, byte[] value, int filled, long revision)
-    {
-        ReadOnlySpan<byte> bytes = part.AsSpan(HeaderBytes);
-        if (bytes.Length > value.Length - filled || (bytes.IsEmpty && value.Length > 0))
-            throw new StorageDamagedException($"The parts of the value that entry {revision} wrote do not fit together.");
-        bytes.CopyTo(value.AsSpan(filled));
-        return bytes.Length;
-    }
-
-    /// <summary>On a thread of its own: FASTER moves what is still needed of the files behind everything else, and lets go of them.</summary>
-    private void BeginCompaction()
-    {
-        long until = _store.Log.SafeReadOnlyAddress;
-        if (_compacting is { IsAlive: true } || until - _store.Log.BeginAddress < _options.SegmentBytes) return;
-        _garbage = 0;
-        _compacting = new Thread(() => Compact(until)) { IsBackground = true, Name = "dengine state compaction" };
-        _compacting.Start();
-    }
-
-    private void Compact(long until)
+    /// <summary>FASTER moves what is still needed of the files behind everything else. Each file goes as soon as it has been passed.</summary>
+    private void Compact()
     {
         try
         {
-            _store.Log.Compact<SpanByte, ValueBytes, Empty, ValueFunctions>(new ValueFunctions(), until, CompactionType.Lookup);
-            _store.Log.Truncate();
+            long until = _store.Log.SafeReadOnlyAddress;
+            for (long from = _store.Log.BeginAddress & -(long)_options.PageBytes; from < until && !_isDisposed;)
+            {
+                long to = Math.Min(until, from + (PagesOfStep * _options.PageBytes));
+                _store.Log.Compact<SpanByte, ValueBytes, Empty, ValueFunctions>(new ValueFunctions(), to, CompactionType.Lookup);
+                _device.ThrowIfFailed();
+
+                // Log.Truncate would leave this to the thread pool.
+                _device.TruncateUntilAddress(_store.Log.BeginAddress);
+                _pace.OnCompacted(to - from);
+                from = to;
+            }
         }
-        catch (Exception error)
+        finally
         {
-            // Told to the loop with the next command: what FASTER has moved and what not is not known any more.
-            _compactionFailure = error;
+            _pace.End();
         }
     }
 
     private void ThrowIfFailed()
     {
         _device.ThrowIfFailed();
-        if (_compactionFailure is { } failure) throw new IOException($"FASTER could not tidy the state's files: {failure.Message}", failure);
+        _housekeeper.ThrowIfFailed();
     }
 }

@@ -59,7 +59,7 @@ internal sealed record FasterCommit
     /// <summary>Bytes of a page and of a segment, by which addresses are divided.</summary>
     public required (int Page, int Segment) Sizes { get; init; }
 
-    /// <summary>What FasterLog gave to be kept; empty: it has never committed anything.</summary>
+    /// <summary>Where the records are, in FasterLog's format; empty: there has never been one.</summary>
     public required byte[] Metadata { get; init; }
 
     /// <summary>Where FasterLog's records begin and end, and its number for the commit; zeros when there are none.</summary>

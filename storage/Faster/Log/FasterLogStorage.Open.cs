@@ -12,8 +12,6 @@ namespace DEngine.Storage.Faster.Log;
 
 public sealed partial class FasterLogStorage
 {
-    private const int PartsOfPage = 4;
-
     /// <inheritdoc/>
     /// <exception cref="DiskFullException">No room for the first commit.</exception>
     /// <exception cref="ForeignStorageException">The log is another directory's.</exception>
@@ -88,15 +86,14 @@ public sealed partial class FasterLogStorage
 
     private void Start(FasterCommit commit)
     {
-        _catcher = new CommitCatcher(commit.Metadata, commit.Addresses().Number);
         _device = new DiskDevice(_disk, Prefix, (int)(commit.Addresses().Begin / commit.Sizes.Segment), DeviceRemoval.ByOwner);
-        _fragmentBytesMax = (commit.Sizes.Page / PartsOfPage) - FasterRecord.HeaderBytes;
+        _fragmentBytesMax = PageShare.RecordBytesMax(commit.Sizes.Page) - OverheadBytes;
         try
         {
             _log = new FasterLog(new FasterLogSettings
             {
                 LogDevice = _device,
-                LogCommitManager = _catcher,
+                LogCommitManager = new RecoveredCommit(commit.Metadata, commit.Addresses().Number),
                 PageSize = commit.Sizes.Page,
                 SegmentSize = commit.Sizes.Segment,
                 MemorySize = (long)commit.Sizes.Page * _options.PagesInMemory,
@@ -113,6 +110,7 @@ public sealed partial class FasterLogStorage
 
     private void Resume(FasterCommit commit, FasterReplay replay)
     {
+        _begin = _log!.BeginAddress;
         _extent = commit.Extent;
         _extentBefore = commit.ExtentBefore;
         _dropped = commit.Dropped;

@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using DEngine.Core.Log;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Log;
@@ -21,6 +20,9 @@ public sealed partial class FasterLogStorage : ILogStorage
 {
     private const string Prefix = "faster-log.";
 
+    /// <summary>The most that a record takes beside its payload: its header, and FasterLog's length and alignment.</summary>
+    private const int OverheadBytes = FasterRecord.HeaderBytes + 8;
+
     private readonly IDisk _disk;
     private readonly FasterLogOptions _options;
     private readonly List<EntryPlace> _places = [];
@@ -32,12 +34,11 @@ public sealed partial class FasterLogStorage : ILogStorage
     private RecoveryReason _recovery;
     private uint _chain;
     private uint _chainBefore;
-    private long? _truncateUntil;
+    private long _begin;
     private bool _isDirty;
     private long _room;
     private byte[] _record = new byte[4 << 10];
     private CommitFile? _commits;
-    private CommitCatcher? _catcher;
     private DiskDevice? _device;
     private FasterLog? _log;
     private int _fragmentBytesMax;
@@ -54,6 +55,9 @@ public sealed partial class FasterLogStorage : ILogStorage
         _options.Check();
         _disk = disk;
     }
+
+    /// <inheritdoc/>
+    public long FreeBytes => _disk.FreeBytes;
 
     /// <summary>Whether a disk has the files of such a log.</summary>
     public static bool IsIn(IDisk disk)
@@ -110,13 +114,10 @@ public sealed partial class FasterLogStorage : ILogStorage
         {
             action();
         }
-        catch (CommitFailureException) when (_device?.Failure is { } failure)
-        {
-            ExceptionDispatchInfo.Throw(AsFinal(failure));
-        }
         catch (DiskFullException error)
         {
-            throw AsFinal(error);
+            // Room that was there when the batch was taken is denied later: like any failed write it leaves unknown what there is.
+            throw new IOException("The log could not be written: its device is full.", error);
         }
         catch (FasterException error)
         {
@@ -124,10 +125,6 @@ public sealed partial class FasterLogStorage : ILogStorage
         }
         _isUsable = true;
     }
-
-    /// <summary>Room that was there when the batch was taken is denied later: like any failed write it leaves unknown what there is.</summary>
-    private static Exception AsFinal(Exception error) =>
-        error is DiskFullException ? new IOException("The log could not be written: its device is full.", error) : error;
 
     /// <summary>
     /// Refuses a batch while the device might not take everything that memory may hold of it: once in FasterLog, a record cannot be taken back. Asks the device
@@ -145,11 +142,13 @@ public sealed partial class FasterLogStorage : ILogStorage
         _room -= bytes;
     }
 
-    private static long Measure(PersistBatch batch)
+    /// <summary>The most that a batch takes, with the ends of pages that it leaves empty.</summary>
+    private long Measure(PersistBatch batch)
     {
-        long bytes = FasterRecord.HeaderBytes;
-        foreach (ref readonly Entry entry in batch.Entries) bytes += (2 * FasterRecord.HeaderBytes) + entry.Payload.Length;
-        return bytes;
+        long bytes = OverheadBytes;
+        foreach (ref readonly Entry entry in batch.Entries) bytes += entry.Payload.Length + (OverheadBytes * (1L + (entry.Payload.Length / _fragmentBytesMax)));
+        int page = _commits!.Newest.Sizes.Page;
+        return bytes * page / (page - PageShare.RecordBytesMax(page));
     }
 
     private void Enqueue(FasterLog log, PersistBatch batch)
@@ -229,13 +228,13 @@ public sealed partial class FasterLogStorage : ILogStorage
         _firstPlace += dropped;
         if (_places.Count > 0)
         {
-            _truncateUntil = _places[0].Address;
+            _begin = _places[0].Address;
             _chainBefore = _places[0].ChainBefore;
             _extentBefore = new LogExtent(_firstPlace, _firstPlace - 1);
         }
         else
         {
-            _truncateUntil = log.TailAddress;
+            _begin = log.TailAddress;
             _chainBefore = _chain;
             _extentBefore = _extent;
         }
@@ -249,23 +248,19 @@ public sealed partial class FasterLogStorage : ILogStorage
 
     private void Commit(FasterLog log)
     {
-        log.CommitStrongly(out _, out _, spinWait: true);
+        // FasterLog writes its pages on this thread. The rest of its commit runs on the thread pool, which the application may have blocked.
+        log.CommitStrongly(out _, out _, spinWait: false);
         _device!.ThrowIfFailed();
-        if (_truncateUntil is { } address)
-        {
-            log.TruncateUntil(address);
-            log.CommitStrongly(out _, out _, spinWait: true);
-            _truncateUntil = null;
-        }
+        Invariant.Holds(log.FlushedUntilAddress >= log.TailAddress, "FasterLog has written all its records", log.FlushedUntilAddress, log.TailAddress);
 
         // The order of these three is what an acknowledgement rests on: records, then the commit that speaks of them, then the files that it no longer needs.
         _device.Sync();
-        FasterCommit commit = MakeCommit();
+        FasterCommit commit = MakeCommit(log);
         _commits!.Write(commit);
         _device.DeleteBefore((int)(commit.Addresses().Begin / commit.Sizes.Segment));
     }
 
-    private FasterCommit MakeCommit() => _commits!.Newest with
+    private FasterCommit MakeCommit(FasterLog log) => _commits!.Newest with
     {
         Sequence = _commits.Newest.Sequence + 1,
         HardState = _hardState,
@@ -275,6 +270,8 @@ public sealed partial class FasterLogStorage : ILogStorage
         ExtentBefore = _extentBefore,
         ChainBefore = _chainBefore,
         Chain = _chain,
-        Metadata = _catcher!.Metadata,
+        Metadata = log.TailAddress == log.BeginAddress
+            ? _commits.Newest.Metadata
+            : new FasterLogRecoveryInfo { BeginAddress = _begin, UntilAddress = log.TailAddress, CommitNum = _commits.Newest.Sequence }.ToByteArray(),
     };
 }

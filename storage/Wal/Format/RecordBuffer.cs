@@ -4,11 +4,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Wal.Format;
 
 /// <summary>The records of one write, one behind the other, chained. Reused from write to write; an unusually large one is not kept.</summary>
-internal sealed class RecordBuffer
+/// <param name="keptBytesMax">The most that is kept for a write that needs no more.</param>
+internal sealed class RecordBuffer(long keptBytesMax)
 {
-    /// <summary>The most that is kept from one write to the next: twice what one write has, unless a single entry is larger.</summary>
-    internal const int KeptBytesMax = 32 << 20;
-
     private byte[] _bytes = new byte[4 << 10];
     private LogAddress _start;
     private long _syncedThrough;
@@ -31,8 +29,8 @@ internal sealed class RecordBuffer
     public void Begin(LogAddress start, uint chain, LogAddress syncedThrough, long bytes)
     {
         Invariant.Holds(bytes <= Array.MaxLength, "one write fits one buffer");
-        if (bytes > _bytes.Length) _bytes = new byte[Math.Min(Array.MaxLength, bytes + (bytes / 4))];
-        else if (_bytes.Length > KeptBytesMax && bytes <= KeptBytesMax) _bytes = new byte[Math.Max(64 << 10, bytes)];
+        long most = bytes <= keptBytesMax ? keptBytesMax : Array.MaxLength;
+        if (bytes > _bytes.Length || _bytes.Length > most) _bytes = new byte[Math.Min(most, bytes + (bytes / 4))];
         _start = start;
         _syncedThrough = syncedThrough.Packed;
         Chain = chain;

@@ -27,6 +27,17 @@ public sealed class DirectoryTests
     }
 
     [Fact]
+    public async Task A_lock_file_that_cannot_be_opened_is_not_called_in_use()
+    {
+        using RealCluster cluster = new(nodes: 1);
+        File.CreateSymbolicLink(Path.Combine(cluster.MakeDataOf(1), "LOCK"), "LOCK");
+        cluster.Start(1);
+        Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
+        Assert.Contains("cannot be opened to lock it", cluster[1].Said, StringComparison.Ordinal);
+        Assert.DoesNotContain("in use", cluster[1].Said, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Another_cluster_id_is_refused_at_the_start()
     {
         using RealCluster cluster = new(nodes: 1);
@@ -76,15 +87,17 @@ public sealed class DirectoryTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_node_whose_directory_goes_or_is_replaced_ends_within_seconds_and_says_so(bool isReplaced)
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public async Task A_node_whose_directory_goes_or_is_replaced_ends_within_seconds_and_says_so(bool isReplaced, bool isDeleted)
     {
         using RealCluster cluster = new(nodes: 1);
         cluster.Start(1);
         await cluster.PutAsync("k", "v");
         string data = cluster.DataOf(1);
         Directory.Move(data, data + "-aside");
+        if (isDeleted) Directory.Delete(data + "-aside", recursive: true);
         if (isReplaced) CopyDirectory(data + "-aside", data);
         Assert.Equal(70, await cluster[1].WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(20)));
         string line = LineWith(cluster[1], "this node has to stop");

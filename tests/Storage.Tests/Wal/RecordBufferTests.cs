@@ -12,11 +12,12 @@ public sealed class RecordBufferTests
     [Fact]
     public void A_buffer_gives_back_what_one_large_write_has_taken()
     {
-        var buffer = new RecordBuffer();
-        buffer.Begin(LogAddress.At(1, 512), 0, LogAddress.At(1, 512), RecordBuffer.KeptBytesMax + 1);
-        Assert.True(buffer.Capacity > RecordBuffer.KeptBytesMax);
+        const int kept = 1 << 20;
+        var buffer = new RecordBuffer(kept);
+        buffer.Begin(LogAddress.At(1, 512), 0, LogAddress.At(1, 512), kept + 1);
+        Assert.True(buffer.Capacity > kept);
         buffer.Begin(LogAddress.At(1, 512), 0, LogAddress.At(1, 512), 1000);
-        Assert.True(buffer.Capacity <= RecordBuffer.KeptBytesMax);
+        Assert.True(buffer.Capacity <= kept);
     }
 
     [Fact]

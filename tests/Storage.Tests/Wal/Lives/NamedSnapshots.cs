@@ -44,6 +44,8 @@ internal sealed class NamedSnapshots(List<SnapshotId> snapshots, HashSet<LogPosi
 
     public SnapshotCheck FinishReceive(SnapshotRestore restore) => throw Unused;
 
+    public void DropReceivedBefore(long index) => throw Unused;
+
     public void Retain(int count) => throw Unused;
 
     public void Dispose()

@@ -1,0 +1,32 @@
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Engine;
+
+/// <summary>Lets the threads of the storage wait for a descriptor. Says so when the first one begins, and when the last one goes on.</summary>
+internal sealed partial class DescriptorWait(ILogger log, uint node)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+
+    private int _waiting;
+
+    public void Until(IOException refusal, Func<bool> tryAgain)
+    {
+        if (Interlocked.Increment(ref _waiting) == 1) Waits(log, node, refusal.Message);
+        try
+        {
+            do Thread.Sleep(Pause);
+            while (!tryAgain());
+        }
+        finally
+        {
+            if (Interlocked.Decrement(ref _waiting) == 0) GoesOn(log, node);
+        }
+    }
+
+    [LoggerMessage(200, LogLevel.Warning, "[Node {Node}] No file can be opened: {Reason}. Nothing is lost, and the storage waits for a descriptor. "
+        + "Raise the limit of open files (ulimit -n, LimitNOFILE)")]
+    private static partial void Waits(ILogger logger, uint node, string reason);
+
+    [LoggerMessage(201, LogLevel.Warning, "[Node {Node}] Files can be opened again")]
+    private static partial void GoesOn(ILogger logger, uint node);
+}

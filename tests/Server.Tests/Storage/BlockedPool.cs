@@ -1,0 +1,51 @@
+using System.Buffers;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Faster.KeyValue;
+using DEngine.Storage.Faster.Log;
+
+namespace DEngine.Server.Tests.Storage;
+
+/// <summary>A process that uses FASTER while its thread pool runs nothing. It ends without closing anything, so its files can be looked at.</summary>
+internal static class BlockedPool
+{
+    public const string Verb = "blocked-pool";
+    public const int Writes = 200;
+
+    public static int Run(string part, string directory)
+    {
+        Assert.True(ThreadPool.SetMinThreads(1, 1) && ThreadPool.SetMaxThreads(1, 1));
+        ThreadPool.QueueUserWorkItem(_ => Thread.Sleep(Timeout.Infinite));
+        if (part == "log") WriteLog(new FasterLogStorage(new RealDisk(directory)));
+        else WriteState(new FasterKeyValueStore(directory, new() { MemoryBytes = 4 << 20, SegmentBytes = 4 << 20, GarbageBytes = 4 << 20 }));
+        return (int)ThreadPool.CompletedWorkItemCount;
+    }
+
+    private static void WriteLog(FasterLogStorage log)
+    {
+        log.Open(_ => { });
+        for (long index = 1; index <= Writes; index++)
+        {
+            var batch = new PersistBatch { Ticket = index, DropBefore = index % 50 == 0 ? index - 9 : null };
+            batch.Add(new Entry(new LogPosition(1, index), EntryKind.Command, new byte[60_000]));
+            log.Write(batch);
+            log.Sync();
+        }
+    }
+
+    private static void WriteState(FasterKeyValueStore store)
+    {
+        for (long index = 1; index <= Writes; index++)
+        {
+            KeyValueCommand put = KeyValueCommand.Put(index == 1 ? "cold"u8 : "hot"u8, new byte[1 << 20]);
+            byte[] command = new byte[put.Size];
+            put.Write(command);
+            store.Apply(new(index), command, new ArrayBufferWriter<byte>());
+            store.Publish(index);
+            Assert.True(store.TryGet("cold"u8, out _));
+        }
+    }
+}

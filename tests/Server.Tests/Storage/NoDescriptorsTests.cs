@@ -1,0 +1,53 @@
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Storage;
+
+/// <summary>A running node that can open no file for a while. That says nothing about its disk.</summary>
+public sealed class NoDescriptorsTests
+{
+    private const string Waits = "No file can be opened";
+
+    [Theory]
+    [InlineData("", 70, "wal-*2.log")]
+    [InlineData("[storage]\nlog = 'faster'", 70, "faster-log.00000001.seg")]
+    [InlineData("[storage]\nstate_machine = 'faster'\nfaster_memory_bytes = 4194304", 10, "values-*")]
+    [InlineData("[raft.snapshot]\nmax_log_entries_before_snapshot = 10", 12, "*.snap")]
+    public async Task A_node_without_descriptors_waits_says_so_and_goes_on(string settings, int megabytes, string newFile)
+    {
+        if (!OperatingSystem.IsLinux()) return;
+        using RealCluster cluster = new(settings, nodes: 1);
+
+        // The runtime ends a process whose pool cannot start a thread, and that takes descriptors too. This pool starts none.
+        cluster.Start(1, "env", "DOTNET_ThreadPool_ForceMinWorkerThreads=1", "DOTNET_ThreadPool_ForceMaxWorkerThreads=1");
+        await using DEngineClient client = await cluster.ConnectAsync();
+        await PutAsync(client, 1);
+
+        await LimitAsync(cluster[1], 0);
+        Task writing = PutAsync(client, megabytes);
+        await UntilAsync(cluster[1], () => cluster[1].Said.Contains(Waits, StringComparison.Ordinal));
+        await LimitAsync(cluster[1], 1024);
+        await writing;
+        await cluster.UntilLoggedAsync(1, "Files can be opened again");
+        await UntilAsync(cluster[1], () => Directory.GetFiles(cluster.DataOf(1), newFile, SearchOption.AllDirectories).Length > 0);
+        for (byte key = 1; key <= megabytes; key++) Assert.NotNull(await client.GetAsync(new[] { key }));
+        Assert.False(cluster.HasLogged(1, "is full"));
+        Assert.Equal(0, await cluster[1].TerminateAsync());
+    }
+
+    private static async Task PutAsync(DEngineClient client, int megabytes)
+    {
+        for (byte key = 1; key <= megabytes; key++) await client.PutAsync(new[] { key }, new byte[1 << 20]);
+    }
+
+    private static async Task LimitAsync(RealNode node, int descriptors)
+    {
+        using RealNode limit = RealNode.Run("prlimit", $"--pid={node.Id}", $"--nofile={descriptors}:");
+        Assert.True(await limit.WaitForExitAsync() == 0, limit.Said + node.Said);
+    }
+
+    private static async Task UntilAsync(RealNode node, Func<bool> isSo)
+    {
+        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; !isSo(); await Task.Delay(20))
+            Assert.True(!node.HasExited && DateTime.UtcNow < deadline, node.Said);
+    }
+}

@@ -1,0 +1,42 @@
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Snapshots;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Snapshots;
+
+/// <summary>Files of snapshots that no start needs (S3).</summary>
+public sealed class LeftoverTests
+{
+    [Theory]
+    [InlineData(20, true)]
+    [InlineData(21, false)]
+    public void A_transfer_that_was_given_up_goes_with_a_newer_snapshot_of_the_node(long saved, bool isKept)
+    {
+        using var disk = new SimulatedDisk();
+        using var files = new SnapshotFiles(disk);
+        SnapshotHarness state = new SnapshotHarness().ApplyThrough(saved);
+        var work = new SnapshotWork(files, 2, state.BeginRestore);
+        var sent = new SnapshotId(new LogPosition(1, 20), 1000, 7);
+        work.Add(new SnapshotRequest.Store(sent, 0, SnapshotBytes.CopyOf(new byte[100])));
+        work.Step();
+        work.Add(new SnapshotRequest.Save(state.Applier.Capture(null)));
+        while (work.HasWork) work.Step();
+        Assert.Equal(isKept, disk.List().Any(SnapshotName.IsPart));
+
+        // A sender that goes on after all is told where.
+        work.Add(new SnapshotRequest.Store(sent, 100, SnapshotBytes.CopyOf(new byte[100])));
+        Assert.Equal(isKept ? 200 : 0, Assert.IsType<SnapshotResult.Stored>(work.Step()).NextOffset);
+    }
+
+    [Fact]
+    public void No_more_damaged_snapshots_are_kept_than_whole_ones()
+    {
+        using var disk = new SimulatedDisk();
+        using var files = new SnapshotFiles(disk);
+        for (int index = 1; index <= 4; index++) files.SetAside(new SnapshotHarness().ApplyThrough(index).Save(files));
+        files.Retain(2);
+        Assert.Equal([SnapshotName.Damaged(new LogPosition(1, 3)), SnapshotName.Damaged(new LogPosition(1, 4))], disk.List());
+    }
+}
