@@ -1,6 +1,7 @@
 using DEngine.Core.Members;
 using DEngine.Core.Orders;
 using DEngine.Engine;
+using DEngine.Engine.Texts;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 

@@ -51,11 +51,8 @@ public sealed class MonitoringPort : IAsyncDisposable
         try
         {
             using var deadline = new CancellationTokenSource(HeadTimeout);
-            if (await PlainHttp.PeekHeadAsync(socket, new byte[PlainHttp.HeadBytesMax], deadline.Token).ConfigureAwait(false) > 0 && _waiting.GiveBack(socket))
-            {
-                _served.Take(socket);
-                if (_http(socket)) return;
-            }
+            int count = await PlainHttp.PeekHeadAsync(socket, new byte[PlainHttp.HeadBytesMax], deadline.Token).ConfigureAwait(false);
+            if (count > 0 && await _served.TakeFromAsync(_waiting, socket).ConfigureAwait(false) && _http(socket)) return;
         }
 #pragma warning disable CA1031 // Whatever it was: it must not be lost.
         catch (Exception error)

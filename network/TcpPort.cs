@@ -213,8 +213,7 @@ public sealed class TcpPort : IAsyncDisposable
         }
         else if (await PlainHttp.PeekHeadAsync(socket, head, deadline).ConfigureAwait(false) is var count && PlainHttp.IsHealthCheck(head.AsSpan(0, count)))
         {
-            _places.OnHealthCheck(socket);
-            return http(socket);
+            return await _places.OnHealthCheckAsync(socket).ConfigureAwait(false) && http(socket);
         }
 
         await PlainHttp.AnswerAsync(socket, http is null ? PlainHttp.NoApi : PlainHttp.NoPlace, head, deadline).ConfigureAwait(false);
@@ -280,7 +279,7 @@ public sealed class TcpPort : IAsyncDisposable
         {
             foreach (Socket before in over) before.Dispose();
             _histories[socket] = hello.Directory.History;
-            CloseOtherHistories();
+            if (!_identity.Directory.History.IsRelatedTo(hello.Directory.History)) return null;
             if (!isOnly && _twice.IsDue(peer, _clock.Now, out _)) _services.Observer.OnPeerTwice(peer, source.ToString());
             _services.OnPeerSeen(peer, hello.Directory);
             var connection = new PeerConnection(socket, peer, hello.Directory, _services.Clients.Loop, _options.PeerFrameBytesMax);

@@ -80,8 +80,8 @@ internal static partial class EngineLog
         + "this node does not vote, lead or count until a leader has given the rest back")]
     public static partial void RecoveringFromDamage(ILogger logger, uint node, long last);
 
-    [LoggerMessage(40, LogLevel.Information, "[Node {Node}] The members are {Members} from entry {Index} on (in parentheses: learners; + and -: about to join and to leave)")]
-    public static partial void MembersChanged(ILogger logger, uint node, string members, long index);
+    [LoggerMessage(40, LogLevel.Information, "[Node {Node}] The members are {Members} from entry {Index} on{Legend}")]
+    public static partial void MembersChanged(ILogger logger, uint node, string members, long index, string legend);
 
     [LoggerMessage(41, LogLevel.Error, "[Node {Node}] The members know this node by another data directory ({Known}). It does not vote and does not count until "
         + "it hears of newer members that know the present directory, and logs that. If it does not, its disk was wiped or swapped: put the old directory back; if it is gone, say `dengine replace {Node}`")]

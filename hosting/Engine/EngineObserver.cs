@@ -5,6 +5,7 @@ using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
+using DEngine.Engine.Texts;
 using DEngine.Network;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -108,7 +109,9 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         switch (happened.Stage)
         {
             case MembershipStage.InEffect:
-                EngineLog.MembersChanged(_engine, node, happened.Membership.ToString(), happened.Index);
+                string listed = happened.Membership.ToString();
+                string legend = listed.AsSpan().ContainsAny("(+-") ? " (in parentheses: learners; + and -: about to join and to leave)" : "";
+                EngineLog.MembersChanged(_engine, node, listed, happened.Index, legend);
                 break;
             case MembershipStage.Replaced:
                 EngineLog.Replaced(_engine, node, happened.Known.ToString());

@@ -2,6 +2,7 @@ using DEngine.Core.Members;
 using DEngine.Core.Orders;
 using DEngine.Core.Output;
 using DEngine.Core.Witnesses;
+using DEngine.Engine.Texts;
 using DEngine.Network;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;

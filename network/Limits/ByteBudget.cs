@@ -5,7 +5,7 @@ namespace DEngine.Network.Limits;
 public sealed class ByteBudget(long bytesMax)
 {
     /// <summary>So many bytes a connection may hold without asking: connections have a limit of their own.</summary>
-    public const int FreeBytes = 16 << 10;
+    public const int FreeBytes = 8 << 10;
 
     private long _held;
 

@@ -34,10 +34,8 @@ internal sealed class ConnectionPlaces(int clientsMax, int spare)
     /// <summary>Health checks end by themselves, and the next one need not cut one short.</summary>
     public Task WaitForHealthChecksAsync() => _checks.WaitForRoomAsync();
 
-    public void OnHealthCheck(Socket socket)
-    {
-        if (_undecided.GiveBack(socket)) _checks.Take(socket);
-    }
+    /// <summary>False: it was closed meanwhile.</summary>
+    public Task<bool> OnHealthCheckAsync(Socket socket) => _checks.TakeFromAsync(_undecided, socket);
 
     /// <summary>A node that is no member may be about to join. It keeps a client's place if it has one.</summary>
     public void OnGuest(Socket socket)

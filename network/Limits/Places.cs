@@ -6,7 +6,7 @@ namespace DEngine.Network.Limits;
 /// <summary>So many connections of one kind. One that is closed, such as by the HTTP server, frees its place by that. Any thread.</summary>
 internal sealed class Places(int max)
 {
-    private const int PausesMax = 50;
+    private const int PausesMax = 100;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan Impatience = TimeSpan.FromSeconds(2);
@@ -31,6 +31,7 @@ internal sealed class Places(int max)
     {
         lock (_gate)
         {
+            if (_arrivals.ContainsKey(socket)) return true;
             if (_arrivals.Count >= _sweepAt && Sweep() >= max) return false;
             _arrivals[socket] = ++_arrived;
             return true;
@@ -52,7 +53,20 @@ internal sealed class Places(int max)
         oldest.Dispose();
     }
 
-    /// <summary>For the accept loop: waits a moment while all places are taken. If none comes free by that, it does not wait again for a while.</summary>
+    /// <summary>Moves a connection here, after a moment's wait if that spares another one. False: it has lost its place meanwhile.</summary>
+    public async Task<bool> TakeFromAsync(Places before, Socket socket)
+    {
+        while (!TryTake(socket))
+        {
+            if (socket.SafeHandle.IsClosed) return false;
+            if (_clock.Now < _waitsFrom) Take(socket);
+            else await WaitForRoomAsync().ConfigureAwait(false);
+        }
+
+        return before.GiveBack(socket);
+    }
+
+    /// <summary>Waits a moment while all places are taken. If none comes free by that, it does not wait again for a while.</summary>
     public async Task WaitForRoomAsync()
     {
         for (int pauses = 1; Count == max && _clock.Now >= _waitsFrom; pauses++)

@@ -18,12 +18,12 @@ internal sealed class GarbageLimit : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _timer.DisposeAsync();
 
-    /// <summary>A collection costs by the small objects that are alive, so with many of those the heap may grow by as much.</summary>
+    /// <summary>A collection costs by the small objects that are alive, so with many of those the heap may grow by half as much.</summary>
     private void Look()
     {
         long heap = GC.GetTotalMemory(forceFullCollection: false);
         _lowest = Math.Min(_lowest, heap);
-        if (heap - _lowest < GrowthMin || heap - _lowest < GC.GetGCMemoryInfo().GenerationInfo[Oldest].SizeAfterBytes)
+        if (heap - _lowest < GrowthMin || heap - _lowest < GC.GetGCMemoryInfo().GenerationInfo[Oldest].SizeAfterBytes / 2)
             return;
         _lowest = heap;
         GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false);

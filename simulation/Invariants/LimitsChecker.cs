@@ -19,6 +19,7 @@ internal sealed class LimitsChecker(RunPlan plan)
     /// <summary>Votes, requests for votes, acknowledgements, refusals and confirmations: one of each for each peer behind each write.</summary>
     private const int PromiseKinds = 5;
 
+    private readonly Dictionary<PeerProgress, long> _probes = [];
     private readonly Pace[] _paces = new Pace[plan.NodeCount];
     private readonly Reign[] _reigns = new Reign[plan.NodeCount];
     private readonly long[] _roundsMax = [.. Enumerable.Range(0, plan.NodeCount).Select(position => RoundsMax(plan.OptionsOf(position).Raft))];
@@ -59,10 +60,14 @@ internal sealed class LimitsChecker(RunPlan plan)
     }
 
     /// <summary>A leader sends entries.</summary>
-    public void OnAppend(Node node, in AppendRequest request, ReadOnlySpan<Entry> entries)
+    public void OnAppend(Node node, NodeId target, in AppendRequest request, ReadOnlySpan<Entry> entries)
     {
         Hold(node, "entries are in one message", request.EntryCount, plan.Node.Raft.AppendEntriesMax);
         OnEntries(node, entries);
+        if (node.Raft.ProgressOf(target) is not { State: ReplicationState.Probe } peer) return;
+        if (entries.Length > 0 && _probes.GetValueOrDefault(peer) == entries[0].Index)
+            Hold(node, "bytes of entries are in a repeated probe", entries.ToArray().Sum(entry => entry.Size), plan.Node.Raft.AppendBytesMax / 16);
+        _probes[peer] = entries.IsEmpty ? 0 : entries[0].Index;
     }
 
     /// <summary>A node sends entries, as a leader or for a peer's gap.</summary>

@@ -138,7 +138,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
 
         private void OnAppendRequest(in AppendRequest message, ReadOnlySpan<Entry> entries)
         {
-            owner._limits.OnAppend(node, message, entries);
+            owner._limits.OnAppend(node, target, message, entries);
             if (node.Raft.Membership.HasWitness) owner._witnesses.OnSent(node.Raft, target, entries);
         }
 

@@ -28,14 +28,14 @@ public sealed class ConnectionPlacesTests : IDisposable
     }
 
     [Fact]
-    public void Beyond_them_the_oldest_of_its_own_kind_gives_way()
+    public async Task Beyond_them_the_oldest_of_its_own_kind_gives_way()
     {
         foreach ((int number, Socket socket) in _sockets.Index())
         {
             _places.Take(socket);
             if (number == 2) _places.OnMember(socket, new NodeId(2));
             if (number is 3 or 4) _places.OnGuest(socket);
-            if (number is 5 or 6) _places.OnHealthCheck(socket);
+            if (number is 5 or 6) await _places.OnHealthCheckAsync(socket);
         }
 
         Assert.Equal([3, 5, 7, 8, 9], Enumerable.Range(0, _sockets.Length).Where(number => _sockets[number].SafeHandle.IsClosed));

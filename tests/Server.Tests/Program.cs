@@ -5,6 +5,7 @@ using DEngine.Server.Tests.Rounds;
 using DEngine.Server.Tests.Storage;
 
 if (args is [BlockedPool.Verb, string part, string directory]) return BlockedPool.Run(part, directory);
+if (args is [RefusalTests.ThrowingVerb, string file, _, .. var command]) return await RefusalTests.RunThrowingAsync(file, command);
 
 if (args is ["soak", var minutes])
 {

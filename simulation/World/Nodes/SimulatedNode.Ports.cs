@@ -222,6 +222,13 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     void INetwork.Send(NodeId target, ReadOnlySpan<byte> frame)
     {
+        if (FrameFormat.KindOf(frame) == MessageKind.HeartbeatResponse) throw new ViolationException($"LIM {Id} answers a heartbeat behind what else it sends");
+        SendAhead(target, frame);
+    }
+
+    /// <summary>The same way: on most networks here any frame may overtake any other.</summary>
+    public void SendAhead(NodeId target, ReadOnlySpan<byte> frame)
+    {
         CountEffect(PassEffect.Message);
         Home.Promises.OnSend(Running, Position, target, frame, Now);
         if (_world.Addresses.Reaches(Position, (int)target.Value - 1)) _world.Network.Send(Position, (int)target.Value - 1, _sendsFrom!, frame);

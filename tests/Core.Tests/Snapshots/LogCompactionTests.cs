@@ -7,6 +7,13 @@ namespace DEngine.Core.Tests.Snapshots;
 
 public sealed class LogCompactionTests
 {
+    [Theory]
+    [InlineData(0, 250)]
+    [InlineData(600, 600)]
+    [InlineData(5000, 1000)]
+    public void The_log_beside_a_small_snapshot_is_short(long snapshotBytes, long logBytes) =>
+        Assert.Equal(logBytes, new LogCompaction(new SnapshotPolicy { LogBytesMax = 1000 }).BytesMax(snapshotBytes, isSendingSnapshot: false));
+
     private const long NoTransfer = long.MaxValue;
 
     private readonly RaftLog _log = new();

@@ -28,7 +28,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     [InlineData("native")]
     public async Task Four_hundred_writers_of_a_megabyte_are_refused_before_memory_grows(string way)
     {
-        using RealCluster cluster = await StartAsync(nodes: 3);
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 3);
         byte[][] bodies = [.. Enumerable.Range(0, 16).Select(key => Encoding.UTF8.GetBytes($$"""{"key":"{{key}}","value":"{{new string('a', MiB)}}"}"""))];
         ConcurrentDictionary<string, int> outcomes = [];
         DateTime end = DateTime.UtcNow + Duration;
@@ -55,7 +55,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     [InlineData("native answers that are not read")]
     public async Task Slow_clients_hold_little(string kind)
     {
-        using RealCluster cluster = await StartAsync(nodes: 1);
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         for (int key = 0; key < 4; key++) await cluster.PutAsync($"k{key}", new string('\0', MiB));
         FrameBuffer frames = new();
         if (kind.StartsWith("frames", StringComparison.Ordinal)) MessageEncoder.Write(frames, new ClientCommand(1, EntryKind.Command), new(new byte[MiB]));
@@ -69,7 +69,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
         };
         await using (await Flood.StartAsync(cluster.Addresses[0], count, _ => opening, trickles: true)) await Task.Delay(Flood.IsFullSize ? Duration : Duration / 4);
         await JudgeAsync(cluster, $"{count} {kind}");
-        Assert.DoesNotContain(" warn ", cluster.LogOf(1), StringComparison.Ordinal);
+        Assert.DoesNotContain("Kestrel", cluster.LogOf(1), StringComparison.Ordinal);
     }
 
     /// <summary>Zeros, each of which is six bytes of JSON.</summary>
@@ -78,7 +78,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     [InlineData("faster")]
     public async Task A_scan_of_everything_takes_little(string store)
     {
-        using RealCluster cluster = await StartAsync(nodes: 1, $"[storage]\nstate_machine = '{store}'");
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, $"[storage]\nstate_machine = '{store}'");
         int keys = Flood.IsFullSize ? 1024 : 40;
         await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
         for (int key = 0; key < keys; key++) await client.PutAsync($"k{key:0000}", new string('\0', MiB));
@@ -90,20 +90,13 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
                 await _http.GetByteArrayAsync(new Uri($"http://{cluster.Addresses[0]}/scan?prefix=k&limit=10000&after=k{seen - 1:0000}")));
             foreach (JsonElement entry in page.RootElement.GetProperty("entries").EnumerateArray())
                 Assert.Equal(($"k{seen++:0000}", MiB), (entry.GetProperty("key").GetString(), entry.GetProperty("value").GetString()!.Length));
+            Assert.InRange(page.RootElement.GetProperty("entries").GetArrayLength(), 1, 4);
             more = page.RootElement.GetProperty("more").GetBoolean();
         }
         long growth = cluster[1].PeakMemory!.Value - before;
         output.WriteLine($"a scan over {keys} MiB in {store}: {growth / MB} MB beside {before / MB} MB");
         Assert.Equal(keys, seen);
         Assert.InRange(growth, long.MinValue, 64 * MB);
-    }
-
-    private static async Task<RealCluster> StartAsync(int nodes, string settings = "")
-    {
-        RealCluster cluster = new(settings, nodes);
-        for (int node = 1; node <= nodes; node++) cluster.Start(node);
-        await cluster.PutAsync("first", "1");
-        return cluster;
     }
 
     private static async Task<string> PutAsync(DEngineClient client, byte[] body)

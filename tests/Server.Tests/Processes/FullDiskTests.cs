@@ -47,6 +47,8 @@ public sealed class FullDiskTests : IDisposable
 
         string metrics = await _http.GetStringAsync(new Uri($"http://{cluster.Addresses[0]}/metrics"));
         Assert.Contains("dengine_storage_full{node_id=\"1\"} 1\n", metrics, StringComparison.Ordinal);
+        Assert.Contains("dengine_is_ready{node_id=\"1\"} 0\n", metrics, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync(cluster, "readyz"));
         Assert.Contains("dengine_is_leader{node_id=\"1\"} 1\n", metrics, StringComparison.Ordinal);
 
         disk.MakeRoom(cluster[1]);
@@ -127,6 +129,7 @@ public sealed class FullDiskTests : IDisposable
 
         // It may have written a small one of its own, which is how a full disk gets room again.
         Assert.InRange(await NumberAsync(cluster, 3, "snapshot_index"), 0, dropped - 1);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await _http.GetAsync(new Uri($"http://{cluster.Addresses[2]}/readyz"))).StatusCode);
         Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, 1, acknowledged)).Status);
 
         disk.MakeRoom(cluster[3]);

@@ -35,6 +35,28 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     /// <summary>The status of the learners that start from now on.</summary>
     public string LearnerStatus { get; set; } = "promotable";
 
+    /// <summary>Completes when the key "first" has been written.</summary>
+    public static async Task<RealCluster> StartAsync(int nodes, string settings = "", params string[] around)
+    {
+        RealCluster cluster = new(settings, nodes);
+        try
+        {
+            for (int node = 1; node <= nodes; node++) cluster.Start(node, around);
+            await cluster.PutAsync("first", "1");
+            return cluster;
+        }
+        catch
+        {
+            cluster.Dispose();
+            throw;
+        }
+    }
+
+    public static async Task UntilAsync(Func<Task<bool>> isSo)
+    {
+        for (DateTime deadline = DateTime.UtcNow + Patience; !await isSo(); await Task.Delay(50)) Assert.True(DateTime.UtcNow < deadline, "it did not come to that");
+    }
+
     /// <summary>The data directory of a node.</summary>
     public string DataOf(int node) => Path.Combine(_directory.FullName, "db", $"{node}");
 

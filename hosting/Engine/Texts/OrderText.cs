@@ -1,7 +1,7 @@
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Engine;
+namespace DEngine.Engine.Texts;
 
 /// <summary>What people are told about an order that is not done: why, and what to do.</summary>
 internal static class OrderText

@@ -2,7 +2,7 @@ using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Members;
 
-namespace DEngine.Engine;
+namespace DEngine.Engine.Texts;
 
 /// <summary>What the debug log says of an event; null: nothing.</summary>
 internal static class DebugText

@@ -2,7 +2,7 @@ using DEngine.Core.Identity;
 using DEngine.Core.Members;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Engine;
+namespace DEngine.Engine.Texts;
 
 /// <summary>What people are told about the replacement of a member.</summary>
 internal static class ReplacementText

@@ -1,0 +1,94 @@
+using System.Net;
+using System.Text.Json;
+using DEngine.Server.CommandLine;
+using DEngine.Server.Tests.Limits;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.CommandLine;
+
+[Collection(nameof(Flood))]
+public sealed class TruthTests
+{
+    [Theory]
+    [InlineData("KILL", true, "refuses the connection")]
+    [InlineData("KILL", false, "refuses the connection")]
+    [InlineData("STOP", false, "gave no answer")]
+    public async Task With_two_of_three_down_every_verb_says_what_is_missing(string signal, bool leaderIsLeft, string sign)
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 3);
+        await cluster.Run("transfer", leaderIsLeft ? "3" : "1");
+        await cluster[1].SignalAsync(signal);
+        await cluster[2].SignalAsync(signal);
+        using HttpClient http = new();
+        await RealCluster.UntilAsync(async () => !(await http.GetAsync(new Uri($"http://{cluster.Addresses[2]}/readyz"))).IsSuccessStatusCode);
+        string[] verbs =
+            ["put a 1", "get a", "delete a", "cas a 1 2", "scan", "transfer", "join 4", "promote 4", "remove 1", "replace 1", "upgrade", $"snapshot save {cluster.DataOf(9)}", "cluster"];
+        await Task.WhenAll(verbs.Select(async verb =>
+        {
+            Session run = await Session.Run([.. verb.Split(' '), "--endpoints", cluster.Endpoints, "--timeout", "3600"]);
+            string[] said = ["a majority is missing: 2 of 3", $"{cluster.Addresses[0]} {sign}", $"{cluster.Addresses[1]} {sign}", "(node 3) answers"];
+            Assert.All(said, text => Assert.Contains(text, run.Out + run.Error, StringComparison.Ordinal));
+            Assert.Equal(verb == "cluster" ? (0, false) : (3, true), (run.ExitCode, run.Error.Contains("Nothing was changed", StringComparison.Ordinal)));
+        }));
+        Assert.Equal("1\n", (await Session.Run("get", "first", "--consistency", "eventual", "--endpoints", cluster.Endpoints)).Out);
+    }
+
+    [Theory]
+    [InlineData("1")]
+    [InlineData("2")]
+    public async Task A_write_that_has_no_way_to_a_majority_is_refused_for_certain(string leader)
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 2);
+        await cluster.Run("transfer", leader);
+        await using DEngineClient client = new(new() { Endpoints = [cluster.Addresses[0]], DiscoversMembers = false, RequestTimeout = TimeSpan.FromSeconds(2) });
+        await client.PutAsync("a", "1");
+        await cluster[2].KillAsync();
+        await cluster.UntilLoggedAsync(1, "closed by the other side");
+        await Assert.ThrowsAsync<NoLeaderException>(() => client.PutAsync("a", "2").AsTask());
+    }
+
+    [Fact]
+    public async Task A_follower_shows_what_the_leader_knows_of_a_dead_and_of_a_wiped_member()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, "", "env", "LOG_LEVEL=debug");
+        await cluster.Run("transfer", "2");
+        using HttpClient http = new();
+        await UntilThirdAsync(third => third.GetProperty("round_trip_us").ValueKind == JsonValueKind.Number && third.GetProperty("lag").GetInt64() == 0);
+        await cluster[3].KillAsync();
+        await UntilThirdAsync(third => third.GetProperty("problem").GetString() == "unreachable" && third.GetProperty("last_heard_ms").GetInt64() > 300);
+        Assert.Contains("dengine_member_is_well{member=\"3\",node_id=\"2\"} 0", await http.GetStringAsync(UriOf(2, "metrics")), StringComparison.Ordinal);
+
+        Directory.Delete(cluster.DataOf(3), recursive: true);
+        cluster.Start(3);
+        await UntilThirdAsync(third => third.GetProperty("problem").GetString() == "replaced" && third.GetProperty("digest").GetString() is null);
+        await RealCluster.UntilAsync(async () => (await cluster.Run("cluster")).Out.Contains("dengine replace 3", StringComparison.Ordinal));
+        foreach (string path in (string[])["readyz", "replica"]) Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync(UriOf(3, path))).StatusCode);
+        Assert.Contains("dengine_is_ready{node_id=\"3\"} 0", await http.GetStringAsync(UriOf(3, "metrics")), StringComparison.Ordinal);
+        await cluster.UntilLoggedAsync(1, "Grants node 2 a vote");
+        await cluster.UntilLoggedAsync(2, "trying again: Connection refused");
+
+        Uri UriOf(int node, string path) => new($"http://{cluster.Addresses[node - 1]}/{path}");
+
+        Task UntilThirdAsync(Func<JsonElement, bool> isSo) => RealCluster.UntilAsync(async () =>
+            JsonDocument.Parse(await http.GetStringAsync(UriOf(1, "cluster"))).RootElement is var view
+            && view.GetProperty("members_seen_by").GetInt32() == 2 && isSo(view.GetProperty("members")[2]));
+    }
+
+    [Fact]
+    public async Task Bytes_come_back_as_they_were_put()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
+        byte[] value = new byte[1 << 20];
+        new Random(1).NextBytes(value);
+        using MemoryStream read = new();
+        Terminal terminal = new(TextWriter.Null, TextWriter.Null) { In = new MemoryStream(value), RawOut = read };
+        await DEngineCommandLine.RunAsync(["put", "a", "-", "--endpoints", cluster.Endpoints], terminal);
+        await DEngineCommandLine.RunAsync(["get", "a", "--raw", "--endpoints", cluster.Endpoints], terminal);
+        Assert.Equal(value, read.ToArray());
+
+        string text = string.Concat(Enumerable.Repeat("ключ\"🎉€\n", 20_000));
+        await File.WriteAllTextAsync(cluster.DataOf(9), text);
+        await cluster.Run("put", "a", "--file", cluster.DataOf(9));
+        Assert.Equal(text, (await cluster.Run("get", "a", "--raw")).Out);
+    }
+}

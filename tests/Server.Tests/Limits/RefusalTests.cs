@@ -1,0 +1,86 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using System.Text.Json;
+using DEngine.Server.CommandLine;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Limits;
+
+public sealed class RefusalTests
+{
+    /// <summary>Has this program run a node, and a thread that throws when the file that is named next is there.</summary>
+    public const string ThrowingVerb = "throw-beside-node";
+
+    internal static Task<int> RunThrowingAsync(string file, string[] command)
+    {
+        new Thread(() =>
+        {
+            while (!File.Exists(file)) Thread.Sleep(20);
+            throw new InvalidOperationException("not foreseen");
+        }).Start();
+        return DEngineCommandLine.RunAsync(command, Terminal.Standard);
+    }
+
+    [Fact]
+    public async Task An_exception_in_any_thread_is_logged_and_stops_the_node_in_order()
+    {
+        using RealCluster cluster = new(nodes: 1);
+        cluster.Start(1, "dotnet", typeof(RefusalTests).Assembly.Location, ThrowingVerb, cluster.DataOf(9));
+        await cluster.PutAsync("a", "1");
+        await File.WriteAllTextAsync(cluster.DataOf(9), "");
+        Assert.Equal(70, await cluster[1].WaitForExitAsync());
+        Assert.Matches("(?s)has to stop: InvalidOperationException: not foreseen.*Stopped: last entry", cluster.LogOf(1));
+    }
+
+    [Fact]
+    public async Task What_the_web_server_refuses_is_answered_in_json()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
+        (string Request, int Status)[] cases =
+        [
+            ("GET /get?key=ключ HTTP/1.1\r\nHost: a", 400),
+            ("GET /healthz HTTP/1.1", 400),
+            ("POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: -1", 400),
+            ("POST /put HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nxyz", 400),
+            ($"GET /{new string('a', 26_000)} HTTP/1.1\r\nHost: a", 414),
+            ($"GET / HTTP/1.1\r\nHost: a\r\nLong: {new string('a', 17_000)}", 431),
+            ("GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET / HTTP/3.0", 505),
+        ];
+        foreach ((string request, int status) in cases)
+        {
+            using TcpClient client = new();
+            await client.ConnectAsync(IPEndPoint.Parse(cluster.Addresses[0]));
+            await client.GetStream().WriteAsync(Encoding.UTF8.GetBytes(request + "\r\n\r\n"));
+            using StreamReader answer = new(client.GetStream());
+            List<string> lines = [];
+            while (lines.LastOrDefault()?.StartsWith("{\"error", StringComparison.Ordinal) != true && await answer.ReadLineAsync() is { } line) lines.Add(line);
+            Assert.Contains(lines, line => line.StartsWith($"HTTP/1.1 {status}", StringComparison.Ordinal));
+            Assert.NotEmpty(JsonDocument.Parse(lines[^1]).RootElement.GetProperty("message").GetString()!);
+        }
+    }
+
+    [Fact]
+    public async Task A_third_backup_is_refused_until_one_ends()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
+        for (int key = 0; key < 16; key++) await cluster.PutAsync($"{key}", new string('a', 1 << 20));
+        using HttpClient http = new();
+        Task<HttpResponseMessage> BeginAsync() => http.GetAsync(new Uri($"http://{cluster.Addresses[0]}/snapshot"), HttpCompletionOption.ResponseHeadersRead);
+        HttpResponseMessage[] answers = [await BeginAsync(), await BeginAsync(), await BeginAsync()];
+        Assert.Equal([200, 200, 429], answers.Select(answer => (int)answer.StatusCode));
+        answers[0].Dispose();
+        await RealCluster.UntilAsync(async () => (await BeginAsync()).IsSuccessStatusCode);
+    }
+
+    [Fact]
+    public async Task Metrics_listen_only_where_the_name_of_the_node_leads()
+    {
+        int[] ports = FreePorts.Take(2);
+        using RealCluster cluster = new($"[monitoring]\nprometheus_enabled = true\nprometheus_port = {ports[1]}", nodes: 1);
+        using RealNode node = RealNode.Override(cluster.Configure(1), [$"cluster.listen_address=localhost:{ports[0]}", $"cluster.advertise_address={cluster.Addresses[0]}"]);
+        await RealCluster.UntilAsync(() => Task.FromResult(node.HasExited || node.Said.Contains("listens on", StringComparison.Ordinal)));
+        IPEndPoint[] listening = System.Net.NetworkInformation.IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
+        Assert.Equal(listening.Single(one => one.Port == ports[0]).Address, listening.Single(one => one.Port == ports[1]).Address);
+    }
+}

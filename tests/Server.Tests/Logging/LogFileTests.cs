@@ -1,0 +1,39 @@
+using DEngine.Server.Logging;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Logging;
+
+public sealed class LogFileTests
+{
+    [Fact]
+    public async Task A_log_that_is_deleted_or_cannot_be_rotated_costs_lines_and_says_so()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "", "env", "LOG_LEVEL=debug");
+        string log = cluster.PathOfLog(1);
+        File.Delete(log);
+        await cluster.Run("put", "", "refused");
+        await cluster.UntilLoggedAsync(1, "/put is answered 400: the key is empty");
+
+        DirectoryInfo inTheWay = Directory.CreateDirectory(log + ".1");
+        using (FileStream file = new(log, FileMode.Open, FileAccess.Write, FileShare.ReadWrite)) file.SetLength(LineWriter.FileBytesMax + 1);
+        await cluster.Run("put", "", "refused");
+        await UntilSaidAsync("cannot be written or rotated");
+        await cluster.PutAsync("a", "1");
+        inTheWay.Delete();
+        await UntilSaidAsync("is written again");
+        Assert.Contains("lines were lost", cluster.LogOf(1), StringComparison.Ordinal);
+        Assert.Equal(0, await cluster[1].TerminateAsync());
+
+        Task UntilSaidAsync(string text) => RealCluster.UntilAsync(() => Task.FromResult(cluster[1].Said.Contains(text, StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_terminal_that_is_not_read_holds_up_no_line_of_the_file()
+    {
+        const string IntoUnreadPipe = """p=$(mktemp -u) && mkfifo $p && exec 1<>$p && rm $p && LOG_LEVEL=trace exec "$@" """;
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "", "sh", "-c", IntoUnreadPipe, "sh");
+        for (int puts = 0; puts < 200; puts++) await cluster.Run("put", "", "refused");
+        Assert.Equal(0, await cluster[1].TerminateAsync());
+        Assert.Contains("node 1 stopped", cluster.LogOf(1)[100_000..], StringComparison.Ordinal);
+    }
+}
