@@ -89,7 +89,8 @@ public sealed class TcpPort : IAsyncDisposable
     }
 
     /// <summary>Starts accepting. Once.</summary>
-    public void Start() => _accepting = VitalTask.RunAsync(() => AcceptLoop.RunAsync(_listener, Begin, _services.Observer.OnListenerTrouble), _services.OnFatal);
+    public void Start() =>
+        _accepting = VitalTask.RunAsync(() => AcceptLoop.RunAsync(_listener, Begin, _services.Observer.OnListenerTrouble), _services.OnFatal);
 
     /// <summary>Takes no more connections; those that are there go on.</summary>
     public async Task StopAcceptingAsync()
@@ -238,7 +239,8 @@ public sealed class TcpPort : IAsyncDisposable
         HandshakeIdentity identity = _identity;
         bool readable = status == HelloStatus.Ok && hello is not null;
         ServerHello answer = readable ? HandshakePolicy.Answer(hello!, identity) : HandshakePolicy.AnswerInvalid(identity);
-        if (answer.Status == HandshakeStatus.Ok && !FindsPlace(socket, hello!, isForClient)) answer = answer with { Status = HandshakeStatus.Full, Version = 0 };
+        if (answer.Status == HandshakeStatus.Ok && !FindsPlace(socket, hello!, isForClient))
+            answer = answer with { Status = HandshakeStatus.Full, Version = 0 };
         byte[] answerBytes = new byte[Handshake.HelloBytesMax];
         int answerLength = Handshake.Write(answerBytes, answer);
         await TcpSockets.SendAllAsync(socket, answerBytes.AsMemory(0, answerLength), deadline.Token).ConfigureAwait(false);

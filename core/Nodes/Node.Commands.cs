@@ -88,7 +88,7 @@ public sealed partial class Node
         }
     }
 
-    /// <summary>Why a command is not taken; null: it is. What cannot reach the leader, or a majority, is kept back while its outcome is still certain.</summary>
+    /// <summary>Why a command is not taken; null: it is. What cannot reach the leader, or a majority, is kept back while its outcome is certain.</summary>
     private CommandStatus? RefusalOf(ReplyTarget target, ReadOnlySpan<byte> payload)
     {
         if ((_stopping && target.Route != ReplyRoute.OwnSession) || IsInDoubt) return CommandStatus.NoLeader;

@@ -71,7 +71,9 @@ internal sealed class Places(int max)
     {
         for (int pauses = 1; Count == max && _clock.Now >= _waitsFrom; pauses++)
         {
+            long arrived = Volatile.Read(ref _arrived);
             await Task.Delay(Pause).ConfigureAwait(false);
+            if (arrived != Volatile.Read(ref _arrived)) pauses = 0;
             if (pauses == PausesMax) _waitsFrom = _clock.Now + Impatience;
         }
     }

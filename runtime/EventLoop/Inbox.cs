@@ -6,7 +6,7 @@ namespace DEngine.Runtime.EventLoop;
 
 /// <summary>
 /// What has arrived for the loop and was not taken yet: many producers, one consumer, in order of arrival. Peers and clients each have so many places and
-/// so many bytes, and take none of the others'.
+/// so many bytes, and take none of the others' (S3).
 /// </summary>
 internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax)
     where TThreads : struct, IThreads

@@ -27,7 +27,7 @@ internal sealed class JsonRefusals(IDuplexPipe transport) : PipeWriter, IDuplexP
 
     public override long UnflushedBytes => _output.UnflushedBytes;
 
-    private IBufferWriter<byte> Target => IsHandled ? _output : _refusal ??= new ArrayBufferWriter<byte>();
+    private ArrayBufferWriter<byte> Refusal => _refusal ??= new ArrayBufferWriter<byte>();
 
     public static ConnectionDelegate Around(ConnectionDelegate next) => async connection =>
     {
@@ -38,11 +38,17 @@ internal sealed class JsonRefusals(IDuplexPipe transport) : PipeWriter, IDuplexP
         refusals.WriteRefusal();
     };
 
-    public override Memory<byte> GetMemory(int sizeHint = 0) => Target.GetMemory(sizeHint);
+    public override Memory<byte> GetMemory(int sizeHint = 0) => IsHandled ? _output.GetMemory(sizeHint) : Refusal.GetMemory(sizeHint);
 
-    public override Span<byte> GetSpan(int sizeHint = 0) => Target.GetSpan(sizeHint);
+    public override Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 
-    public override void Advance(int bytes) => Target.Advance(bytes);
+    public override void Advance(int bytes)
+    {
+        if (IsHandled)
+            _output.Advance(bytes);
+        else
+            Refusal.Advance(bytes);
+    }
 
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {

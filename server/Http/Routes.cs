@@ -11,14 +11,14 @@ internal static class Routes
     {
         KeyValueApi keys = new(node, limits, reads);
         ClusterApi cluster = new(node, limits);
-        bool IsFull() => node.Engine?.Metrics is { } numbers && numbers.ClientConnections >= numbers.ClientConnectionsMax;
-        Dictionary<string, HttpRoute> routes = Monitoring(node, cluster, metrics, IsFull);
+        bool IsCrowded() => node.Engine?.Metrics is { } numbers && numbers.ClientConnections >= numbers.ClientConnectionsMax / 2;
+        Dictionary<string, HttpRoute> routes = Monitoring(node, cluster, metrics, IsCrowded);
         routes.Add("/put", Post(keys.PutAsync));
         routes.Add("/get", Get(keys.GetAsync));
         routes.Add("/delete", Post(keys.DeleteAsync));
         routes.Add("/cas", Post(keys.SwapAsync));
         routes.Add("/scan", Get(keys.ScanAsync));
-        routes.Add("/cluster", Check(cluster.ClusterAsync, IsFull));
+        routes.Add("/cluster", Check(cluster.ClusterAsync, IsCrowded));
         routes.Add("/transfer", Order(cluster.TransferAsync));
         routes.Add("/snapshot", Get(new SnapshotApi(node).SnapshotAsync));
         routes.Add("/accept-loss", Order(cluster.AcceptLossAsync));
@@ -41,7 +41,7 @@ internal static class Routes
         ["/replica"] = Check(cluster.ReplicaAsync, hangsUp),
     };
 
-    /// <summary>Health checks have a few places of their own, and leave them after one answer.</summary>
+    /// <summary>Health checks have a few places of their own, and leave them after one answer. Which place one has is not known here.</summary>
     private static HttpRoute Check(Func<HttpContext, Task> handler, Func<bool> hangsUp) => Get(context =>
     {
         if (hangsUp())

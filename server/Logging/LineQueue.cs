@@ -3,8 +3,8 @@ using System.Text;
 namespace DEngine.Server.Logging;
 
 /// <summary>
-/// Lines on their way to one place, written by a thread of its own: the caller may be the node's loop. Lines that find the queue full, or cannot be written, are
-/// counted, and the count is written as soon as that can be done.
+/// Lines on their way to one place, written by a thread of its own: the caller may be the node's loop. Lines that find the queue full, or cannot be written,
+/// are counted, and the count is written as soon as that can be done.
 /// </summary>
 internal sealed class LineQueue
 {

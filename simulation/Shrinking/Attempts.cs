@@ -35,7 +35,10 @@ internal sealed class Attempts(RunResult failure, Candidate first, Func<bool> is
         TimeSpan last = candidate.Decisions.Select(d => d.Timed?.At ?? TimeSpan.Zero).Append(plan.SafetyPhase).Max();
         if (FailsInSafetyPhase) last += plan.Node.Raft.ElectionTimeoutMax * ElectionsSpare;
         plan = plan with { SafetyPhase = last };
-        if (Run(plan, new RunOptions { Presets = candidate.Presets, Script = candidate.Script }) is not { } result || !IsSame(result)) return false;
+
+        // As the scenario will be written. An empty preset is not, and would count as a start of its directory.
+        var options = new RunOptions { Presets = [.. candidate.PresetsNotEmpty], Script = candidate.Script };
+        if (Run(plan, options) is not { } result || !IsSame(result)) return false;
         Best = WithoutTheEnd(candidate with { Plan = plan }, result.SimulatedTime);
         onProgress?.Invoke(Best.Decisions.Count, Runs);
         return true;

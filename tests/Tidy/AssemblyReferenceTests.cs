@@ -18,7 +18,7 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Network"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Runtime"],
         ["DEngine.Simulation"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Testing"],
         ["DEngine.Hosting"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster", "DEngine.Runtime", "DEngine.Network"],
-        ["dengine"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Hosting"],
+        ["dengine"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting"],
         ["dengine-sim"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Simulation"],
     };
 

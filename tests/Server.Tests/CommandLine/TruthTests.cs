@@ -19,6 +19,7 @@ public sealed class TruthTests
         await cluster.Run("transfer", leaderIsLeft ? "3" : "1");
         await cluster[1].SignalAsync(signal);
         await cluster[2].SignalAsync(signal);
+        if (signal == "KILL") await Task.WhenAll(cluster[1].WaitForExitAsync(), cluster[2].WaitForExitAsync());
         using HttpClient http = new();
         await RealCluster.UntilAsync(async () => !(await http.GetAsync(new Uri($"http://{cluster.Addresses[2]}/readyz"))).IsSuccessStatusCode);
         string[] verbs =
@@ -40,7 +41,8 @@ public sealed class TruthTests
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 2);
         await cluster.Run("transfer", leader);
-        await using DEngineClient client = new(new() { Endpoints = [cluster.Addresses[0]], DiscoversMembers = false, RequestTimeout = TimeSpan.FromSeconds(2) });
+        await using DEngineClient client =
+            new(new() { Endpoints = [cluster.Addresses[0]], DiscoversMembers = false, RequestTimeout = TimeSpan.FromSeconds(2) });
         await client.PutAsync("a", "1");
         await cluster[2].KillAsync();
         await cluster.UntilLoggedAsync(1, "closed by the other side");

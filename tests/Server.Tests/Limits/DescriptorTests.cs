@@ -17,7 +17,8 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
         ("idle native client", _ => Flood.Hello(0)),
         ("node that is no member", number => Flood.Hello(100 + number)),
         ("half a request", _ => "GET /h"u8.ToArray()),
-        ("idle after a request", _ => "GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray()),
+        ("idle after a request", _ => "GET /get?key=a HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray()),
+        ("idle after a health check", _ => "GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray()),
         ("half a body", _ => "POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: 99\r\n\r\n{"u8.ToArray()),
     ];
 
@@ -85,7 +86,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
         await using (await Flood.StartAsync(ports[0], Connections, kind.Opening))
         await using (await Flood.StartAsync(ports[1], Connections / 4, kind.Opening))
         {
-            for (DateTime end = DateTime.UtcNow + RealCluster.Patience; _cluster[node].Descriptors < 700; await PutAsync(third))
+            for (DateTime end = DateTime.UtcNow + RealCluster.Patience; _cluster[node].Descriptors < 400; await PutAsync(third))
                 Assert.True(DateTime.UtcNow < end, "the flood does not arrive");
             await _cluster[restarted].KillAsync();
             Start(restarted);

@@ -67,7 +67,8 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
             "native answers that are not read" => ([.. Flood.Hello(0), .. frames.WrittenSpan], 300),
             _ => ("GET /scan HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray(), 300),
         };
-        await using (await Flood.StartAsync(cluster.Addresses[0], count, _ => opening, trickles: true)) await Task.Delay(Flood.IsFullSize ? Duration : Duration / 4);
+        await using (await Flood.StartAsync(cluster.Addresses[0], count, _ => opening, trickles: true))
+            await Task.Delay(Flood.IsFullSize ? Duration : Duration / 4);
         await JudgeAsync(cluster, $"{count} {kind}");
         Assert.DoesNotContain("Kestrel", cluster.LogOf(1), StringComparison.Ordinal);
     }

@@ -26,7 +26,7 @@ public sealed class RefusalTests
     public async Task An_exception_in_any_thread_is_logged_and_stops_the_node_in_order()
     {
         using RealCluster cluster = new(nodes: 1);
-        cluster.Start(1, "dotnet", typeof(RefusalTests).Assembly.Location, ThrowingVerb, cluster.DataOf(9));
+        cluster.Start(1, "env", "LOG_LEVEL=info", "dotnet", typeof(RefusalTests).Assembly.Location, ThrowingVerb, cluster.DataOf(9));
         await cluster.PutAsync("a", "1");
         await File.WriteAllTextAsync(cluster.DataOf(9), "");
         Assert.Equal(70, await cluster[1].WaitForExitAsync());
