@@ -39,9 +39,8 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         {
             await Find(context.Request).Handler(context).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is ConnectionResetException || context.RequestAborted.IsCancellationRequested)
+        catch (Exception e) when (IsClientGone(e, context))
         {
-            // The client is gone.
             context.Abort();
             return;
         }
@@ -59,6 +58,11 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         }
         HttpMetrics.Count(context.Response.StatusCode, Stopwatch.GetElapsedTime(start));
     }
+
+    /// <summary>A body of a given length can be wrong in one way only: it ends early.</summary>
+    private static bool IsClientGone(Exception e, HttpContext context) =>
+        e is ConnectionResetException || context.RequestAborted.IsCancellationRequested
+        || (e is BadHttpRequestException { StatusCode: StatusCodes.Status400BadRequest } && context.Request.ContentLength is not null);
 
     private HttpRoute Find(HttpRequest request)
     {

@@ -61,6 +61,21 @@ public sealed class RefusalTests
     }
 
     [Fact]
+    public async Task A_body_that_ends_early_costs_no_line()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
+        for (int i = 0; i < 5; i++)
+        {
+            using TcpClient client = new();
+            await client.ConnectAsync(IPEndPoint.Parse(cluster.Addresses[0]));
+            await client.GetStream().WriteAsync("POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: 99\r\n\r\n{"u8.ToArray());
+            await cluster.PutAsync("a", "1");
+        }
+        await cluster[1].TerminateAsync();
+        Assert.DoesNotContain("Kestrel", cluster.LogOf(1), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_third_backup_is_refused_until_one_ends()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
