@@ -51,8 +51,9 @@ public sealed class MonitoringPort : IAsyncDisposable
         try
         {
             using var deadline = new CancellationTokenSource(HeadTimeout);
-            int count = await PlainHttp.PeekHeadAsync(socket, new byte[PlainHttp.HeadBytesMax], deadline.Token).ConfigureAwait(false);
-            if (count > 0 && await _served.TakeFromAsync(_waiting, socket).ConfigureAwait(false) && _http(socket)) return;
+            byte[] head = new byte[PlainHttp.HeadBytesMax];
+            int count = await PlainHttp.PeekHeadAsync(socket, head, deadline.Token).ConfigureAwait(false);
+            if (PlainHttp.IsWhole(head.AsSpan(0, count)) && await _served.TakeFromAsync(_waiting, socket).ConfigureAwait(false) && _http(socket)) return;
         }
 #pragma warning disable CA1031 // Whatever it was: it must not be lost.
         catch (Exception error)

@@ -42,7 +42,7 @@ internal static class PlainHttp
         while (await socket.ReceiveAsync(buffer, deadline).ConfigureAwait(false) > 0) await Task.Yield();
     }
 
-    private static bool IsWhole(ReadOnlySpan<byte> head) => head.IndexOf("\n\r\n"u8) >= 0 || head.IndexOf("\n\n"u8) >= 0;
+    public static bool IsWhole(ReadOnlySpan<byte> head) => head.IndexOf("\n\r\n"u8) >= 0 || head.IndexOf("\n\n"u8) >= 0;
 
     private static byte[] Answer(string status, string code, string message)
     {

@@ -140,7 +140,7 @@ public sealed class TcpPort : IAsyncDisposable
 
         // What has come already is read at once, before further connections can take the place of this one.
         started.SetResult();
-        return isForClient ? Task.CompletedTask : _places.WaitForHealthChecksAsync();
+        return Task.CompletedTask;
     }
 
     /// <summary>One line a minute, from however many sources they come.</summary>

@@ -40,7 +40,7 @@ internal sealed class FrameReader : IDisposable
     public long NeededBytes => _length == _buffer.Length ? 2L * _length : _buffer.Length;
 
     /// <summary>Receives the rest of the frame in front and keeps nothing of it; false unless it was whole and intact.</summary>
-    public async ValueTask<bool> SkipAsync()
+    public async ValueTask<bool> SkipAsync(CancellationToken cancellationToken)
     {
         uint expected = BinaryPrimitives.ReadUInt32LittleEndian(_buffer.AsSpan(FrameFormat.ChecksumOffset));
         uint checksum = Crc32C.Compute(_buffer.AsSpan(0, FrameFormat.HeaderChecksumOffset));
@@ -49,7 +49,7 @@ internal sealed class FrameReader : IDisposable
         Consume(_length);
         while (left > 0)
         {
-            int count = await _socket.ReceiveAsync(_buffer.AsMemory(0, Math.Min(left, _buffer.Length)), SocketFlags.None).ConfigureAwait(false);
+            int count = await _socket.ReceiveAsync(_buffer.AsMemory(0, Math.Min(left, _buffer.Length)), cancellationToken).ConfigureAwait(false);
             if (count == 0) return false;
             checksum = Crc32C.Compute(_buffer.AsSpan(0, count), checksum);
             left -= count;
@@ -118,7 +118,7 @@ internal sealed class FrameReader : IDisposable
         int rest = _length - verified;
         _buffer.AsSpan(verified, rest).CopyTo(_buffer);
         _length = rest;
-        if (rest < _bufferBytes && _buffer.Length > _bufferBytes) Resize(_bufferBytes);
+        if (rest < _buffer.Length / 2 && _buffer.Length > _bufferBytes) Resize(Math.Max(_bufferBytes, rest + 1));
     }
 
     public void Dispose()

@@ -20,6 +20,8 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
     /// <summary>A buffer that has held more is let go: connections are many, large answers are rare.</summary>
     private const int BufferBytesKept = 32 << 10;
 
+    private const int SparesMax = 64;
+
     private readonly Gate<TThreads> _gate = new();
     private readonly AsyncSignal<TThreads> _output = new();
     private readonly AsyncSignal<TThreads> _room = new();
@@ -131,6 +133,9 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
     /// <summary>A read has been served, and may be used again. The writing task.</summary>
     public void GiveBack(TRead read)
     {
-        using (_gate.Hold()) _spares.Push(read);
+        using (_gate.Hold())
+        {
+            if (_spares.Count < SparesMax) _spares.Push(read);
+        }
     }
 }

@@ -12,19 +12,28 @@ namespace DEngine.Network.Clients;
 /// <content>Reads, and the task that writes answers.</content>
 internal sealed partial class ClientConnection
 {
+    private const int RecordHeaderBytes = 16;
+
     private readonly List<KeyValueRecord> _scanned = [];
     private MemberEndpoint[]? _toldMembers;
     private long _answerShare;
 
-    /// <summary>Of the keys of reads that are under way: the reading task adds, the writing task takes off.</summary>
-    private int _keyBytes;
+    private readonly Lock _readsGate = new();
+    private long _readShare;
+    private long _readBytes;
+
+    /// <summary>Counts what the reads under way hold: the reading task adds, the writing task takes off. False: it is too much for another one.</summary>
+    private bool TryHoldReads(int moreBytes)
+    {
+        lock (_readsGate) return _memory.TryHold(ref _readShare, _readBytes += moreBytes);
+    }
 
     private ClientRead RentRead(ulong id, int limit, ReadOnlySpan<byte> key, ReadOnlySpan<byte> after)
     {
         ClientRead read = _answers.TakeSpare() ?? new ClientRead(this);
         read.Id = id;
         read.Set(limit, key, after);
-        Interlocked.Add(ref _keyBytes, key.Length + after.Length);
+        TryHoldReads(ReadBytes + key.Length + after.Length);
         return read;
     }
 
@@ -70,7 +79,7 @@ internal sealed partial class ClientConnection
     {
         try
         {
-            while (!_answers.IsClosed)
+            for (int turns = 0; !_answers.IsClosed;)
             {
                 await _answers.WaitAsync().ConfigureAwait(false);
                 while (Gather(out int answers) is { Length: > 0 } frames && !_answers.IsClosed)
@@ -79,6 +88,7 @@ internal sealed partial class ClientConnection
                     await TcpSockets.SendAllAsync(_socket, frames.WrittenMemory, slow?.Token ?? default).ConfigureAwait(false);
                     _memory.Release(ref _answerShare);
                     _answers.OnSent(answers);
+                    if (++turns % TurnsMax == 0) await Task.Yield();
                 }
             }
         }
@@ -107,8 +117,10 @@ internal sealed partial class ClientConnection
             if (status != ReadStatus.Ready && read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);
             else if (status != ReadStatus.Ready) MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
             answers++;
-            Interlocked.Add(ref _keyBytes, -read.Clear());
+            TryHoldReads(-ReadBytes - read.Clear());
+            bool wasInVain = status != read.Status;
             _answers.GiveBack(read);
+            if (wasInVain) break;
         }
 
         return frames;
@@ -145,11 +157,11 @@ internal sealed partial class ClientConnection
     /// <summary>Where memory is short, the page is.</summary>
     private ReadStatus ServeScan(ClientRead read, FrameBuffer frames)
     {
-        int limit = Math.Min(read.Limit, _options.ScanEntriesMax);
-        int bytesMax = _memory.HasRoomFor(KeyValueRequests.ScanBytesMax) ? KeyValueRequests.ScanBytesMax : ByteBudget.FreeBytes;
-        (long appliedIndex, bool more) = _services.Store.Scan(read.Key, read.After, limit, Math.Min(bytesMax, _answerBytesMax), _scanned);
+        int limit = _memory.HasRoomFor(KeyValueRequests.ScanBytesMax) ? Math.Min(read.Limit, _options.ScanEntriesMax) : 1;
+        int bytesMax = Math.Min(KeyValueRequests.ScanBytesMax, _answerBytesMax);
+        (long appliedIndex, bool more) = _services.Store.Scan(read.Key, read.After, limit, bytesMax, _scanned);
         if (_scanned is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
-        if (!_memory.TryHold(ref _answerShare, _scanned.Sum(BytesOf))) return ReadStatus.Overloaded;
+        if (!_memory.TryHold(ref _answerShare, _scanned.Sum(BytesOf) + (RecordHeaderBytes * _scanned.Count))) return ReadStatus.Overloaded;
         ScanResultWriter writer = MessageEncoder.BeginScanResult(frames, read.Id);
         foreach (KeyValueRecord record in _scanned)
         {

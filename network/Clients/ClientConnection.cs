@@ -20,7 +20,11 @@ namespace DEngine.Network.Clients;
 /// </summary>
 internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
 {
-    private const int KeyBytesInFlightMax = 64 << 10;
+    /// <summary>What a read holds beside its keys.</summary>
+    private const int ReadBytes = 128;
+
+    /// <summary>Calls of a busy socket complete at once. After so many the thread goes back to the pool, which also serves the peers.</summary>
+    private const int TurnsMax = 16;
 
     private readonly Socket _socket;
     private readonly ClientServices _services;
@@ -47,7 +51,8 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         _answers = new AnswerExchange<ClientRead, RealThreads>(_answerBytesMax, options.ClientRequestsInFlightMax);
     }
 
-    private bool MustWait => (!_answers.HasRoom || Volatile.Read(ref _keyBytes) > KeyBytesInFlightMax) && !_answers.IsClosed;
+    /// <summary>The reading task. Where memory is short, a client has fewer reads under way.</summary>
+    private bool MustWait => (!_answers.HasRoom || !TryHoldReads(0)) && !_answers.IsClosed;
 
     /// <summary>Until the other side closes, or sends what is no request; then the result says what.</summary>
     public async Task<string?> RunAsync(ReadOnlyMemory<byte> received)
@@ -64,6 +69,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
             _answers.Close();
             _socket.Dispose();
             await writing.ConfigureAwait(false);
+            _memory.Release(ref _readShare);
         }
     }
 
@@ -72,8 +78,10 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         using var reader = new FrameReader(_socket, _options.ClientFrameBytesMax, received.Span, ByteBudget.FreeBytes);
         using var slow = new CancellationTokenSource();
         using CancellationTokenRegistration hangUp = slow.Token.Register(_answers.Close);
+        int turns = 0;
         do
         {
+            if (++turns % TurnsMax == 0) await Task.Yield();
             FrameError error = reader.Scan(out int verified);
             for (int at = 0; at < verified;)
             {
@@ -104,7 +112,8 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         ulong id = BinaryPrimitives.ReadUInt64LittleEndian(reader.Buffer.AsSpan(FrameFormat.OverheadBytes));
         _memory.Release(ref _requestShare);
         if (kind is not (MessageKind.ClientCommand or MessageKind.ClientGet or MessageKind.ClientScan)) return false;
-        if (!await reader.SkipAsync().ConfigureAwait(false)) return false;
+        using var slow = new CancellationTokenSource(_options.LongFrameTimeout);
+        if (!await reader.SkipAsync(slow.Token).ConfigureAwait(false)) return false;
         while (MustWait) await _answers.WaitForRoomAsync().ConfigureAwait(false);
         _answers.OnRequest();
         if (kind == MessageKind.ClientCommand) AnswerHere(id, CommandStatus.Overloaded);

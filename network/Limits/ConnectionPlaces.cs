@@ -31,9 +31,6 @@ internal sealed class ConnectionPlaces(int clientsMax, int spare)
         return false;
     }
 
-    /// <summary>Health checks end by themselves, and the next one need not cut one short.</summary>
-    public Task WaitForHealthChecksAsync() => _checks.WaitForRoomAsync();
-
     /// <summary>False: it was closed meanwhile.</summary>
     public Task<bool> OnHealthCheckAsync(Socket socket) => _checks.TakeFromAsync(_undecided, socket);
 

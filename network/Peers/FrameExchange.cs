@@ -69,7 +69,7 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
         }
     }
 
-    /// <summary>Closes the way; what waits is dropped. The sender's task.</summary>
+    /// <summary>Closes the way; what waits is dropped. Any thread.</summary>
     public void Close()
     {
         using (_gate.Hold())

@@ -245,6 +245,8 @@ internal sealed class PeerLink
             // Gone is what this waits for.
         }
 
+        // The sender may look before this task has completed.
+        _frames.Close();
         _frames.Wake();
     }
 

@@ -207,6 +207,12 @@ public sealed partial class SessionClient
             }
 
             if (!WindowHasRoom() || !TryTakeWaiting(out Operation? operation)) break;
+            if (_cancelled.Contains(operation.Id))
+            {
+                Complete(operation, OperationOutcome.NoLeader, default);
+                continue;
+            }
+
             operation.Session = _sessionId;
             operation.Sequence = _nextSequence++;
             _bySequence.Add(operation.Sequence, operation);

@@ -114,7 +114,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax)
         room?.SetResult();
     }
 
-    private ref Share ShareOf(in InboxItem item) => ref item.Kind is InboxKind.Command or InboxKind.Operation or InboxKind.Read ? ref _clients : ref _peers;
+    private ref Share ShareOf(in InboxItem item) => ref item.Kind == InboxKind.PeerFrames ? ref _peers : ref _clients;
 
     private void Count(in InboxItem item, int sign)
     {

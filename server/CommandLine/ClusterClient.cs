@@ -196,7 +196,7 @@ internal sealed class ClusterClient : IDisposable
             string reason = e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? "refuses the connection"
                 : e.HttpRequestError == HttpRequestError.NameResolutionError ? "has a name that cannot be resolved"
                 : $"cannot be reached: {e.InnerException?.Message}";
-            return new(null, $"{endpoint} {reason}", TryEnd.NotSent);
+            return new(null, $"{endpoint} {reason}", content is { IsSent: true } ? TryEnd.Broken : TryEnd.NotSent);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && content is { IsSent: false })
         {
@@ -292,6 +292,9 @@ internal sealed class ClusterClient : IDisposable
 
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context)
         {
+            // HttpClient repeats by itself a request that expects 100-continue.
+            if (IsSent)
+                throw new HttpRequestException("the body has been sent before");
             IsSent = true;
             return stream.WriteAsync(_json, 0, _json.Length);
         }

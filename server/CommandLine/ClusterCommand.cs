@@ -56,6 +56,10 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
         {
             return Terminal.Fail(ExitCode.Unreachable, e.Message);
         }
+        catch (IOException e)
+        {
+            return Terminal.Fail(ExitCode.Unreachable, $"the answer was lost on its way here, or cannot be printed: {e.Message}");
+        }
         catch (OperationCanceledException)
         {
             return Terminal.Fail(ExitCode.Unreachable, $"interrupted before an answer came. {cluster.Outcome}");

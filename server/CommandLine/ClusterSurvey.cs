@@ -25,11 +25,11 @@ internal sealed class ClusterSurvey
         _signs = [.. endpoints.Select(endpoint => AskAsync(endpoint, get))];
     }
 
-    /// <summary>Whether it answers, and no other one is ready where it is not.</summary>
+    /// <summary>Whether it answers, and no other one is ready, or counts as a member, where it does not.</summary>
     public async Task<bool> IsWorthAskingAsync(int endpoint)
     {
         Sign sign = await _signs[endpoint].ConfigureAwait(false);
-        return sign.IsReady || (sign.Attempt.Reply is not null && !(await AllAsync().ConfigureAwait(false)).Any(other => other.IsReady));
+        return sign.IsReady || (sign.Attempt.Reply is not null && IsAmongBest(sign, await AllAsync().ConfigureAwait(false)));
     }
 
     /// <summary>Whether it would keep a request waiting for a leader.</summary>
@@ -44,7 +44,8 @@ internal sealed class ClusterSurvey
     public async Task<string?> MissingMajorityAsync()
     {
         Sign[] signs = await AllAsync().ConfigureAwait(false);
-        string?[] missing = [.. signs.Where(sign => sign.Attempt.Reply is not null).Select(sign => sign.View is { } view ? MissingOf(view, signs) : null)];
+        string?[] missing =
+            [.. signs.Where(sign => sign.Attempt.Reply is not null && IsAmongBest(sign, signs)).Select(sign => sign.View is { } view ? MissingOf(view, signs) : null)];
         return missing.Contains(null) ? null : missing.FirstOrDefault();
     }
 
@@ -57,18 +58,23 @@ internal sealed class ClusterSurvey
         _ => $"{Environment.NewLine}  {sign.Attempt.Failure}",
     }));
 
+    private static bool IsAmongBest(Sign sign, Sign[] signs) =>
+        sign.IsReady || !signs.Any(other => other.IsReady || (sign.CountsForNothing && other is { View: not null, CountsForNothing: false }));
+
     private Task<Sign[]> AllAsync() => Task.WhenAll(_signs);
 
     /// <summary>A voter that has just frozen is still connected to the others. That it is silent here counts too.</summary>
     private string? MissingOf(ClusterAnswer view, Sign[] signs)
     {
-        string[] silent = [.. _endpoints.Where((_, place) => signs[place].Attempt.End == TryEnd.Broken).Select(endpoint => endpoint.ToString())];
+        string[] silent = [.. _endpoints
+            .Where((_, place) => signs[place].Attempt.End == TryEnd.Broken || (signs[place].CountsForNothing && signs[place].View != view))
+            .Select(endpoint => endpoint.ToString())];
         MemberAnswer[] voters = [.. view.Members.Where(member => member.Voter)];
         MemberAnswer[] away = [.. voters.Where(voter => voter.Problem == EngineMember.Unreachable || silent.Contains(voter.Address))];
         int majority = (voters.Length / 2) + 1;
         return voters.Length - away.Length >= majority
             ? null
-            : $"a majority is missing: {majority} of {voters.Length} voters must run, and node {view.NodeId} does not reach "
+            : $"a majority is missing: {majority} of {voters.Length} voters must run, and node {view.NodeId} lacks "
                 + string.Join(", ", away.Select(voter => $"node {voter.Id} at {voter.Address}"));
     }
 
@@ -86,5 +92,7 @@ internal sealed class ClusterSurvey
     private sealed record Sign(Attempt Attempt, ClusterAnswer? View)
     {
         public bool IsReady => Attempt.Reply is { Status: HttpStatusCode.OK };
+
+        public bool CountsForNothing => View is { Standing: not EngineStatus.MemberStanding };
     }
 }

@@ -31,7 +31,12 @@ internal static class DEngineCommandLine
             return ExitCode.WrongUse;
         }
 
-        ParseResult parsed = root.Parse(arguments);
+        // The runtime has put this in place of bytes that are no UTF-8: different keys would become one.
+        if (arguments.Any(argument => argument.Contains('\uFFFD', StringComparison.Ordinal)))
+            return terminal.Fail(ExitCode.WrongUse, "an argument is not UTF-8; give the bytes of a value by - or --file");
+
+        // A value may begin with @, and names no file then.
+        ParseResult parsed = root.Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed is { Action: ParseErrorAction, CommandResult.Command: RootCommand } && !arguments[0].StartsWith('-'))
         {
             string nearest = NearestName.Of(arguments[0], root.Subcommands.Select(command => command.Name));

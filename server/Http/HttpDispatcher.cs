@@ -39,8 +39,9 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         {
             await Find(context.Request).Handler(context).ConfigureAwait(false);
         }
-        catch (Exception e) when (IsClientGone(e, context))
+        catch (Exception e) when (e is ConnectionResetException || context.RequestAborted.IsCancellationRequested)
         {
+            // The client is gone.
             context.Abort();
             return;
         }
@@ -57,23 +58,37 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
                 await ApiResponse.WriteErrorAsync(context, error).ConfigureAwait(false);
         }
         HttpMetrics.Count(context.Response.StatusCode, Stopwatch.GetElapsedTime(start));
+        if (context.Response.StatusCode == StatusCodes.Status429TooManyRequests && context.Request.Headers.Expect.Count == 0)
+            await DrainAsync(context).ConfigureAwait(false);
     }
 
-    /// <summary>A body of a given length can be wrong in one way only: it ends early.</summary>
-    private static bool IsClientGone(Exception e, HttpContext context) =>
-        e is ConnectionResetException || context.RequestAborted.IsCancellationRequested
-        || (e is BadHttpRequestException { StatusCode: StatusCodes.Status400BadRequest } && context.Request.ContentLength is not null);
+    /// <summary>Kestrel resets a connection whose refused body takes more than five seconds, and a client that is still sending loses its answer.</summary>
+    private static async Task DrainAsync(HttpContext context)
+    {
+        try
+        {
+            await context.Request.Body.CopyToAsync(Stream.Null).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            context.Abort();
+        }
+    }
 
     private HttpRoute Find(HttpRequest request)
     {
-        if (!routes.TryGetValue(request.Path.Value ?? "", out HttpRoute? route))
+        // A browser sends a plain POST of any page without asking first.
+        if (request.Headers.Origin.Count > 0 && HttpMethods.IsPost(request.Method))
+            throw new ApiException(ApiError.InvalidRequest("a web page may not change anything here: leave out the header Origin"));
+        if (routes.TryGetValue(request.Path.Value ?? "", out HttpRoute? route) && route.Allows(request.Method))
+            return route;
+
+        // It may have a place of the health checks.
+        request.HttpContext.Response.Headers.Connection = "close";
+        if (route is null)
             throw new ApiException(ApiError.NotFound($"there is no {request.Path.Value}; there are: {_paths}"));
-        if (!route.Allows(request.Method))
-        {
-            request.HttpContext.Response.Headers.Allow = route.Method;
-            throw new ApiException(ApiError.MethodNotAllowed($"{request.Path.Value} takes {route.Method}, not {request.Method}"));
-        }
-        return route;
+        request.HttpContext.Response.Headers.Allow = route.Method;
+        throw new ApiException(ApiError.MethodNotAllowed($"{request.Path.Value} takes {route.Method}, not {request.Method}"));
     }
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "{Path} is answered {Status}: {Reason}")]

@@ -54,6 +54,10 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     {
         QueryText query = new(context.Request.QueryString.Value, "prefix", "limit", "after", "consistency", "encoding");
         int limit = Limit(query);
+
+        // Where memory is short, the page is.
+        if (!limits.Memory.HasRoomFor(limits.BodyBytesMax))
+            limit = 1;
         bool wantsBase64 = WantsBase64(query);
         byte[] prefix = query.Find("prefix") ?? [];
         ReadOnlyMemory<byte>? after = query.Find("after") is { } key ? new ReadOnlyMemory<byte>(key) : null;

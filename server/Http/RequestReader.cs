@@ -85,6 +85,10 @@ internal static class RequestReader
             throw Invalid($"the body is not JSON at line {(e.LineNumber ?? 0) + 1}, byte {(e.BytePositionInLine ?? 0) + 1}: {FirstSentence(e.Message)}; "
                 + $"expected {Show(allowed)}");
         }
+        catch (InvalidOperationException)
+        {
+            throw Invalid("the body is not well-formed Unicode");
+        }
 
         RequestFields missing = required & ~body.Given;
         if (missing != RequestFields.None)

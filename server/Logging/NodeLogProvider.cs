@@ -36,13 +36,16 @@ internal sealed class NodeLogProvider(LineWriter lines, LogLevel minimum) : ILog
 
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
+            // Kestrel warns of itself whenever a client hangs up in the middle of a body.
+            if (logLevel == LogLevel.Warning && exception is InvalidOperationException { Message: "Reading is already in progress." })
+                logLevel = LogLevel.Trace;
             if (!IsEnabled(logLevel))
                 return;
 
             string message = formatter(state, exception);
             if (exception is not null)
                 message += minimum <= LogLevel.Debug ? $" | {exception}" : $": {exception.Message}";
-            lines.Write(LogLine.Format(logLevel, category, message));
+            lines.Write(LogLine.Format(logLevel, category, message.Replace('\e', '?')));
         }
     }
 }

@@ -69,6 +69,11 @@ public sealed class TruthTests
         await cluster.UntilLoggedAsync(1, "Grants node 2 a vote");
         await cluster.UntilLoggedAsync(2, "trying again: Connection refused");
 
+        await cluster[2].KillAsync();
+        string wipedFirst = string.Join(',', cluster.Addresses.Reverse());
+        Assert.Equal("1\n", (await Session.Run("get", "first", "--consistency", "eventual", "--endpoints", wipedFirst)).Out);
+        Assert.Contains("a majority is missing", (await Session.Run("put", "a", "1", "--endpoints", wipedFirst)).Error, StringComparison.Ordinal);
+
         Uri UriOf(int node, string path) => new($"http://{cluster.Addresses[node - 1]}/{path}");
 
         Task UntilThirdAsync(Func<JsonElement, bool> isSo) => RealCluster.UntilAsync(async () =>
@@ -91,6 +96,8 @@ public sealed class TruthTests
         string text = string.Concat(Enumerable.Repeat("ключ\"🎉€\n", 20_000));
         await File.WriteAllTextAsync(cluster.DataOf(9), text);
         await cluster.Run("put", "a", "--file", cluster.DataOf(9));
+        foreach (string mistake in (string[])["--jsno", "\uFFFD"]) Assert.Equal(2, (await cluster.Run("put", "a", mistake)).ExitCode);
+        await cluster.PutAsync("b", "@no-file");
         Assert.Equal(text, (await cluster.Run("get", "a", "--raw")).Out);
     }
 }

@@ -77,7 +77,8 @@ public sealed class HttpMemoryTests
     {
         var context = new DefaultHttpContext();
         context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(client.Writer.AsStream()));
-        await EntriesResponse.WriteAsync(context, new KeyValueEntry(new byte[1], new byte[bytes], 1), wantsBase64: false, _memory);
+        await EntriesResponse.WriteAsync(context, new KeyValueEntry(new byte[1], new byte[bytes], 1), wantsBase64: false, _memory)
+            .WaitAsync(TimeSpan.FromSeconds(20));
     }
 
     private Task<RequestBody> Read(Pipe body, int length)
@@ -85,6 +86,6 @@ public sealed class HttpMemoryTests
         var context = new DefaultHttpContext();
         context.Request.ContentLength = length;
         context.Request.Body = body.Reader.AsStream();
-        return RequestReader.ReadAsync(context, RequestFields.Key, RequestFields.None, _limits, 200_000).AsTask();
+        return RequestReader.ReadAsync(context, RequestFields.Key, RequestFields.None, _limits, 200_000).AsTask().WaitAsync(TimeSpan.FromSeconds(20));
     }
 }

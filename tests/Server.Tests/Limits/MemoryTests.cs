@@ -42,7 +42,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
                 outcomes.AddOrUpdate(outcome, 1, (_, count) => count + 1);
                 if (outcome != "ok") await Task.Delay(1000);
             }
-            while (DateTime.UtcNow < end);
+            while (DateTime.UtcNow < end + (outcomes.ContainsKey("ok") ? TimeSpan.Zero : RealCluster.Patience));
         })));
         await JudgeAsync(cluster, $"400 {way} writers of 1 MiB, {string.Join(", ", outcomes.Select(pair => $"{pair.Value} {pair.Key}"))}");
         Assert.Superset(new HashSet<string> { "ok", ErrorCodes.Overloaded }, outcomes.Keys.ToHashSet());

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using DEngine.Server.CommandLine;
+using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Limits;
@@ -43,6 +44,9 @@ public sealed class RefusalTests
             ("GET /healthz HTTP/1.1", 400),
             ("POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: -1", 400),
             ("POST /put HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nxyz", 400),
+            ("POST /put HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n80000000", 413),
+            ("POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: 12\r\n\r\n{\"\\ud800\":1}", 400),
+            ("POST /upgrade HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: 0\r\nOrigin: http://b", 400),
             ($"GET /{new string('a', 26_000)} HTTP/1.1\r\nHost: a", 414),
             ($"GET / HTTP/1.1\r\nHost: a\r\nLong: {new string('a', 17_000)}", 431),
             ("GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET / HTTP/3.0", 505),
@@ -73,6 +77,29 @@ public sealed class RefusalTests
         }
         await cluster[1].TerminateAsync();
         Assert.DoesNotContain("Kestrel", cluster.LogOf(1), StringComparison.Ordinal);
+    }
+
+    /// <summary>The endpoint takes the body of a long write without a word, and hangs up.</summary>
+    [Fact]
+    public async Task The_command_line_sends_a_long_write_once()
+    {
+        using TcpListener listener = new(IPAddress.Loopback, 0);
+        listener.Start();
+        int bodies = 0;
+        _ = Task.Run(async () =>
+        {
+            while (true)
+            {
+                using TcpClient client = await listener.AcceptTcpClientAsync();
+                using StreamReader request = new(client.GetStream());
+                bool isProbe = request.Peek() == 'G';
+                for (string? line = "-"; !string.IsNullOrEmpty(line);) line = await request.ReadLineAsync();
+                if (isProbe) client.Client.Send("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"u8);
+                for (int sign = 0; !isProbe && sign is not (-1 or '}'); bodies += sign == '}' ? 1 : 0) sign = request.Read();
+            }
+        });
+        Session put = await Session.Run("put", "a", new string('a', 9000), "--endpoints", $"{listener.LocalEndpoint}", "--timeout", "60");
+        Assert.Equal((1, true), (bodies, put.Error.Contains("may or may not", StringComparison.Ordinal)));
     }
 
     [Fact]
