@@ -5,14 +5,14 @@ namespace DEngine;
 public sealed partial class EmbeddedEngine
 {
     /// <summary>Probes give up after a second, as a rule.</summary>
-    private static readonly TimeSpan ProbePatience = TimeSpan.FromMilliseconds(800);
+    private static readonly TimeSpan ProbePatience = TimeSpan.FromMilliseconds(600);
 
     private static readonly TimeSpan CatchUpPatience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReadinessPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
     /// Whether this node serves: its directory counts, it lacks nothing, its disk has room, it reaches a leader, and what was committed when this was
-    /// called is applied here within 0.8 s. Health checks, <c>/readyz</c> and <see cref="WaitReadyAsync"/> all ask this.
+    /// called is applied here within 0.6 s. Health checks, <c>/readyz</c> and <see cref="WaitReadyAsync"/> all ask this.
     /// A witness has nothing to apply: it is ready while it can vote.
     /// </summary>
     public Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken = default) => JudgeReadinessAsync(ProbePatience, cancellationToken);
@@ -65,8 +65,9 @@ public sealed partial class EmbeddedEngine
         }
     }
 
-    private string Behind() =>
-        $"This node has applied the log up to entry {Metrics.AppliedIndex}, and has not caught up with what its leader has committed. That passes by itself, unless it is cut off from the leader.";
+    private string Behind() => IsLeader
+        ? "This node leads, and no majority has confirmed that in time, or it has not applied what is committed."
+        : $"This node has applied the log up to entry {Metrics.AppliedIndex}, and has not caught up with what its leader has committed. That passes by itself, unless it is cut off from the leader.";
 
     /// <summary>A peer that refuses this node, and why, where that may be the reason that it knows no leader.</summary>
     private string? RefusalByPeer()

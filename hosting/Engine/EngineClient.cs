@@ -135,8 +135,8 @@ internal sealed class EngineClient : IKeyValueClient
     }
 
     /// <summary>Completes when this node has applied what was committed when this was called: the question of a health check, which is no read.</summary>
-    public ValueTask CatchUpAsync(CancellationToken cancellationToken) =>
-        _loop.Admits(ReadConsistency.Lease) ? ValueTask.CompletedTask : ConfirmByLoopAsync(ReadConsistency.Lease, cancellationToken);
+    /// <remarks>Not by the lease, which outlasts the majority.</remarks>
+    public ValueTask CatchUpAsync(CancellationToken cancellationToken) => ConfirmByLoopAsync(ReadConsistency.Linearizable, cancellationToken);
 
     private static KeyValueEntry ToEntry(KeyValueRecord record) => new(record.Key, record.Value, record.ModifyRevision);
 

@@ -44,8 +44,8 @@ internal sealed class ClusterSurvey
     public async Task<string?> MissingMajorityAsync()
     {
         Sign[] signs = await AllAsync().ConfigureAwait(false);
-        string?[] missing =
-            [.. signs.Where(sign => sign.Attempt.Reply is not null && IsAmongBest(sign, signs)).Select(sign => sign.View is { } view ? MissingOf(view, signs) : null)];
+        string?[] missing = [.. signs.Where(sign => sign.Attempt.Reply is not null && IsAmongBest(sign, signs))
+            .Select(sign => sign.View is { } view ? MissingOf(view, signs) : null)];
         return missing.Contains(null) ? null : missing.FirstOrDefault();
     }
 

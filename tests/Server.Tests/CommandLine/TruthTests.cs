@@ -12,6 +12,7 @@ public sealed class TruthTests
     [Theory]
     [InlineData("KILL", true, "refuses the connection")]
     [InlineData("KILL", false, "refuses the connection")]
+    [InlineData("STOP", true, "gave no answer")]
     [InlineData("STOP", false, "gave no answer")]
     public async Task With_two_of_three_down_every_verb_says_what_is_missing(string signal, bool leaderIsLeft, string sign)
     {
@@ -20,8 +21,6 @@ public sealed class TruthTests
         await cluster[1].SignalAsync(signal);
         await cluster[2].SignalAsync(signal);
         if (signal == "KILL") await Task.WhenAll(cluster[1].WaitForExitAsync(), cluster[2].WaitForExitAsync());
-        using HttpClient http = new();
-        await RealCluster.UntilAsync(async () => !(await http.GetAsync(new Uri($"http://{cluster.Addresses[2]}/readyz"))).IsSuccessStatusCode);
         string[] verbs =
             ["put a 1", "get a", "delete a", "cas a 1 2", "scan", "transfer", "join 4", "promote 4", "remove 1", "replace 1", "upgrade", $"snapshot save {cluster.DataOf(9)}", "cluster"];
         await Task.WhenAll(verbs.Select(async verb =>
