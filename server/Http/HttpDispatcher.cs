@@ -10,6 +10,9 @@ namespace DEngine.Server.Http;
 /// <summary>Finds a request's handler, and makes an answer of whatever it throws.</summary>
 internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRoute> routes, ILogger logger) : IHttpApplication<DefaultHttpContext>
 {
+    private const int DrainingMax = 512;
+
+    private int _draining;
     private readonly string _paths = string.Join(' ', routes.Keys.Order(StringComparer.Ordinal));
 
     /// <summary>A context is kept with its connection and used again for the next request.</summary>
@@ -63,15 +66,20 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
     }
 
     /// <summary>Kestrel resets a connection whose refused body takes more than five seconds, and a client that is still sending loses its answer.</summary>
-    private static async Task DrainAsync(HttpContext context)
+    private async Task DrainAsync(HttpContext context)
     {
         try
         {
-            await context.Request.Body.CopyToAsync(Stream.Null).ConfigureAwait(false);
+            if (Interlocked.Increment(ref _draining) <= DrainingMax)
+                await context.Request.Body.CopyToAsync(Stream.Null).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
             context.Abort();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _draining);
         }
     }
 

@@ -18,12 +18,14 @@ internal sealed class GarbageLimit : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _timer.DisposeAsync();
 
+    private static long AliveBytes(GCGenerationInfo generation) => generation.SizeAfterBytes - generation.FragmentationAfterBytes;
+
     /// <summary>A collection costs by the small objects that are alive, so with many of those the heap may grow by half as much.</summary>
     private void Look()
     {
         long heap = GC.GetTotalMemory(forceFullCollection: false);
         _lowest = Math.Min(_lowest, heap);
-        if (heap - _lowest < GrowthMin || heap - _lowest < GC.GetGCMemoryInfo().GenerationInfo[Oldest].SizeAfterBytes / 2)
+        if (heap - _lowest < GrowthMin || heap - _lowest < AliveBytes(GC.GetGCMemoryInfo().GenerationInfo[Oldest]) / 2)
             return;
         _lowest = heap;
         GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false);
