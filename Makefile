@@ -83,7 +83,7 @@ rounds: ## real nodes are killed and stopped under load, judged; ROUNDS=20 OPERA
 		DENGINE_OPERATIONS=$(OPERATIONS) DENGINE_FAULTS=$(FAULTS) DENGINE_MODES=$(MODES) \
 		dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false
 
-limits: ## floods of connections and bytes against real nodes, at full size, with what they cost; ten minutes
+limits: ## floods of connections and bytes against real nodes, at full size, with what they cost; a quarter of an hour
 	@DENGINE_FULL_SIZE=1 dotnet test tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false --filter Tests.Limits --logger "console;verbosity=detailed"
 
 soak: ## 1,000 operations a second and a kill -9 each minute: nothing lost or stale, nothing grows; MINUTES=30
