@@ -69,7 +69,7 @@ public sealed partial class EmbeddedEngine
     /// </exception>
     public async Task ReplaceMemberAsync(uint node, CancellationToken cancellationToken = default)
     {
-        Replacement replacement = await AskLoopAsync(loop => loop.CallAsync((running, _) => Replacement.Of(new NodeId(node), running.Raft)), cancellationToken)
+        Replacement replacement = await AskLoopAsync((running, _) => Replacement.Of(new NodeId(node), running.Raft), cancellationToken)
             .ConfigureAwait(false);
         TimeSpan deadline = _clock.Now + _services.RequestTimeout;
         int voters = 0;
@@ -80,7 +80,7 @@ public sealed partial class EmbeddedEngine
             {
                 if (!isFirst) await Task.Delay(OrderPause, cancellationToken).ConfigureAwait(false);
                 (step, voters) = await AskLoopAsync(
-                    loop => loop.CallAsync((running, now) => (running.Advance(replacement, now), running.Raft.Membership.Voters.Length)), cancellationToken)
+                    (running, now) => (running.Advance(replacement, now), running.Raft.Membership.Voters.Length), cancellationToken)
                     .ConfigureAwait(false);
                 if (step.Reason == ReplacementReason.NotLeader && !isFirst) throw new NoLeaderException(ReplacementText.NotLeaderAnyMore(NodeId, node), Leader);
                 if (step.Stage == ReplacementStage.Refused) throw new InvalidRequestException(ReplacementText.Of(step, NodeId, node));
@@ -99,7 +99,7 @@ public sealed partial class EmbeddedEngine
         if (!order.IsWellFormed) throw new InvalidRequestException($"Name 1 to {MemberOrder.NodesMax} nodes, each once, by numbers from 1 on.");
         cancellationToken.ThrowIfCancellationRequested();
         PendingOrder pending = await AskLoopAsync(
-            loop => loop.CallAsync((running, now) => running.SubmitOrder(order, now + _services.RequestTimeout)), cancellationToken).ConfigureAwait(false);
+            (running, now) => running.SubmitOrder(order, now + _services.RequestTimeout), cancellationToken).ConfigureAwait(false);
         (OrderAnswer answer, bool mayHaveActed) = await ResultAsync(pending, cancellationToken).ConfigureAwait(false);
         if (answer.Status == OrderStatus.Done) return mayHaveActed;
         string reason = OrderText.Of(order, answer);
@@ -116,7 +116,7 @@ public sealed partial class EmbeddedEngine
             while (true)
             {
                 await Task.Delay(OrderPause, cancellationToken).ConfigureAwait(false);
-                if (await _loop.CallAsync((_, _) => pending.Result).ConfigureAwait(false) is { } result) return result;
+                if (await _loop.CallAsync((_, _) => pending.Result, cancellationToken).ConfigureAwait(false) is { } result) return result;
             }
         }
         catch (ObjectDisposedException)

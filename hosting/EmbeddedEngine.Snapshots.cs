@@ -48,7 +48,7 @@ public sealed partial class EmbeddedEngine
     private async Task<long> WriteCaptureAsync(Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
     {
         await _client.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
-        using SnapshotCapture capture = await AskLoopAsync(static loop => loop.CallAsync(static (node, _) => node.Capture()), cancellationToken)
+        using SnapshotCapture capture = await AskLoopAsync(static (node, _) => node.Capture(), cancellationToken)
             .ConfigureAwait(false);
         if (capture.Last.Index == 0)
         {

@@ -34,5 +34,5 @@ public sealed partial class EmbeddedEngine
     }
 
     private Task<(MembershipStatus Status, FeatureLevel Level)> RaiseFeatureLevelAsync(CancellationToken cancellationToken) =>
-        AskLoopAsync(static loop => loop.CallAsync(static (node, now) => (node.Raft.RaiseFeatureLevel(now, out FeatureLevel level), level)), cancellationToken);
+        AskLoopAsync(static (node, now) => (node.Raft.RaiseFeatureLevel(now, out FeatureLevel level), level), cancellationToken);
 }

@@ -85,7 +85,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <summary>The node and its cluster as it sees them now.</summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<EngineStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
-        AskLoopAsync(loop => loop.CallAsync(CreateStatus), cancellationToken);
+        AskLoopAsync(CreateStatus, cancellationToken);
 
     /// <summary>
     /// An operator's order for when a majority of the voters lacks what it acknowledged and not all of them can be brought back: this node goes on with what
@@ -101,7 +101,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     {
         NodeId[] givenUp = [.. (giveUp ?? []).Select(node => new NodeId(node))];
         (LossAnswer answer, long last, long readable) = await AskLoopAsync(
-            loop => loop.CallAsync((node, now) => (node.AcceptLoss(now, givenUp), node.Raft.Log.LastIndex, node.ReadableIndex)),
+            (node, now) => (node.AcceptLoss(now, givenUp), node.Raft.Log.LastIndex, node.ReadableIndex),
             cancellationToken).ConfigureAwait(false);
         return answer.Outcome switch
         {
@@ -124,17 +124,17 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     {
         if (!IsLeader) return null;
         (long term, TimeSpan? until) = await AskLoopAsync(
-            static loop => loop.CallAsync(static (node, now) => (node.Raft.Term, node.Raft.TenureUntil(now))), cancellationToken).ConfigureAwait(false);
+            static (node, now) => (node.Raft.Term, node.Raft.TenureUntil(now)), cancellationToken).ConfigureAwait(false);
         return until - _clock.Now is { Ticks: > 0 } left ? (term, left) : null;
     }
 
     /// <summary>Waits for what the loop answers.</summary>
     /// <exception cref="NotReadyException">It has ended.</exception>
-    private async Task<TResult> AskLoopAsync<TResult>(Func<NodeLoop, Task<TResult>> ask, CancellationToken cancellationToken)
+    private async Task<TResult> AskLoopAsync<TResult>(Func<Node, TimeSpan, TResult> ask, CancellationToken cancellationToken)
     {
         try
         {
-            return await ask(_loop).WaitAsync(cancellationToken).ConfigureAwait(false);
+            return await _loop.CallAsync(ask, cancellationToken).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {

@@ -143,41 +143,6 @@ public sealed partial class NodeLoop : IPassPort
     public PostResult TrySubmitRead(IReadReceiver receiver, ReadConsistency consistency) =>
         _refusing ? PostResult.Closed : _inbox.TryPost(InboxItem.Read(receiver, consistency));
 
-    /// <summary>
-    /// Runs a function on the loop, between passes, and gives back its result. For what is rare: status, transfer. Any thread.
-    /// </summary>
-    /// <exception cref="ObjectDisposedException">The loop has ended.</exception>
-    public Task<T> CallAsync<T>(Func<Node, TimeSpan, T> function)
-    {
-        ArgumentNullException.ThrowIfNull(function);
-        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var action = InboxItem.Action((node, now) =>
-        {
-            if (node is null)
-            {
-                result.SetException(new ObjectDisposedException(nameof(NodeLoop)));
-                return;
-            }
-
-            try
-            {
-                T answer = function(node, now);
-
-                // What the caller reads from the counters next is no older than this answer.
-                Counters.Update(node);
-                result.SetResult(answer);
-            }
-            catch (Exception error)
-            {
-                // The exception ends the loop. The caller is told, so that it does not wait for ever.
-                result.SetException(new ObjectDisposedException($"The loop has ended by what it was asked to do: {error.Message}", error));
-                throw;
-            }
-        });
-        if (!_inbox.Post(action)) result.SetException(new ObjectDisposedException(nameof(NodeLoop)));
-        return result.Task;
-    }
-
     /// <summary>Frames of a peer; the array is returned to the pool after delivery. Any thread.</summary>
     internal PostResult TryPostFrames(NodeId from, in DirectoryStamp sender, byte[] frames, int length) =>
         _inbox.TryPost(InboxItem.PeerFrames(from, sender, frames, length));

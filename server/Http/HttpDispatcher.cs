@@ -10,9 +10,7 @@ namespace DEngine.Server.Http;
 /// <summary>Finds a request's handler, and makes an answer of whatever it throws.</summary>
 internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRoute> routes, ILogger logger) : IHttpApplication<DefaultHttpContext>
 {
-    private const int DrainingMax = 512;
-
-    private int _draining;
+    private readonly UnreadBodies _unread = new();
     private readonly string _paths = string.Join(' ', routes.Keys.Order(StringComparer.Ordinal));
 
     /// <summary>A context is kept with its connection and used again for the next request.</summary>
@@ -56,31 +54,15 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
             else if (error.Status != StatusCodes.Status404NotFound)
                 LogRefused(logger, context.Request.Path.Value, error.Status, error.Message);
             if (context.Response.HasStarted)
+            {
                 context.Abort();
-            else
-                await ApiResponse.WriteErrorAsync(context, error).ConfigureAwait(false);
+                return;
+            }
+            _unread.BeforeAnswer(context);
+            await ApiResponse.WriteErrorAsync(context, error).ConfigureAwait(false);
         }
         HttpMetrics.Count(context.Response.StatusCode, Stopwatch.GetElapsedTime(start));
-        if (context.Response.StatusCode == StatusCodes.Status429TooManyRequests && context.Request.Headers.Expect.Count == 0)
-            await DrainAsync(context).ConfigureAwait(false);
-    }
-
-    /// <summary>Kestrel resets a connection whose refused body takes more than five seconds, and a client that is still sending loses its answer.</summary>
-    private async Task DrainAsync(HttpContext context)
-    {
-        try
-        {
-            if (Interlocked.Increment(ref _draining) <= DrainingMax)
-                await context.Request.Body.CopyToAsync(Stream.Null).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is IOException or OperationCanceledException)
-        {
-            context.Abort();
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _draining);
-        }
+        await _unread.AfterAnswerAsync(context).ConfigureAwait(false);
     }
 
     private HttpRoute Find(HttpRequest request)

@@ -10,7 +10,8 @@ internal static class ClusterMetrics
 
     public static async Task WriteToAsync(PrometheusText page, EmbeddedEngine engine, CancellationToken cancellationToken)
     {
-        Task<EngineStatus> asked = engine.GetStatusAsync(cancellationToken).WaitAsync(Patience, cancellationToken);
+        using CancellationTokenSource patience = new(Patience);
+        Task<EngineStatus> asked = engine.GetStatusAsync(patience.Token);
         Readiness readiness = await engine.GetReadinessAsync(cancellationToken).ConfigureAwait(false);
         KeyValuePair<string, object?> node = new("node_id", engine.NodeId);
         string? version = typeof(EmbeddedEngine).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion;

@@ -319,6 +319,16 @@ public sealed class SessionClientTests
     }
 
     [Fact]
+    public void An_operation_that_is_cancelled_just_before_its_session_opens_never_leaves()
+    {
+        Submit(1);
+        _client.Cancel(1);
+        _port.AnswerLast(CommandStatus.Applied);
+        Assert.Equal([(1UL, OperationOutcome.NoLeader)], _port.Completed);
+        Assert.Single(_port.Sent);
+    }
+
+    [Fact]
     public void Stop_gives_everything_back_as_it_stands()
     {
         Open();

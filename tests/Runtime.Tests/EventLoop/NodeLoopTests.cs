@@ -26,6 +26,22 @@ public sealed class NodeLoopTests
     }
 
     [Fact]
+    public async Task Calls_that_are_given_up_do_not_pile_up_before_a_loop_that_hangs()
+    {
+        await using var alone = new LoopAlone(new MemoryLog());
+        using var goOn = new ManualResetEventSlim();
+        using var giveUp = new CancellationTokenSource();
+        Task hanging = alone.Loop.CallAsync((_, _) => goOn.Wait(Patience.Long));
+        int ran = 0;
+        Task calls = Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => alone.Loop.CallAsync((_, _) => ++ran, giveUp.Token)));
+        await giveUp.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => calls);
+        goOn.Set();
+        await hanging;
+        Assert.InRange(await alone.Loop.CallAsync((_, _) => ran), 1, 64);
+    }
+
+    [Fact]
     public async Task Many_operations_at_once_are_all_answered()
     {
         await using var alone = new LoopAlone(new MemoryLog());

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using DEngine.Protocol.Log;
@@ -50,6 +51,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
 
     [Theory]
     [InlineData("bodies that trickle")]
+    [InlineData("short bodies that trickle")]
     [InlineData("frames that trickle")]
     [InlineData("HTTP answers that are not read")]
     [InlineData("native answers that are not read")]
@@ -62,7 +64,8 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
         for (ulong id = 0; id < 100; id++) MessageEncoder.Write(frames, new ClientScan(id, ReadConsistency.Eventual, 10), "k"u8, false, default);
         (byte[] opening, int count) = kind switch
         {
-            "bodies that trickle" => ([.. "POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: 1048576\r\n\r\n"u8, .. new byte[900_000]], Flood.IsFullSize ? 10_000 : 1000),
+            "bodies that trickle" => ([.. PutHead(MiB), .. new byte[900_000]], Flood.IsFullSize ? 10_000 : 1000),
+            "short bodies that trickle" => ([.. PutHead(8192), .. new byte[8000]], Flood.IsFullSize ? 10_000 : 1000),
             "frames that trickle" => ([.. Flood.Hello(0), .. frames.WrittenSpan[..900_000]], Flood.IsFullSize ? 10_000 : 1000),
             "native answers that are not read" => ([.. Flood.Hello(0), .. frames.WrittenSpan], 300),
             _ => ("GET /scan HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray(), 300),
@@ -70,7 +73,36 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
         await using (await Flood.StartAsync(cluster.Addresses[0], count, _ => opening, trickles: true))
             await Task.Delay(Flood.IsFullSize ? Duration : Duration / 4);
         await JudgeAsync(cluster, $"{count} {kind}");
-        Assert.DoesNotContain("Kestrel", cluster.LogOf(1), StringComparison.Ordinal);
+        Assert.False(cluster.LogOf(1).Contains("Kestrel", StringComparison.Ordinal), cluster.LogOf(1));
+    }
+
+    [Fact]
+    public async Task Every_refused_body_gets_its_answer_and_only_so_many_are_waited_for()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
+        List<TcpClient> clients = [];
+        try
+        {
+            for (bool isClosed = false; !isClosed;)
+            {
+                Assert.InRange(clients.Count, 0, 3000);
+                clients.Add(new TcpClient());
+                await clients[^1].ConnectAsync(IPEndPoint.Parse(cluster.Addresses[0]));
+                NetworkStream stream = clients[^1].GetStream();
+                await stream.WriteAsync("POST /put HTTP/1.1\r\nHost: a\r\nOrigin: http://b\r\nContent-Length: 99\r\n\r\n"u8.ToArray());
+                using StreamReader answer = new(stream, leaveOpen: true);
+                Assert.StartsWith("HTTP/1.1 400", await answer.ReadLineAsync(), StringComparison.Ordinal);
+                while (await answer.ReadLineAsync() is { Length: > 0 } header) isClosed |= header == "Connection: close";
+                Assert.Contains("Origin", isClosed ? await answer.ReadToEndAsync() : await answer.ReadLineAsync(), StringComparison.Ordinal);
+            }
+            Assert.InRange(clients.Count, 1025, 3001);
+        }
+        finally
+        {
+            clients.ForEach(client => client.Dispose());
+        }
+        await cluster.PutAsync("afterwards", "1");
+        Assert.False(cluster.LogOf(1).Contains("Kestrel", StringComparison.Ordinal), cluster.LogOf(1));
     }
 
     /// <summary>Zeros, each of which is six bytes of JSON.</summary>
@@ -99,6 +131,8 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(keys, seen);
         Assert.InRange(growth, long.MinValue, 64 * MB);
     }
+
+    private static byte[] PutHead(int bytes) => Encoding.ASCII.GetBytes($"POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: {bytes}\r\n\r\n");
 
     private static async Task<string> PutAsync(DEngineClient client, byte[] body)
     {
