@@ -11,6 +11,7 @@ internal sealed class LineQueue
     private const int WaitingCharactersMax = 2 << 20;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WritePatience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LastLinesWait = TimeSpan.FromSeconds(2);
     private readonly StringBuilder _waiting = new();
     private readonly string _name;
@@ -23,7 +24,7 @@ internal sealed class LineQueue
 
     /// <param name="name">Of the place, for people.</param>
     /// <param name="write">Takes whole lines; may block or throw.</param>
-    /// <param name="other">Told when this place fails, and when it works again.</param>
+    /// <param name="other">Told when this place fails or hangs, and when it works again.</param>
     public LineQueue(string name, Action<string> write, LineQueue? other)
     {
         (_name, _write, _other) = (name, write, other);
@@ -77,6 +78,7 @@ internal sealed class LineQueue
     {
         try
         {
+            using Timer watch = new(_ => WarnOfHang(), null, WritePatience, Timeout.InfiniteTimeSpan);
             string? loss = lost == 0 ? null : Warning($"{_name} is written again; {lost} lines were lost: {_fault ?? "they came faster than they could be written"}");
             _write(loss is null ? lines : lines + loss + Environment.NewLine);
             _fault = null;
@@ -91,6 +93,10 @@ internal sealed class LineQueue
             lock (_waiting) _lost += lost + lines.AsSpan().Count('\n');
         }
     }
+
+    private void WarnOfHang() => _other?.Add(Warning(
+        $"{_name} has taken no line for {WritePatience.TotalSeconds} s: is it a pipe without a reader, or does its disk hang? "
+        + $"{WaitingCharactersMax >> 20} MiB of lines wait for it, and further ones are lost"));
 
     private static string Warning(string text) => LogLine.Format(LogLevel.Warning, "DEngine.Log", text);
 }

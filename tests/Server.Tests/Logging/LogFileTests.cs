@@ -28,6 +28,18 @@ public sealed class LogFileTests
     }
 
     [Fact]
+    public async Task A_log_that_is_a_pipe_without_a_reader_holds_up_nothing_and_the_terminal_says_so()
+    {
+        using RealCluster cluster = new(nodes: 1);
+        string log = cluster.PathOfLog(1);
+        Directory.CreateDirectory(Path.GetDirectoryName(log)!);
+        cluster.Start(1, "sh", "-c", """mkfifo "$0" && exec "$@" """, log);
+        await cluster.PutAsync("a", "1");
+        await RealCluster.UntilAsync(() => Task.FromResult(cluster[1].Said.Contains($"{log} has taken no line", StringComparison.Ordinal)));
+        Assert.Equal(0, await cluster[1].TerminateAsync());
+    }
+
+    [Fact]
     public async Task A_terminal_that_is_not_read_holds_up_no_line_of_the_file()
     {
         const string IntoUnreadPipe = """p=$(mktemp -u) && mkfifo $p && exec 1<>$p && rm $p && LOG_LEVEL=trace exec "$@" """;
