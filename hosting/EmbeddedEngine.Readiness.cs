@@ -7,15 +7,33 @@ public sealed partial class EmbeddedEngine
     /// <summary>Probes give up after a second, as a rule.</summary>
     private static readonly TimeSpan ProbePatience = TimeSpan.FromMilliseconds(600);
 
+    private static readonly TimeSpan StatusPatience = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan CatchUpPatience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReadinessPause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Probes share it while it is unanswered, so that they do not pile up before a loop that hangs.</summary>
+    private volatile Task<EngineStatus>? _probedStatus;
 
     /// <summary>
     /// Whether this node serves: its directory counts, it lacks nothing, its disk has room, it reaches a leader, and what was committed when this was
     /// called is applied here within 0.6 s. Health checks, <c>/readyz</c> and <see cref="WaitReadyAsync"/> all ask this.
     /// A witness has nothing to apply: it is ready while it can vote.
     /// </summary>
-    public Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken = default) => JudgeReadinessAsync(ProbePatience, cancellationToken);
+    public async Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken = default)
+    {
+        Readiness readiness = await JudgeReadinessAsync(ProbePatience, cancellationToken).ConfigureAwait(false);
+        if (readiness.IsReady || IsStopping || Standing != EngineStatus.MemberStanding) return readiness;
+        try
+        {
+            if (_probedStatus is not { IsCompleted: false } asked) _probedStatus = asked = GetStatusAsync(CancellationToken.None);
+            EngineStatus status = await asked.WaitAsync(StatusPatience, cancellationToken).ConfigureAwait(false);
+            return new Readiness(null, readiness.Reason + _condition.DescribeVoters(status, ProbePatience));
+        }
+        catch (Exception unanswered) when (unanswered is TimeoutException or NotReadyException)
+        {
+            return readiness;
+        }
+    }
 
     /// <summary>
     /// Waits until the node is ready (<see cref="GetReadinessAsync"/>), however long it takes to catch up.

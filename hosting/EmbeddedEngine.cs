@@ -7,6 +7,7 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Replication;
 using DEngine.Core.StateMachine;
 using DEngine.Engine;
+using DEngine.Engine.Texts;
 using DEngine.Network;
 using DEngine.Network.Peers;
 using DEngine.Protocol.Messages;
@@ -184,8 +185,8 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
                 RecoveryReason.Damaged => "damaged",
                 _ => throw new InvariantViolationException($"unknown reason {raft.Recovery}"),
             },
-            MissingMembers = [.. raft.MissingMembers.Select(member => member.Value)],
-            Members = [.. raft.Membership.Members.ToArray().Select(member => CreateMember(member, node, now))],
+            MissingMembers = new PrintableList<uint>(raft.MissingMembers.Select(member => member.Value)),
+            Members = new PrintableList<EngineMember>(raft.Membership.Members.ToArray().Select(member => CreateMember(member, node, now))),
         };
     }
 
@@ -219,8 +220,9 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
             IsVoter = member.IsVoter,
             Problem = progress switch
             {
-                { IsReplaced: true } => "replaced",
+                { IsReplaced: true } => EngineMember.Replaced,
                 _ when !isHeard => EngineMember.Unreachable,
+                _ when raft.IsWiped(id) => EngineMember.Replaced,
                 { IsAbandoned: true } => "abandoned",
                 { Recovery: not null } => "recovering",
                 { State: ReplicationState.Snapshot } => "needs_snapshot",

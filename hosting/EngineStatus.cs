@@ -87,6 +87,7 @@ public sealed record EngineStatus
 public sealed record EngineMember
 {
     internal const string Unreachable = "unreachable";
+    internal const string Replaced = "replaced";
 
     /// <summary>The member.</summary>
     public required uint Id { get; init; }
@@ -109,7 +110,7 @@ public sealed record EngineMember
 
     /// <summary>
     /// What this node knows to be wrong with it, or null: "unreachable"; at the leader also "replaced", "abandoned", "recovering", "needs_snapshot" and
-    /// "lagging"; of the node itself "storage_full".
+    /// "lagging"; at a candidate "replaced" of one on an empty directory; of the node itself "storage_full".
     /// </summary>
     public string? Problem { get; init; }
 

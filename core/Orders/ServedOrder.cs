@@ -109,6 +109,7 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
         if (node == raft.Id) return Done;
         if (!raft.Membership.IsVoter(node)) return new OrderAnswer(raft.Membership.IsMember(node) ? OrderStatus.NotVoter : OrderStatus.NotMember, node);
         if (raft.Membership.IsWitness(node)) return new OrderAnswer(OrderStatus.Witness, node);
+        if (raft.ProgressOf(node) is { Counts: false }) return new OrderAnswer(OrderStatus.NotCaughtUp, node);
         return new OrderAnswer(HandOver(voter => voter == node, now) ? OrderStatus.Begun : OrderStatus.NotHeard, node);
     }
 

@@ -19,6 +19,11 @@ public sealed partial class RaftNode
     public bool IsSilent(NodeId peer, TimeSpan now) =>
         Role == Role.PreCandidate && now - _asksSince > _options.ElectionTimeoutMin / 2 && _gate.IsSilent(peer, now - (_options.ElectionTimeoutMin / 2));
 
+    /// <summary>For people: this node looks for votes, and the peer has last spoken from an empty directory in place of the member's.</summary>
+    public bool IsWiped(NodeId peer) =>
+        Role == Role.PreCandidate && !Membership.IdentityOf(peer).IsNone
+        && SaidBy(peer) is { Directory.IsNone: false, History.IsFormed: false } said && !IsKnownAs(peer, said.Directory);
+
     public void OnPreVoteRequest(NodeId from, in PreVoteRequest request, TimeSpan now)
     {
         AdvanceTo(now);

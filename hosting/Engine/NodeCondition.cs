@@ -38,6 +38,18 @@ internal sealed class NodeCondition(
         : $"Nothing was given up: node {holder} has the longest log that is known, which ends at entry {last}, and this order would give it up. If it is a voter with data, start it; a witness has none to give. "
         + $"If it is a learner, save its data first (docs/recovery.md). Only if that log is gone for good, or not wanted, add `--give-up {holder}` to the order.";
 
+    /// <summary>Names the voters that are connected and yet of no help, each sentence with a space in front. Empty: there are none.</summary>
+    public string DescribeVoters(EngineStatus status, TimeSpan patience)
+    {
+        EngineMember[] voters = [.. status.Members.Where(member => member.IsVoter && isConnected(new NodeId(member.Id)))];
+        EngineMember[] replaced = [.. voters.Where(voter => voter.Problem == EngineMember.Replaced)];
+        EngineMember[] silent = [.. voters.Except(replaced).Where(voter => voter.Problem == EngineMember.Unreachable || voter.LastHeard >= patience)];
+        return (silent.Length == 0 ? "" : $" This node gets no answer from node {Ids(silent)}: frozen, overloaded or cut off.")
+            + (replaced.Length == 0 ? "" : $" The data directory of node {Ids(replaced)} is not the one that the members know: see docs/recovery.md.");
+
+        static string Ids(EngineMember[] members) => string.Join(", ", members.Select(member => member.Id));
+    }
+
     private string? WhatIsWrong => counters[NodeNumber.DoubtIndex] is > 0 and var doubt ? Doubt(doubt) : OfStanding(counters.Standing) ?? WhyNobodyCanLead;
 
     private string? OfWitness => counters[NodeNumber.Witness] == 0 ? null : "This node is a witness: it votes, and has no data. Ask another node.";
@@ -89,8 +101,8 @@ internal sealed class NodeCondition(
         DirectoryStanding.Member => null,
         DirectoryStanding.Replaced =>
             $"The members know node {node} by another data directory than it runs on: its disk was wiped or swapped, or it was started in another "
-            + $"place. Put the old directory back; if it is gone, say: dengine replace {node}. If the whole cluster is to begin anew, stop all of its nodes, and start them on empty "
-            + "directories",
+            + $"place. Put the old directory back; if it is gone, say: dengine replace {node}. That needs a leader: if a majority of the directories is gone, "
+            + "reset no other node and see `dengine recover`. If the whole cluster is to begin anew, stop all of its nodes, and start them on empty directories",
         DirectoryStanding.OlderImage =>
             $"Node {node} runs on an older image of its data directory, or another process runs on a copy of it: the cluster has heard a later life. Stop the copy, put the newest "
             + $"directory back; if it is gone, {ToReplace}",

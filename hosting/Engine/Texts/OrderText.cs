@@ -21,7 +21,9 @@ internal static class OrderText
             OrderStatus.NotHeard when answer.Address is { } address =>
                 $"Node {node} does not answer the leader at {address}: start it there, with the same cluster_id, on an empty data directory or one of this cluster.",
             OrderStatus.NotHeard when order.Kind == OrderKind.Join => $"Node {node} does not answer the leader: start it, and give its address.",
-            OrderStatus.NotHeard => $"Node {node} does not answer the leader, or does not count: start it, and see `dengine cluster`.",
+            OrderStatus.NotHeard => $"Node {node} does not answer the leader, or does not count: start it if it is down, and see `dengine cluster`.",
+            OrderStatus.NotCaughtUp when order.Kind == OrderKind.Transfer =>
+                $"Node {node} does not count, so it cannot lead; `dengine cluster` says why. If it has lost its data directory, say `dengine replace {node}` first.",
             OrderStatus.NotCaughtUp => $"Node {node} has not caught up; `dengine cluster` shows its lag.",
             OrderStatus.NoQuorum => $"Of the voters that would remain, no majority answers: start or remove those that are down first. {Recover}",
             OrderStatus.NotMember or OrderStatus.NotJoined => $"Node {node} is not a member; `dengine cluster` lists them.",

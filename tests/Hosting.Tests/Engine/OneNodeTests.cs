@@ -74,6 +74,7 @@ public sealed class OneNodeTests
         Assert.Equal((1u, NodeRole.Leader, 1L, 1u), (status.NodeId, status.Role, status.Term, status.LeaderId));
         Assert.True(status.AppliedIndex <= status.CommitIndex && status.CommitIndex <= status.LastIndex);
         Assert.Equal((NodeRole.Leader, "active", 0L), (status.Members.Single().Role, status.Members[0].Status, status.Members[0].Lag));
+        Assert.Contains($"MissingMembers = [], Members = [{status.Members[0]}]", status.ToString(), StringComparison.Ordinal);
 
         EngineMetrics metrics = cluster.Any.Metrics;
         Assert.True(metrics.IsLeader);
