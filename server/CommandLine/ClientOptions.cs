@@ -57,9 +57,9 @@ internal sealed class ClientOptions(bool oneNode)
 
     public bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
 
-    public ClusterClient Open(ParseResult parsed)
+    public ClusterClient Open(ParseResult parsed, Terminal terminal)
     {
         _ = Endpoints.TryParse(parsed.GetValue(_endpoints) ?? "", out IReadOnlyList<NodeAddress>? endpoints, out _);
-        return new ClusterClient(endpoints!, TimeSpan.FromSeconds(parsed.GetValue(_timeout))) { Waits = parsed.GetValue(_wait) };
+        return new ClusterClient(endpoints!, TimeSpan.FromSeconds(parsed.GetValue(_timeout)), terminal.Warn) { Waits = parsed.GetValue(_wait) };
     }
 }

@@ -8,6 +8,7 @@ using DEngine.Network.Limits;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
 using DEngine.Server.CommandLine.Cluster;
+using DEngine.Server.Http;
 
 namespace DEngine.Server.CommandLine;
 
@@ -28,9 +29,12 @@ internal sealed class ClusterClient : IDisposable
     private readonly HttpClient _http;
     private readonly IReadOnlyList<NodeAddress> _endpoints;
     private readonly TimeSpan _timeout;
+    private readonly Action<string> _warn;
+    private bool _hasWarnedOfSilence;
 
-    public ClusterClient(IReadOnlyList<NodeAddress> endpoints, TimeSpan timeout)
+    public ClusterClient(IReadOnlyList<NodeAddress> endpoints, TimeSpan timeout, Action<string> warn)
     {
+        _warn = warn;
         _endpoints = endpoints;
         _timeout = timeout;
 
@@ -55,7 +59,8 @@ internal sealed class ClusterClient : IDisposable
     /// <summary>What is true of a request that ends now without an answer.</summary>
     public string Outcome => MayHaveChanged ? "It may or may not have happened." : "Nothing was changed.";
 
-    private bool MayHaveChanged { get; set; }
+    /// <summary>A request that changes something has left, and was not refused.</summary>
+    public bool MayHaveChanged { get; private set; }
 
     public void Dispose() => _http.Dispose();
 
@@ -119,6 +124,7 @@ internal sealed class ClusterClient : IDisposable
                     throw new UnreachableException($"{failure}: it may or may not have happened; read it back before you repeat it");
                 case TryStep.AgainLater:
                     await ThrowIfHopelessAsync(survey, Stopwatch.GetElapsedTime(start)).ConfigureAwait(false);
+                    await WarnOfSilenceAsync(survey).ConfigureAwait(false);
                     await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
 
                     // With too little time left, healthy nodes would be called silent.
@@ -158,12 +164,25 @@ internal sealed class ClusterClient : IDisposable
             return;
         if (await survey.IsDesertedAsync().ConfigureAwait(false))
             throw await FailureAsync(survey, "the cluster could not be reached: start it, correct --endpoints, or add --wait").ConfigureAwait(false);
-        if (now >= ConnectingTime && await survey.MissingMajorityAsync().ConfigureAwait(false) is { } missing)
-            throw await FailureAsync(survey, $"{missing}. Start them; if they are lost for good, see `dengine recover`").ConfigureAwait(false);
+        if (now < ConnectingTime)
+            return;
+        if (await survey.MissingMajorityAsync().ConfigureAwait(false) is { } missing)
+            throw await FailureAsync(survey, missing).ConfigureAwait(false);
+        if (await survey.HasNoMemberAsync().ConfigureAwait(false))
+            throw await FailureAsync(survey, "no node that answers counts as a member: name another one with --endpoints").ConfigureAwait(false);
+    }
+
+    /// <summary>A frozen node cannot be told from a slow one, so it is waited for.</summary>
+    private async Task WarnOfSilenceAsync(ClusterSurvey survey)
+    {
+        if (Waits || _hasWarnedOfSilence || !await survey.IsSilentAsync().ConfigureAwait(false))
+            return;
+        _hasWarnedOfSilence = true;
+        _warn($"no endpoint answers; trying for {_timeout.TotalSeconds:0.#} s in all{await survey.DescribeAsync().ConfigureAwait(false)}");
     }
 
     private async Task<UnreachableException> FailureAsync(ClusterSurvey survey, string reason) =>
-        new($"{reason.TrimEnd('.')}. {Outcome}{await survey.DescribeAsync().ConfigureAwait(false)}");
+        new($"{reason.TrimEnd('.')}. {Outcome}{await survey.DescribeAsync().ConfigureAwait(false)}", await survey.ErrorCodeAsync().ConfigureAwait(false));
 
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
 
@@ -182,6 +201,8 @@ internal sealed class ClusterClient : IDisposable
             request.Headers.ExpectContinue = json?.Length > ByteBudget.FreeBytes;
             HttpCompletionOption wait = receive is null ? HttpCompletionOption.ResponseContentRead : HttpCompletionOption.ResponseHeadersRead;
             using HttpResponseMessage response = await _http.SendAsync(request, wait, timeout.Token).ConfigureAwait(false);
+            if (response.Headers.TryGetValues(NodeHandle.StandingHeader, out IEnumerable<string>? standing))
+                _warn($"{endpoint} does not count as a member ({standing.First()}): its data may be old or missing. Name another node with --endpoints");
             if (receive is not null && response.StatusCode == HttpStatusCode.OK)
             {
                 await ReceiveAsync(endpoint, response, receive, timeout, cancellationToken).ConfigureAwait(false);
@@ -292,9 +313,6 @@ internal sealed class ClusterClient : IDisposable
 
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context)
         {
-            // HttpClient repeats by itself a request that expects 100-continue.
-            if (IsSent)
-                throw new HttpRequestException("the body has been sent before");
             IsSent = true;
             return stream.WriteAsync(_json, 0, _json.Length);
         }
@@ -306,6 +324,3 @@ internal sealed class ClusterClient : IDisposable
         }
     }
 }
-
-/// <summary>No certain answer: exit code 3.</summary>
-internal sealed class UnreachableException(string message) : Exception(message);

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Net;
 using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using DEngine.Server.CommandLine.Cluster;
 
 namespace DEngine.Server.CommandLine;
@@ -10,6 +12,8 @@ namespace DEngine.Server.CommandLine;
 /// <param name="oneNode">Whether it is an order to one node, which cannot be taken back.</param>
 internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
 {
+    private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     private readonly ClientOptions _options = new(oneNode);
 
     protected Terminal Terminal { get; } = terminal;
@@ -36,7 +40,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        using ClusterClient cluster = _options.Open(parsed);
+        using ClusterClient cluster = _options.Open(parsed, Terminal);
         try
         {
             ClusterReply reply = await AskAsync(cluster, parsed, cancellationToken).ConfigureAwait(false);
@@ -50,11 +54,11 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
         }
         catch (CommandFailedException e)
         {
-            return Terminal.Fail(e.ExitCode, e.Message);
+            return Fail(e.ExitCode, "failed", e.Message);
         }
         catch (UnreachableException e)
         {
-            return Terminal.Fail(ExitCode.Unreachable, e.Message);
+            return Fail(ExitCode.Unreachable, e.Code, e.Message);
         }
         catch (IOException e)
         {
@@ -62,8 +66,11 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
         }
         catch (OperationCanceledException)
         {
-            return Terminal.Fail(ExitCode.Unreachable, $"interrupted before an answer came. {cluster.Outcome}");
+            return Fail(ExitCode.Unreachable, "interrupted", $"interrupted before an answer came. {cluster.Outcome}");
         }
+
+        int Fail(int exitCode, string code, string message) =>
+            Report(exitCode, new ErrorAnswer(cluster.MayHaveChanged ? ErrorCodes.UnknownOutcome : code, message, null), _options.IsJson(parsed));
     }
 
     private int Refused(ClusterReply reply, bool isJson)
@@ -77,8 +84,20 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
             ("unexpected", _) => ExitCode.Unreachable,
             _ => ExitCode.WrongUse,
         };
-        if (isJson)
-            Terminal.Out.WriteLine(Encoding.UTF8.GetString(reply.Body).TrimEnd());
+        return Report(exitCode, error, isJson);
+    }
+
+    private int Report(int exitCode, ErrorAnswer error, bool isJson)
+    {
+        try
+        {
+            if (isJson)
+                Terminal.Out.WriteLine(JsonSerializer.SerializeToNode(error, ApiJson.Default.ErrorAnswer)!.ToJsonString(Readable));
+        }
+        catch (IOException e)
+        {
+            Terminal.Warn($"the JSON cannot be printed: {e.Message}");
+        }
         return Terminal.Fail(exitCode, error.Message);
     }
 }

@@ -40,7 +40,19 @@ internal sealed class ClusterSurvey
     /// <summary>Whether no process takes a connection at any endpoint.</summary>
     public async Task<bool> IsDesertedAsync() => (await AllAsync().ConfigureAwait(false)).All(sign => sign.Attempt.End == TryEnd.NotSent);
 
-    /// <summary>Which voters are missing for a majority, if every node that answers lacks one; else null.</summary>
+    public async Task<bool> IsSilentAsync() => (await AllAsync().ConfigureAwait(false)).All(sign => sign.Attempt.Reply is null);
+
+    /// <summary>Whether every endpoint that takes a connection says that it does not count.</summary>
+    public async Task<bool> HasNoMemberAsync() =>
+        (await AllAsync().ConfigureAwait(false)).All(sign => sign.CountsForNothing || sign.Attempt.End == TryEnd.NotSent);
+
+    /// <summary>Why a request was not served, for programs.</summary>
+    public async Task<string> ErrorCodeAsync() =>
+        await IsSilentAsync().ConfigureAwait(false) ? UnreachableException.Unreachable
+        : await MissingMajorityAsync().ConfigureAwait(false) is not null ? ErrorCodes.NoLeader
+        : await HasNoMemberAsync().ConfigureAwait(false) ? ErrorCodes.NotReady : "timeout";
+
+    /// <summary>Which voters are missing for a majority and what to do, if every node that answers lacks one; else null.</summary>
     public async Task<string?> MissingMajorityAsync()
     {
         Sign[] signs = await AllAsync().ConfigureAwait(false);
@@ -66,16 +78,23 @@ internal sealed class ClusterSurvey
     /// <summary>A voter that has just frozen is still connected to the others. That it is silent here counts too.</summary>
     private string? MissingOf(ClusterAnswer view, Sign[] signs)
     {
-        string[] silent = [.. _endpoints
-            .Where((_, place) => signs[place].Attempt.End == TryEnd.Broken || (signs[place].CountsForNothing && signs[place].View != view))
-            .Select(endpoint => endpoint.ToString())];
         MemberAnswer[] voters = [.. view.Members.Where(member => member.Voter)];
-        MemberAnswer[] away = [.. voters.Where(voter => voter.Problem == EngineMember.Unreachable || silent.Contains(voter.Address))];
+        MemberAnswer[] away = [.. voters.Where(voter => IsDown(voter) || LacksDirectory(voter))];
+        string advice = away.All(LacksDirectory) ? "Put their data directories back"
+            : away.Any(LacksDirectory) ? "Start those that are down" : "Start them";
         int majority = (voters.Length / 2) + 1;
         return voters.Length - away.Length >= majority
             ? null
             : $"a majority is missing: {majority} of {voters.Length} voters must run, and node {view.NodeId} lacks "
-                + string.Join(", ", away.Select(voter => $"node {voter.Id} at {voter.Address}"));
+                + string.Join(", ", away.Select(voter => $"node {voter.Id} at {voter.Address}"))
+                + $". {advice}; if they are lost for good, see `dengine recover`";
+
+        bool IsDown(MemberAnswer voter) => voter.Problem == EngineMember.Unreachable || SignOf(voter)?.Attempt.End == TryEnd.Broken;
+
+        bool LacksDirectory(MemberAnswer voter) =>
+            voter.Problem == EngineMember.Replaced || (SignOf(voter) is { CountsForNothing: true } sign && sign.View != view);
+
+        Sign? SignOf(MemberAnswer voter) => signs.Where((_, place) => _endpoints[place].ToString() == voter.Address).FirstOrDefault();
     }
 
     private static async Task<Sign> AskAsync(NodeAddress endpoint, Func<NodeAddress, string, Task<Attempt>> get)

@@ -24,10 +24,12 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
         Out.Write(end);
     }
 
+    public void Warn(string message) => Error.WriteLine($"dengine: {message}");
+
     /// <summary>One mistake or refusal: one line, and what to do about it.</summary>
     public int Fail(int exitCode, string message)
     {
-        Error.WriteLine($"dengine: {message}");
+        Warn(message);
         return exitCode;
     }
 

@@ -43,7 +43,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         RequestReader.JudgeKey(key.Length, limits);
         bool wantsBase64 = WantsBase64(query);
         KeyValueEntry? found = await node.Require().Client.GetAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
-        TellStanding(context);
+        node.TellStanding(context);
         if (found is not { } entry)
             throw new ApiException(ApiError.KeyNotFound());
 
@@ -62,14 +62,8 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         byte[] prefix = query.Find("prefix") ?? [];
         ReadOnlyMemory<byte>? after = query.Find("after") is { } key ? new ReadOnlyMemory<byte>(key) : null;
         ScanPage page = await node.Require().Client.ScanAsync(prefix, after, limit, Consistency(query), context.RequestAborted).ConfigureAwait(false);
-        TellStanding(context);
+        node.TellStanding(context);
         await EntriesResponse.WriteAsync(context, page, wantsBase64, limits.Memory).ConfigureAwait(false);
-    }
-
-    /// <summary>A node that does not count still answers eventual reads, for what can be rescued from it, and says so.</summary>
-    private void TellStanding(HttpContext context)
-    {
-        if (node.Engine is { Standing: not EngineStatus.MemberStanding and var standing }) context.Response.Headers["DEngine-Standing"] = standing;
     }
 
     private static Task WriteAsync(HttpContext context, ConditionalResult result) =>

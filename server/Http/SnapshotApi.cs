@@ -13,6 +13,8 @@ internal sealed class SnapshotApi(NodeHandle node)
         HttpResponse response = context.Response;
         response.ContentType = "application/octet-stream";
         response.Headers.ContentDisposition = "attachment; filename=\"dengine.snap\"";
+        if (consistency == ReadConsistency.Eventual)
+            node.TellStanding(context);
         if (HttpMethods.IsHead(context.Request.Method))
             return;
         await engine.WriteSnapshotAsync(response.BodyWriter.AsStream(), consistency, context.RequestAborted).ConfigureAwait(false);

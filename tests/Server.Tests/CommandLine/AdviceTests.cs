@@ -1,0 +1,117 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using DEngine.Server.Tests.Limits;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.CommandLine;
+
+[Collection(nameof(Flood))]
+public sealed class AdviceTests
+{
+    [Fact]
+    public async Task A_command_does_not_wait_for_a_wiped_endpoint()
+    {
+        using RealCluster cluster = await StartAsync();
+        await WipeAsync(cluster, 3);
+        Session put = await Session.Run("put", "a", "1", "--endpoints", cluster.Addresses[2], "--timeout", "30", "--json");
+        Assert.Matches("(?s)counts as a member.*Nothing was changed.*dengine replace 3", put.Error);
+        Assert.Equal((3, "not_ready"), (put.ExitCode, CodeOf(put)));
+    }
+
+    [Fact]
+    public async Task An_eventual_read_at_a_wiped_node_has_a_warning()
+    {
+        using RealCluster cluster = await StartAsync();
+        await WipeAsync(cluster, 3);
+        foreach (string verb in (string[])["get first", "scan --json", $"snapshot save {cluster.DataOf(9)} --force"])
+        {
+            Task<Session> ReadAsync(int node) => Session.Run([.. verb.Split(' '), "--consistency", "eventual", "--wait", "-e", cluster.Addresses[node - 1]]);
+            Assert.Contains($"{cluster.Addresses[2]} does not count as a member (replaced)", (await ReadAsync(3)).Error, StringComparison.Ordinal);
+            Assert.Equal("", (await ReadAsync(1)).Error);
+        }
+    }
+
+    [Fact]
+    public async Task A_transfer_to_a_wiped_node_advises_its_replacement()
+    {
+        using RealCluster cluster = await StartAsync();
+        await WipeAsync(cluster, 3);
+        Session transfer = await cluster.Run("transfer", "3");
+        Assert.Contains("`dengine replace 3`", transfer.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("start it", transfer.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task With_two_of_three_wiped_the_advice_is_to_recover_the_third()
+    {
+        using RealCluster cluster = await StartAsync();
+        await WipeAsync(cluster, 2);
+        await WipeAsync(cluster, 3);
+        Assert.Contains("dengine recover", await ReadinessAsync(cluster, 3), StringComparison.Ordinal);
+        await UntilSaysAsync(cluster, 1, "No leader is known", "The data directory of node 2, 3 is not");
+        foreach (string endpoints in (string[])[cluster.Endpoints, cluster.Addresses[0]])
+        {
+            string advice = (await Session.Run("put", "a", "1", "--endpoints", endpoints, "--timeout", "60")).Error.Split('\n')[0];
+            Assert.Matches("a majority is missing.*Put their data directories back.*dengine recover", advice);
+            Assert.DoesNotContain("Start", advice, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_node_without_a_majority_names_the_frozen_voters()
+    {
+        using RealCluster cluster = await StartAsync();
+        await cluster[2].SignalAsync("STOP");
+        await cluster[3].SignalAsync("STOP");
+        await UntilSaysAsync(cluster, 1, "No leader is known", "no answer from node 2, 3");
+    }
+
+    [Fact]
+    public async Task A_failure_of_the_command_line_is_json_if_that_is_asked_for()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 2);
+        Assert.Equal("failed", CodeOf(await cluster.Run("put", "a", "--file", cluster.DataOf(9), "--json")));
+        await cluster[2].KillAsync();
+        await UntilSaysAsync(cluster, 1, "no connection");
+        Assert.Equal("no_leader", CodeOf(await Session.Run("put", "a", "1", "--endpoints", cluster.Endpoints, "--json", "--timeout", "60")));
+        Assert.Equal("unreachable", CodeOf(await Session.Run("put", "a", "1", "--endpoints", cluster.Addresses[1], "--json")));
+    }
+
+    [Fact]
+    public async Task A_command_says_once_that_it_waits_for_a_frozen_endpoint()
+    {
+        using TcpListener frozen = new(IPAddress.Loopback, 0);
+        frozen.Start();
+        Session put = await Session.Run("put", "a", "1", "--endpoints", $"{frozen.LocalEndpoint}", "--timeout", "6");
+        Assert.Matches($"^dengine: no endpoint answers; trying for 6 s in all\n  {frozen.LocalEndpoint} gave no answer in time\ndengine: not done", put.Error);
+    }
+
+    private static string? CodeOf(Session session) => JsonDocument.Parse(session.Out).RootElement.GetProperty("error").GetString();
+
+    private static async Task<RealCluster> StartAsync()
+    {
+        RealCluster cluster = await RealCluster.StartAsync(nodes: 3);
+        await cluster.Run("transfer", "1");
+        return cluster;
+    }
+
+    private static async Task WipeAsync(RealCluster cluster, int node)
+    {
+        await cluster[node].KillAsync();
+        Directory.Delete(cluster.DataOf(node), recursive: true);
+        cluster.Start(node);
+        await cluster.UntilLoggedAsync(node, $"dengine replace {node}");
+        await UntilSaysAsync(cluster, node, "another data directory");
+    }
+
+    private static Task UntilSaysAsync(RealCluster cluster, int node, params string[] texts) => RealCluster.UntilAsync(async () =>
+        await ReadinessAsync(cluster, node) is var said && texts.All(text => said.Contains(text, StringComparison.Ordinal)));
+
+    private static async Task<string> ReadinessAsync(RealCluster cluster, int node)
+    {
+        using HttpClient http = new();
+        using HttpResponseMessage response = await http.GetAsync(new Uri($"http://{cluster.Addresses[node - 1]}/readyz"));
+        return await response.Content.ReadAsStringAsync();
+    }
+}
