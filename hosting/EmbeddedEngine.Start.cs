@@ -131,7 +131,7 @@ public sealed partial class EmbeddedEngine
         return engine;
     }
 
-    internal static ConfigurationResult Load(string configPath) => ConfigurationLoader.Load(configPath, EnvironmentVariables(), []);
+    internal static ConfigurationResult Load(string configPath) => ConfigurationLoader.Load(configPath, EnvironmentVariables(), [], isServer: false);
 
     internal static async Task<Socket> ListenAsync(DEngineOptions options, int? monitoringPort, CancellationToken cancellationToken)
     {

@@ -20,18 +20,20 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         $"`{FieldPaths.LeaseDuration}` × 1.05 / 0.95 is less than `{FieldPaths.ElectionTimeoutMin}`: "
             + $"with clocks {DriftPercentMax}% wrong in opposite directions, no other leader is elected while a lease holds.",
         $"Ids and addresses in `{FieldPaths.InitialCluster}` occur once, one of them is `{FieldPaths.NodeId}`, and at least one member is a voter.",
-        $"`{FieldPaths.DbRootDir}` and `{FieldPaths.LogDir}` can be made and written.",
+        $"`{FieldPaths.DbRootDir}` and, for the server, `{FieldPaths.LogDir}` can be made and written.",
         $"`{FieldPaths.PrometheusPort}`, when metrics are on, is not the port of `{FieldPaths.ListenAddress}`.",
     ];
 
-    public void Run()
+    /// <param name="isServer">Only the server writes text logs.</param>
+    public void Run(bool isServer)
     {
         CheckTimes();
         CheckMembers();
         CheckOwnAddress();
         CheckPorts();
         CheckDirectory(FieldPaths.DbRootDir, options.Cluster.DbRootDir);
-        CheckDirectory(FieldPaths.LogDir, options.Cluster.LogDir);
+        if (isServer)
+            CheckDirectory(FieldPaths.LogDir, options.Cluster.LogDir);
         CheckWhatIsMissing();
         NoticeFieldsWithoutEffect();
     }

@@ -21,7 +21,10 @@ public static class ConfigurationLoader
     public static ConfigurationResult Load(
         string path,
         IReadOnlyDictionary<string, string> environment,
-        IReadOnlyList<KeyValuePair<string, string>> commandLineOverrides)
+        IReadOnlyList<KeyValuePair<string, string>> commandLineOverrides) => Load(path, environment, commandLineOverrides, isServer: true);
+
+    internal static ConfigurationResult Load(
+        string path, IReadOnlyDictionary<string, string> environment, IReadOnlyList<KeyValuePair<string, string>> commandLineOverrides, bool isServer)
     {
         ArgumentNullException.ThrowIfNull(environment);
         ArgumentNullException.ThrowIfNull(commandLineOverrides);
@@ -44,7 +47,7 @@ public static class ConfigurationLoader
         overrides.ApplyEnvironment(environment);
         overrides.ApplyCommandLine(commandLineOverrides);
         ReportMissing(document.Root, file.Name, ledger);
-        new ConfigurationChecks(options, ledger).Run();
+        new ConfigurationChecks(options, ledger).Run(isServer);
 
         if (!ledger.HasMistakes)
             MakeDirectoriesAbsolute(options.Cluster);
@@ -61,7 +64,7 @@ public static class ConfigurationLoader
         const string source = "options";
         ConfigurationLedger ledger = new(new ConfigurationOrigin(source, null)) { NamesDefaults = false };
         ConfigurationBinder.Judge(ConfigurationSchema.Fields, options, new BindingScope(ledger, source, hasLines: false, path: ""));
-        new ConfigurationChecks(options, ledger).Run();
+        new ConfigurationChecks(options, ledger).Run(isServer: false);
         return new ConfigurationResult(ledger.HasMistakes ? null : options, [.. ledger.Mistakes.Select(OptionNames.Translate)], ledger.Notices);
     }
 

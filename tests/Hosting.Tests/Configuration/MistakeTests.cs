@@ -135,5 +135,20 @@ public sealed class MistakeTests : IDisposable
 
     private static string UpToFound(string line) => line[..line.IndexOf("found", StringComparison.Ordinal)];
 
+    [Fact]
+    public void An_application_needs_no_directory_for_text_logs()
+    {
+        File.WriteAllText(_place.In("logs"), "a file in the way");
+        File.WriteAllText(_place.In("node.toml"), WithDirectories("""
+            [cluster]
+            node_id = 1
+            listen_address = "127.0.0.1:9081"
+            initial_cluster = [{ id = 1, address = "127.0.0.1:9081" }]
+            """));
+        ConfigurationResult loaded = EmbeddedEngine.Load(_place.In("node.toml"));
+        Assert.Empty(loaded.Mistakes);
+        Assert.Empty(ConfigurationLoader.Check(loaded.Options!).Mistakes);
+    }
+
     private string WithDirectories(string cluster) => $"{cluster}\ndb_root_dir = '{_place.In("db")}'\nlog_dir = '{_place.In("logs")}'";
 }
