@@ -1,6 +1,7 @@
 using DEngine.Core.Log;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Scenarios;
 
@@ -26,6 +27,30 @@ internal sealed class Scenario
 
     /// <summary>The verdict that is right, such as <c>violation LIN</c>; null: passed.</summary>
     public string? ExpectedVerdict { get; set; }
+
+    /// <summary>The simulator wrote the text, so any line may be without effect.</summary>
+    public bool IsRecorded { get; set; }
+
+    /// <summary>The lines that begin with <c>maybe</c>: they may be without effect.</summary>
+    public HashSet<int> OptionalLines { get; } = [];
+
+    /// <summary>Where the fates of <see cref="Script"/> are written.</summary>
+    public List<(int Line, FrameName Frame, FrameFate Fate)> FateLines { get; } = [];
+
+    /// <summary>Where the crashes of new leaders in <see cref="Script"/> are written.</summary>
+    public List<(int Line, CrashNewLeaderStep Crash)> CrashLines { get; } = [];
+
+    public void AddFate(int line, FrameName frame, FrameFate fate)
+    {
+        Script.Fates[frame] = fate;
+        FateLines.Add((line, frame, fate));
+    }
+
+    public void AddCrash(int line, CrashNewLeaderStep crash)
+    {
+        Script.NewLeaders.Add(crash);
+        CrashLines.Add((line, crash));
+    }
 
     /// <summary>A text says that there is an own state machine, but not which.</summary>
     public Scenario With(OwnMachine? own)

@@ -4,6 +4,7 @@ using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios.Conditions;
+using DEngine.Simulation.Scenarios.Effects;
 using DEngine.Simulation.Scenarios.Language;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World;
@@ -71,6 +72,7 @@ public static class ScenarioRunner
             world.Operations,
             world.FaultCount,
             world.History);
+        if (problem.Length == 0 && IsExpected(scenario.ExpectedVerdict, result) && run.Effects.FindMissed() is { } missed) (line, problem) = missed;
         bool isRight = problem.Length == 0 && IsExpected(scenario.ExpectedVerdict, result);
         if (!isRight && problem.Length == 0 && scenario.ExpectedVerdict is { } expected) problem = $"{expected} is expected; {result.Describe()}";
         return new ScenarioResult(scenario.Name, isRight, result, isRight ? 0 : line, problem);
@@ -97,6 +99,7 @@ internal sealed class ScenarioRun
     private readonly Scenario _scenario;
     private readonly Scene _scene;
     private readonly List<NeverStatement> _never = [];
+    private TimeSpan _checkedAt;
 
     public ScenarioRun(Scenario scenario, IWorldWatcher? watcher, IFaultWatcher? faultWatcher)
     {
@@ -104,7 +107,10 @@ internal sealed class ScenarioRun
         var tally = new Tally(watcher);
         World = new SimulatedWorld(scenario.Plan, scenario.Script) { Watcher = tally, FaultWatcher = faultWatcher };
         _scene = new Scene(World, tally);
+        Effects = new EffectChecker(scenario, World, tally);
     }
+
+    public EffectChecker Effects { get; }
 
     public SimulatedWorld World { get; }
 
@@ -143,15 +149,17 @@ internal sealed class ScenarioRun
         switch (statement)
         {
             case DoStatement act:
-                World.Perform(act.Step);
+                Effects.Perform(Line, act.Step);
                 break;
             case WaitStatement wait:
                 Go(wait.Duration);
                 break;
             case CampaignStatement campaign:
+                Effects.Reject(Line, Obstacles.ToCampaign(World.Nodes[campaign.Node]));
                 Campaign(campaign.Node);
                 break;
             case ElectStatement elect:
+                Effects.Reject(Line, Obstacles.ToElection(World.Nodes[elect.Node]));
                 Elect(elect);
                 break;
             case UntilStatement until:
@@ -162,6 +170,8 @@ internal sealed class ScenarioRun
                 break;
             case NeverStatement never:
                 _never.Add(never);
+                TimeSpan since = World.Queue.Now;
+                Effects.Await(Line, () => _checkedAt > since, "nothing happens between it and 'finish' or the end; add a 'wait'");
                 CheckNever();
                 break;
             case CountStatement:
@@ -224,6 +234,7 @@ internal sealed class ScenarioRun
 
     private bool CheckNever()
     {
+        _checkedAt = World.Queue.Now;
         foreach (NeverStatement never in _never)
         {
             if (never.Condition.Holds(_scene)) throw new UnmetException(never.Line, $"{never.Condition.Text} must never be, and it was at {Times.Write(World.Queue.Now)}");

@@ -6,7 +6,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Scenarios;
 
-/// <summary>Counts what conditions ask for: frames by link and kind, and leaders.</summary>
+/// <summary>Counts what conditions ask for: frames by link and kind, and leaders. Notes what shows that a line has had an effect.</summary>
 /// <param name="next">Told the same, if there is one.</param>
 internal sealed class Tally(IWorldWatcher? next) : IWorldWatcher
 {
@@ -15,6 +15,15 @@ internal sealed class Tally(IWorldWatcher? next) : IWorldWatcher
 
     /// <summary>Leaders elected since counting began.</summary>
     public long NewLeaders { get; private set; }
+
+    /// <summary>The id of the frame that was sent last.</summary>
+    public long LastFrame { get; private set; }
+
+    /// <summary>When each frame, or a copy of it, last reached a running node; by id.</summary>
+    public Dictionary<long, TimeSpan> ArrivedAt { get; } = [];
+
+    /// <summary>The operations that have begun.</summary>
+    public HashSet<OperationStep> Begun { get; } = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Frames of a kind sent on a link since counting began.</summary>
     public long SentOn(Link link, MessageKind kind) => _sent.GetValueOrDefault((link, kind));
@@ -32,10 +41,15 @@ internal sealed class Tally(IWorldWatcher? next) : IWorldWatcher
     {
         var name = (new Link(frame.Name.From, frame.Name.To), (MessageKind)bytes[FrameFormat.HeaderBytes]);
         _sent[name] = _sent.GetValueOrDefault(name) + 1;
+        LastFrame = frame.Id;
         next?.OnSent(frame, bytes);
     }
 
-    public void OnArrived(TimeSpan now, long frame) => next?.OnArrived(now, frame);
+    public void OnArrived(TimeSpan now, long frame)
+    {
+        ArrivedAt[frame] = now;
+        next?.OnArrived(now, frame);
+    }
 
     public void OnLost(TimeSpan now, long frame) => next?.OnLost(now, frame);
 
@@ -51,7 +65,11 @@ internal sealed class Tally(IWorldWatcher? next) : IWorldWatcher
         next?.OnNode(now, node, happened);
     }
 
-    public void OnBegun(TimeSpan now, OperationStep operation) => next?.OnBegun(now, operation);
+    public void OnBegun(TimeSpan now, OperationStep operation)
+    {
+        Begun.Add(operation);
+        next?.OnBegun(now, operation);
+    }
 
     public void OnEnded(TimeSpan now, OperationStep operation, string outcome) => next?.OnEnded(now, operation, outcome);
 

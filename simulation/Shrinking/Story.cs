@@ -68,7 +68,7 @@ internal sealed class Story : IWorldWatcher
     private string Write(string remark, RunResult run)
     {
         List<string> top = [$"# {remark}", .. Verdict(run)];
-        top.AddRange(ScenarioWriter.Settings(_candidate.Plan));
+        top.AddRange(ScenarioWriter.Head(_candidate.Plan));
         top.AddRange(_candidate.PresetsNotEmpty.Select(ScenarioWriter.WritePreset));
         RunScript script = _candidate.Script;
         List<(TimeSpan At, string Line)> lines = [.. ScenarioWriter.Waiting(_candidate.Plan, script).Select(w => (WhenOf(w.Frame, w.Leader), w.Line))];

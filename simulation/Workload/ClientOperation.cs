@@ -54,6 +54,12 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
     /// <summary>What is to be applied; empty for one that only asks.</summary>
     public byte[] Command { get; set; } = [];
 
+    /// <summary>The word for what came of it; null: it is under way.</summary>
+    public string? Outcome { get; set; }
+
+    /// <summary>What a read was told; null: the key is absent.</summary>
+    public string? ValueRead { get; set; }
+
     public long RequestNumber { get; set; }
 
     public TimeSpan RetryAt { get; set; }

@@ -25,12 +25,12 @@ internal sealed class SimulatedClient : ISessionPort
     private readonly Draws _draws;
     private readonly OperationDraw _operations;
     private readonly OperationBook _book;
-    private readonly SessionClient _session;
     private readonly RepeatedNumbers _repeated;
     private readonly TimeSpan _patience;
     private readonly TimeSpan _haste;
     private readonly Queue<OperationStep> _waiting = new();
     private readonly bool _ownsNative;
+    private SessionClient _session;
     private DeterministicRandom _routing;
     private ClientOperation? _current;
     private ClientOperation? _cancels;
@@ -84,6 +84,9 @@ internal sealed class SimulatedClient : ISessionPort
     /// <summary>Operations that were answered with success.</summary>
     public long Succeeded { get; private set; }
 
+    /// <summary>The operation that began last; null: none has.</summary>
+    public ClientOperation? Latest { get; private set; }
+
     /// <summary>Whether an operation is under way or waits its turn.</summary>
     public bool IsBusy => _current is not null || _waiting.Count > 0;
 
@@ -129,6 +132,15 @@ internal sealed class SimulatedClient : ISessionPort
         _waiting.Enqueue(operation);
         if (_current is null) BeginWaiting();
         ScheduleNext();
+    }
+
+    /// <summary>Forgets its session and its operations. A client with a native connection does not: the connection has the session.</summary>
+    public void Restart()
+    {
+        if (Native is not null) return;
+        _waiting.Clear();
+        _session = new SessionClient(_plan.Node.OwnSession, this, _routing.NextUInt64());
+        if (_current is { } operation) GiveUp(operation);
     }
 
     public string Describe() =>
@@ -190,6 +202,7 @@ internal sealed class SimulatedClient : ISessionPort
     public void OnNativeRead(ClientOperation operation, Answer answer)
     {
         Expect(operation);
+        operation.ValueRead = answer.Value;
         Finish(_book.Answered(operation, answer, _world.Queue.Now), succeeded: true);
         ScheduleNext();
     }
@@ -227,6 +240,8 @@ internal sealed class SimulatedClient : ISessionPort
         return drawn.Consistency == ReadConsistency.Eventual ? drawn with { Consistency = ReadConsistency.Linearizable } : drawn;
     }
 
+    private TimeSpan PatienceWith(OperationStep step) => step.Patience ?? Patience;
+
     private bool MayBegin() => _goal is { } goal ? Succeeded < goal : _decides && _drawn < _plan.Workload.OperationsMax;
 
     /// <summary>
@@ -258,8 +273,8 @@ internal sealed class SimulatedClient : ISessionPort
         if (!_waiting.TryDequeue(out OperationStep? step)) return;
         TimeSpan now = _world.Queue.Now;
         _routing = _draws.Of(Concern.Routing, Index, step.Number);
-        var operation = new ClientOperation(step, now) { GiveUpAt = now + Patience, Acknowledged = _world.Reads.Acknowledged };
-        _current = operation;
+        var operation = new ClientOperation(step, now) { GiveUpAt = now + PatienceWith(step), Acknowledged = _world.Reads.Acknowledged };
+        _current = Latest = operation;
         if (step.Via is { } via) _endpoint = via;
         else if (step.FromFollower || _routing.Chance(0.3)) MoveOn();
         _world.Watcher?.OnBegun(now, step);
@@ -278,7 +293,7 @@ internal sealed class SimulatedClient : ISessionPort
         {
             operation.Tries = new RequestTries(_plan.NodeCount, changes: true, first: _endpoint, deadline: operation.GiveUpAt);
             SendOperation(operation);
-            operation.GiveUpAt += Patience;
+            operation.GiveUpAt += PatienceWith(step);
         }
         else
         {
@@ -303,7 +318,8 @@ internal sealed class SimulatedClient : ISessionPort
             return;
         }
 
-        var request = new Request(Index, RequestKind.Operation) { Attempt = operation.Number, Payload = operation.Command, Patience = Patience };
+        TimeSpan limit = PatienceWith(operation.Step);
+        var request = new Request(Index, RequestKind.Operation) { Attempt = operation.Number, Payload = operation.Command, Patience = limit };
         _world.SendRequest(endpoint, request);
     }
 
@@ -329,6 +345,7 @@ internal sealed class SimulatedClient : ISessionPort
     {
         if (answer.ReadStatus == ReadStatus.Ready)
         {
+            operation.ValueRead = answer.Value;
             Finish(_book.Answered(operation, answer, _world.Queue.Now), succeeded: true);
             return;
         }
@@ -371,6 +388,7 @@ internal sealed class SimulatedClient : ISessionPort
     private void Finish(string outcome, bool succeeded)
     {
         _world.Watcher?.OnEnded(_world.Queue.Now, _current!.Step, outcome);
+        _current!.Outcome = outcome;
         _current = null;
         _world.Operations++;
         if (succeeded) Succeeded++;

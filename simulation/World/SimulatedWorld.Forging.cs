@@ -41,8 +41,19 @@ internal sealed partial class SimulatedWorld
             return;
         }
 
+        SendAs(liar, hearer, frame);
+    }
+
+    private void Send(SimulatedNode hearer, SendStep step)
+    {
+        SimulatedNode liar = _nodes[step.From];
+        if (liar.Node is not null) SendAs(liar, hearer, HandMadeFrame.Encode(step, liar.Identity, hearer.Identity));
+    }
+
+    private void SendAs(SimulatedNode liar, SimulatedNode hearer, byte[] frame)
+    {
         _liars.Add(liar.Id);
-        var sender = new SenderDirectory(stamp, liar.Truth.Past);
+        var sender = new SenderDirectory(liar.Node!.Raft.Stamp, liar.Truth.Past);
         Network.Forge(liar.Position, hearer.Position, new SimulatedFrame(frame, sender, IsForged: true));
     }
 

@@ -51,6 +51,7 @@ internal sealed partial class SimulatedWorld
     /// <summary>A caller's thread reads at a node, if the gate admits it: the gate first, the value after.</summary>
     public void ReadOnThread(SimulatedNode node, ThreadReadStep read)
     {
+        node.ReachedReads.Add(read);
         if (read.Point != PassPoint.Rest) GoOnDuringPass(node, read);
         Node running = node.Node!;
         SimulatedWorld home = node.Truth.Home;

@@ -74,6 +74,9 @@ internal sealed partial class SimulatedWorld
             case OperationStep operation:
                 _clients[operation.Client].Begin(operation);
                 break;
+            case RestartClientStep restart:
+                _clients[restart.Client].Restart();
+                break;
             case WireStep wire:
                 if (Wires.Break(wire)) _faults++;
                 break;
@@ -100,7 +103,7 @@ internal sealed partial class SimulatedWorld
                 break;
             case NodeStep ofNode:
                 SimulatedNode node = _nodes[ofNode.Node];
-                if (PerformOnMachine(node, ofNode) || PerformOnProcess(node, ofNode)) _faults++;
+                if (PerformOnDisk(node, ofNode) || PerformOnMachine(node, ofNode) || PerformOnProcess(node, ofNode)) _faults++;
                 Watcher?.OnNode(Queue.Now, node, EventKind.Fault);
                 break;
             default:
@@ -205,6 +208,11 @@ internal sealed partial class SimulatedWorld
             case ForgeStep forge:
                 Forge(node, forge);
                 return true;
+            case SendStep send:
+                Send(node, send);
+                return true;
+            case RestartStep:
+                return false;
             case AcceptLossStep:
                 AcceptLoss(node);
                 return false;

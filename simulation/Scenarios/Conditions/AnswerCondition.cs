@@ -1,35 +1,26 @@
 using DEngine.Simulation.Checking.Histories;
+using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Language;
+using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.Scenarios.Conditions;
 
-/// <summary>How a client's latest operation ended; null: it has not.</summary>
-internal sealed record AnswerCondition(string Text, int Client, HistoryEventType? Type, string? Value) : Condition(Text)
+/// <summary>How a client's latest operation ended, and with which value if it is a read.</summary>
+internal sealed record AnswerCondition(string Text, int Client, HistoryEventType Type, string? Value) : Condition(Text)
 {
-    public override bool Holds(Scene scene)
-    {
-        if (Last(scene) is not { } last) return false;
-        if (Type is null) return last.Type == HistoryEventType.Invoke;
-        return last.Type == Type && (Value is null || (last.Value.Kind == HistoryValueKind.Null ? Value == "absent" : last.Value.Text == Value));
-    }
+    public override bool Holds(Scene scene) => scene.World.Clients[Client].Latest is { } last && OutcomeOf(last) == Type
+        && (Value is null || (last.Function == ClientFunction.Read && (last.ValueRead ?? "absent") == Value));
 
-    public override string Actual(Scene scene) => Last(scene) switch
+    public override string Actual(Scene scene) => scene.World.Clients[Client].Latest switch
     {
         null => "it has begun nothing",
-        { Type: HistoryEventType.Invoke } => "it is at it",
-        { Type: HistoryEventType.Ok, Function: HistoryFunction.Read } last => $"it was told {(last.Value == HistoryValue.Null ? "absent" : last.Value.Text)}",
-        { } last => $"it was told {Outcomes.Write(last.Type)}",
+        { Outcome: null } => "it is at it",
+        { Outcome: nameof(HistoryEventType.Ok), Function: ClientFunction.Read } last => $"it was told {last.ValueRead ?? "absent"}",
+        { } last => $"it was told {Outcomes.Write(OutcomeOf(last))}",
     };
 
-    private HistoryEvent? Last(Scene scene)
-    {
-        for (int i = scene.World.History.Events.Count - 1; i >= 0; i--)
-        {
-            if (scene.World.History.Events[i].Process == Client) return scene.World.History.Events[i];
-        }
-
-        return null;
-    }
+    private static HistoryEventType OutcomeOf(ClientOperation operation) =>
+        operation.Outcome is { } outcome ? Enum.Parse<HistoryEventType>(outcome) : HistoryEventType.Invoke;
 }
 
 /// <summary>A client has nothing under way.</summary>

@@ -8,16 +8,46 @@ namespace DEngine.Simulation.Scenarios.Language;
 /// <summary>Reads the lines that say what happens, one at a time, into a scenario.</summary>
 internal sealed class LineParser(Scenario scenario)
 {
-    private const string Verbs = "wait, until, expect, never, elect, campaign, count, repeat, finish, or a step";
+    private const string Beginnings = "wait, until, expect, never, elect, campaign, count, repeat, finish, or a step";
 
     private readonly StepParser _steps = new(scenario.Plan);
     private readonly OperationParser _operations = new(scenario.Plan);
     private readonly ConditionParser _conditions = new(scenario.Plan);
 
+    /// <summary>The words that begin a line about one frame, each with the reader of what follows the frame's name.</summary>
+    public static Dictionary<string, Func<Words, FrameFate>> Fates { get; } = new()
+    {
+        ["lose"] = _ => new FrameFate(FateKind.Lost),
+        ["double"] = words => new FrameFate(FateKind.Copied, words.Expect("after").Time("how much later the copy comes")),
+        ["postpone"] = words => new FrameFate(FateKind.Late, words.Expect("by").Time("how much later the frame comes")),
+        ["damage"] = words => new FrameFate(FateKind.Corrupted, Bit: (int)words.Expect("at").Expect("bit").Number("bit", 0, int.MaxValue)),
+    };
+
+    /// <summary>The words that begin a line about order and time, each with the reader of the rest.</summary>
+    public Dictionary<string, Func<Words, TimeSpan?, Statement>> Verbs => field ??= new()
+    {
+        ["wait"] = (words, at) => new WaitStatement(words.Line, at, words.Time("the time to wait")),
+        ["elect"] = (words, at) => new ElectStatement(words.Line, at, words.Node(scenario.Plan)),
+        ["campaign"] = (words, at) => new CampaignStatement(words.Line, at, words.Node(scenario.Plan)),
+        ["expect"] = (words, at) => new ExpectStatement(words.Line, at, _conditions.Read(words)),
+        ["never"] = (words, at) => new NeverStatement(words.Line, at, _conditions.Read(words)),
+        ["until"] = ReadUntil,
+        ["finish"] = ReadFinish,
+        ["count"] = ReadCount,
+    };
+
     /// <summary>Reads a line into the scenario.</summary>
     public void Read(Words words)
     {
         TimeSpan? at = words.Skip("at") ? words.Time("the instant") : null;
+        if (words.Skip("maybe")) scenario.OptionalLines.Add(words.Line);
+        int before = scenario.Statements.Count;
+        Read(words, at);
+        if (at is not null && scenario.Statements.Count == before) throw words.Wrong("'at' has no effect here: this line holds for the whole run");
+    }
+
+    private void Read(Words words, TimeSpan? at)
+    {
         if (TryReadFate(words)) return;
         if (words.Peek == "expect" && TryReadVerdict(words)) return;
         if (_operations.TryRead(words) is { } operations)
@@ -28,7 +58,7 @@ internal sealed class LineParser(Scenario scenario)
 
         if (_steps.TryRead(words) is { } step)
         {
-            if (step is CrashNewLeaderStep waiting) scenario.Script.NewLeaders.Add(waiting);
+            if (step is CrashNewLeaderStep waiting) scenario.AddCrash(words.Line, waiting);
             else scenario.Statements.Add(new DoStatement(words.Line, at, step));
             return;
         }
@@ -36,17 +66,11 @@ internal sealed class LineParser(Scenario scenario)
         string verb = words.Next("what happens");
         scenario.Statements.Add(verb switch
         {
-            "wait" => new WaitStatement(words.Line, at, words.Time("the time to wait")),
-            "elect" => new ElectStatement(words.Line, at, words.Node(scenario.Plan)),
-            "campaign" => new CampaignStatement(words.Line, at, words.Node(scenario.Plan)),
-            "expect" => new ExpectStatement(words.Line, at, _conditions.Read(words)),
-            "never" => new NeverStatement(words.Line, at, _conditions.Read(words)),
-            "until" => ReadUntil(words, at),
-            "finish" => ReadFinish(words, at),
-            "count" => ReadCount(words, at),
-            "preset" or "down" => throw words.Wrong($"'{verb}' comes after the settings, before the first line that does something"),
+            _ when Verbs.TryGetValue(verb, out Func<Words, TimeSpan?, Statement>? read) => read(words, at),
+            _ when ScenarioParser.Presets.ContainsKey(verb) =>
+                throw words.Wrong($"'{verb}' comes after the settings, before the first line that does something"),
             _ when PlanSetting.Find(verb) is not null => throw words.Wrong($"'{verb}' is a setting; settings come before everything else"),
-            _ => throw words.Wrong($"'{verb}' begins no line; a line begins with {Verbs}, see docs/scenarios.md"),
+            _ => throw words.Wrong($"'{verb}' begins no line; a line begins with {Beginnings}, see docs/scenarios.md"),
         });
         words.End();
     }
@@ -94,8 +118,7 @@ internal sealed class LineParser(Scenario scenario)
 
     private bool TryReadFate(Words words)
     {
-        string verb = words.Peek;
-        if (verb is not ("lose" or "double" or "postpone" or "damage")) return false;
+        if (!Fates.TryGetValue(words.Peek, out Func<Words, FrameFate>? readFate)) return false;
         words.Next("a word");
         (int from, int to) = words.Ends(scenario.Plan, words.Next("a link"));
         MessageKind? kind = StepParser.ReadKind(words);
@@ -108,29 +131,8 @@ internal sealed class LineParser(Scenario scenario)
 
         string ordinal = words.Next("the number of the frame, such as #12,");
         if (!ordinal.StartsWith('#') || !long.TryParse(ordinal.AsSpan(1), out long number)) throw words.Wrong($"'{ordinal}' is no number of a frame; it is written #12");
-        FrameFate fate;
-        switch (verb)
-        {
-            case "lose":
-                fate = new FrameFate(FateKind.Lost);
-                break;
-            case "double":
-                words.Expect("after");
-                fate = new FrameFate(FateKind.Copied, words.Time("how much later the copy comes"));
-                break;
-            case "postpone":
-                words.Expect("by");
-                fate = new FrameFate(FateKind.Late, words.Time("how much later the frame comes"));
-                break;
-            default:
-                words.Expect("at");
-                words.Expect("bit");
-                fate = new FrameFate(FateKind.Corrupted, Bit: (int)words.Number("bit", 0, int.MaxValue));
-                break;
-        }
-
+        scenario.AddFate(words.Line, new FrameName(from, to, kind, term, number), readFate(words));
         words.End();
-        scenario.Script.Fates[new FrameName(from, to, kind, term, number)] = fate;
         return true;
     }
 }

@@ -10,6 +10,22 @@ internal sealed class OperationParser(RunPlan plan)
 {
     private readonly Dictionary<int, long> _numbers = [];
 
+    /// <summary>The words that name an operation.</summary>
+    public static Dictionary<string, (ClientFunction Function, ReadConsistency Consistency)> Verbs { get; } = new()
+    {
+        ["get"] = (ClientFunction.Read, ReadConsistency.Linearizable),
+        ["lease-get"] = (ClientFunction.Read, ReadConsistency.Lease),
+        ["eventual-get"] = (ClientFunction.Read, ReadConsistency.Eventual),
+        ["scan"] = (ClientFunction.Scan, ReadConsistency.Linearizable),
+        ["lease-scan"] = (ClientFunction.Scan, ReadConsistency.Lease),
+        ["eventual-scan"] = (ClientFunction.Scan, ReadConsistency.Eventual),
+        ["put"] = (ClientFunction.Write, ReadConsistency.Linearizable),
+        ["cas"] = (ClientFunction.Cas, ReadConsistency.Linearizable),
+        ["append"] = (ClientFunction.Append, ReadConsistency.Linearizable),
+        ["add"] = (ClientFunction.Add, ReadConsistency.Linearizable),
+        ["delete"] = (ClientFunction.Delete, ReadConsistency.Linearizable),
+    };
+
     /// <summary>Reads one operation, or the many of a client that works; null: the line does not begin with a client.</summary>
     public IReadOnlyList<OperationStep>? TryRead(Words words)
     {
@@ -51,6 +67,7 @@ internal sealed class OperationParser(RunPlan plan)
         bool throughNode = words.Skip("through");
         if (throughNode) words.Expect("node");
         int? via = words.Skip("via") ? words.Node(plan) : null;
+        TimeSpan? patience = words.Peek == "for" ? words.For() : null;
         words.End();
         return new OperationStep(client, number, function, key)
         {
@@ -60,28 +77,16 @@ internal sealed class OperationParser(RunPlan plan)
             FromFollower = fromFollower,
             ThroughNode = throughNode,
             Via = via,
+            Patience = patience,
         };
     }
 
     private static (ClientFunction Function, ReadConsistency Consistency) ReadVerb(Words words)
     {
         string verb = words.Next("what the client does");
-        ReadConsistency consistency = verb.StartsWith("lease-", StringComparison.Ordinal) ? ReadConsistency.Lease
-            : verb.StartsWith("eventual-", StringComparison.Ordinal) ? ReadConsistency.Eventual
-            : ReadConsistency.Linearizable;
-        ClientFunction? function = verb switch
-        {
-            "get" or "lease-get" or "eventual-get" => ClientFunction.Read,
-            "scan" or "lease-scan" or "eventual-scan" => ClientFunction.Scan,
-            "put" => ClientFunction.Write,
-            "cas" => ClientFunction.Cas,
-            "append" => ClientFunction.Append,
-            "add" => ClientFunction.Add,
-            "delete" => ClientFunction.Delete,
-            _ => null,
-        };
-        const string Verbs = "get, scan (also lease-get, eventual-get, ...), put, cas, append, add, delete and works are";
-        return function is { } known ? (known, consistency) : throw words.Wrong($"'{verb}' is nothing that a client does; {Verbs}");
+        return Verbs.TryGetValue(verb, out (ClientFunction, ReadConsistency) known)
+            ? known
+            : throw words.Wrong($"'{verb}' is nothing that a client does; {string.Join(", ", Verbs.Keys)} and works are");
     }
 
     private long NextNumber(int client) => _numbers[client] = _numbers.GetValueOrDefault(client) + 1;

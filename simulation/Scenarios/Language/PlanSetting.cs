@@ -83,7 +83,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("keeps-order", p => p.Network.KeepsOrder ? "yes" : "no", (p, w) => p with { Network = p.Network with { KeepsOrder = YesNo(w) } }),
         Range("disk-latency", p => (p.Disk.LatencyMin, p.Disk.LatencyMax), (p, min, max) => p with { Disk = p.Disk with { LatencyMin = min, LatencyMax = max } }),
         new("disk-stalls", p => Text(p.Disk.Stall), (p, w) => p with { Disk = p.Disk with { Stall = w.Fraction("share", 1) } }),
-        Count("segment", p => p.Disk.SegmentBytes, (p, n) => p with { Disk = p.Disk with { SegmentBytes = n } }, 1024, 1 << 26),
+        Count("segment", p => p.Disk.SegmentBytes, (p, n) => p with { Disk = p.Disk with { SegmentBytes = n } }, 4096, 1 << 26),
         new("disk-bytes", p => p.Disk.CapacityBytes == long.MaxValue ? "0" : $"{p.Disk.CapacityBytes}",
             (p, w) => p with { Disk = p.Disk with { CapacityBytes = w.Number("disk-bytes", 0, long.MaxValue / 4) is > 0 and var bytes ? bytes : long.MaxValue } }),
         Count("write-bytes", p => (int)p.Disk.WriteBytesMax, (p, n) => p with { Disk = p.Disk with { WriteBytesMax = n } }),

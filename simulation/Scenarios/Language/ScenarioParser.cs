@@ -21,6 +21,14 @@ internal sealed class ScenarioParser
         }
     }
 
+    /// <summary>The words that begin a line between settings and steps, each with the reader of the rest.</summary>
+    public static Dictionary<string, Action<Scenario, Words>> Presets { get; } = new()
+    {
+        ["preset"] = ReadDisk,
+        ["down"] = ReadDown,
+        ["recorded"] = (scenario, _) => scenario.IsRecorded = true,
+    };
+
     /// <summary>Reads a scenario.</summary>
     /// <param name="name">The file's name, for messages.</param>
     /// <param name="text">Its content.</param>
@@ -96,15 +104,20 @@ internal sealed class ScenarioParser
 
     private static bool TryReadPreset(Scenario scenario, Words words)
     {
-        if (words.Peek == "down")
-        {
-            words.Next("a word");
-            while (!words.AtEnd) scenario.DownAtFirst.Add(words.Node(scenario.Plan));
-            return true;
-        }
+        if (!Presets.ContainsKey(words.Peek)) return false;
+        Presets[words.Next("a word")](scenario, words);
+        words.End();
+        return true;
+    }
 
-        if (words.Peek != "preset") return false;
-        words.Next("a word");
+    private static void ReadDown(Scenario scenario, Words words)
+    {
+        do scenario.DownAtFirst.Add(words.Node(scenario.Plan));
+        while (!words.AtEnd);
+    }
+
+    private static void ReadDisk(Scenario scenario, Words words)
+    {
         int node = words.Node(scenario.Plan);
         long term = -1;
         NodeId vote = NodeId.None;
@@ -118,11 +131,9 @@ internal sealed class ScenarioParser
         var terms = new List<long>();
         bool reads = !words.Skip("log") || TermRuns.TryRead(words.Rest(), out terms);
         if (!reads) throw words.Wrong("a log is written as terms and runs of terms, such as 1x3 4 4 5");
-        words.End();
         long last = terms.Count == 0 ? 0 : terms[^1];
         if (term < 0) term = last;
         if (term < last) throw words.Wrong($"the node's term {term} lies before that of its last entry, {last}");
         scenario.Presets.Add(new Preset(node, terms, new HardState(term, vote)));
-        return true;
     }
 }

@@ -15,19 +15,19 @@ internal static class ScenarioWriter
     public static string Write(RunPlan plan, IReadOnlyList<Preset> presets, RunScript script, IEnumerable<string> remarks)
     {
         IEnumerable<string> lines = remarks.Select(remark => $"# {remark}")
-            .Concat(Settings(plan))
+            .Concat(Head(plan))
             .Concat(presets.Where(p => p.Terms.Count > 0 || p.HardState != default).Select(WritePreset))
             .Concat(Waiting(plan, script).Select(waiting => waiting.Line))
             .Concat(Timed(plan, script).Select(timed => timed.Line));
         return string.Join('\n', lines.Append(Finish(plan))) + "\n";
     }
 
-    /// <summary>The settings that are not plain, several to a line.</summary>
-    public static IEnumerable<string> Settings(RunPlan plan)
+    /// <summary>The settings that are not plain, several to a line, and the line that marks a recorded run.</summary>
+    public static IEnumerable<string> Head(RunPlan plan)
     {
         RunPlan plain = PlainPlan.Create();
         IEnumerable<string> settings = PlanSetting.All.Where(s => s.Write(plan) != s.Write(plain)).Select(s => $"{s.Name} {s.Write(plan)}");
-        return settings.Chunk(SettingsPerLine).Select(some => string.Join(", ", some));
+        return settings.Chunk(SettingsPerLine).Select(some => string.Join(", ", some)).Append("recorded");
     }
 
     /// <summary>What lies in wait for a frame or a new leader, in an order of its own; where such a line stands does not matter.</summary>

@@ -12,52 +12,58 @@ namespace DEngine.Simulation.Scenarios.Language;
 /// <summary>Reads what is done to the world.</summary>
 internal sealed class StepParser(RunPlan plan)
 {
+    /// <summary>The words that begin a step, each with the reader of the rest of its line.</summary>
+    public Dictionary<string, Func<Words, Step>> Verbs => field ??= new()
+    {
+        ["crash"] = ReadCrash,
+        ["stop"] = words => new StopStep(words.Node(plan), words.For()),
+        ["restart"] = words => Words.IsClient(words.Peek)
+            ? new RestartClientStep(words.Client(plan, words.Next("a client")))
+            : new RestartStep(words.Node(plan)),
+        ["disk"] = ReadDisk,
+        ["pause"] = words => new PauseStep(words.Node(plan), words.For()),
+        ["resume"] = words => new ResumeStep(words.Node(plan)),
+        ["slow"] = words => new SlowStep(words.Node(plan), words.Times(), words.For()),
+        ["clock"] = ReadClock,
+        ["transfer"] = words => new TransferStep(words.Node(plan), words.Skip("to") ? words.Node(plan) : -1),
+        ["propose"] = words => new ProposeStep(words.Node(plan), words.AtEnd ? 1 : words.Times()),
+        ["snapshot"] = words => new SaveSnapshotStep(words.Node(plan)),
+        ["accept-loss"] = words => new AcceptLossStep(words.Node(plan)),
+        ["corrupt"] = words => new WrongEffectStep(words.Node(plan)),
+        ["echo"] = ReadEcho,
+        ["heal"] = _ => new HealStep(),
+        ["reset"] = words => new WireStep(words.Client(plan, words.Next("a client")), IsReset: true),
+        ["hang"] = words => new WireStep(words.Client(plan, words.Next("a client")), IsReset: false),
+        ["members"] = ReadMembers,
+        ["order"] = ReadOrder,
+        ["replace"] = words => new ReplaceStep(words.Node(plan), words.For()),
+        ["wipe"] = words => new WipeStep(words.Node(plan), words.For()),
+        ["image"] = words => new ImageStep(words.Node(plan)),
+        ["rollback"] = words => ReadRollback(words, plan),
+        ["misplace"] = words => ReadMisplaced(words, isSwap: false),
+        ["swap"] = words => ReadMisplaced(words, isSwap: true),
+        ["estrange"] = ReadEstranged,
+        ["cut"] = words => new CutStep(ReadCut(words), words.For()),
+        ["isolate"] = words => new CutStep(Shapes.Isolate(plan.NodeCount, words.Node(plan), words.Skip("but") ? words.Node(plan) : -1), words.For()),
+        ["deafen"] = words => new CutStep(Shapes.Deafen(plan.NodeCount, words.Node(plan)), words.For()),
+        ["silence"] = words => new CutStep(Shapes.Silence(plan.NodeCount, words.Node(plan)), words.For()),
+        ["clog"] = words => new ClogStep(ReadCut(words), words.For()),
+        ["pass"] = words => new PassStep(words.Links(plan)),
+        ["release"] = ReadRelease,
+        ["thread"] = ReadThread,
+        ["forge"] = ReadForgery,
+        ["reads"] = words => new ReadStormStep(words.Node(plan), words.Times()),
+        ["send"] = words => FrameText.Read(words, plan),
+        ["drop"] = words => new RuleStep(words.Links(plan), ReadKind(words), RuleAction.Drop),
+        ["hold"] = words => new RuleStep(words.Links(plan), ReadKind(words), RuleAction.Hold),
+        ["copy"] = words => new RuleStep(words.Links(plan), ReadKind(words), RuleAction.Copy),
+    };
+
     /// <summary>Reads a step; null: the line begins with a word that begins no step.</summary>
     public Step? TryRead(Words words)
     {
-        string first = words.Peek;
-        if (first is not ("crash" or "stop" or "restart" or "disk" or "pause" or "resume" or "slow" or "clock" or "transfer" or "propose" or "snapshot" or "corrupt" or "cut" or "isolate"
-            or "deafen" or "echo" or "silence" or "clog" or "heal" or "members" or "replace" or "wipe" or "reset" or "hang" or "drop" or "hold" or "copy" or "pass" or "release"
-            or "thread" or "reads" or "image" or "rollback" or "misplace" or "swap" or "estrange" or "forge" or "accept-loss" or "order")) return null;
-        words.Next("a word");
-        Step step = first switch
-        {
-            "crash" => ReadCrash(words),
-            "stop" => new StopStep(words.Node(plan), words.For()),
-            "restart" => new RestartStep(words.Node(plan)),
-            "disk" => ReadDisk(words),
-            "pause" => new PauseStep(words.Node(plan), words.For()),
-            "resume" => new ResumeStep(words.Node(plan)),
-            "slow" => new SlowStep(words.Node(plan), words.Times(), words.For()),
-            "clock" => ReadClock(words),
-            "transfer" => new TransferStep(words.Node(plan), words.Skip("to") ? words.Node(plan) : -1),
-            "propose" => new ProposeStep(words.Node(plan), words.AtEnd ? 1 : words.Times()),
-            "snapshot" => new SaveSnapshotStep(words.Node(plan)),
-            "accept-loss" => new AcceptLossStep(words.Node(plan)),
-            "corrupt" => new WrongEffectStep(words.Node(plan)),
-            "echo" => ReadEcho(words),
-            "heal" => new HealStep(),
-            "reset" or "hang" => new WireStep(words.Client(plan, words.Next("a client")), first == "reset"),
-            "members" => ReadMembers(words),
-            "order" => ReadOrder(words),
-            "replace" => new ReplaceStep(words.Node(plan), words.For()),
-            "wipe" => new WipeStep(words.Node(plan), words.For()),
-            "image" => new ImageStep(words.Node(plan)),
-            "rollback" => ReadRollback(words, plan),
-            "misplace" or "swap" => ReadMisplaced(words, isSwap: first == "swap"),
-            "estrange" => ReadEstranged(words),
-            "cut" => new CutStep(ReadCut(words), words.For()),
-            "isolate" => new CutStep(Shapes.Isolate(plan.NodeCount, words.Node(plan), words.Skip("but") ? words.Node(plan) : -1), words.For()),
-            "deafen" => new CutStep(Shapes.Deafen(plan.NodeCount, words.Node(plan)), words.For()),
-            "silence" => new CutStep(Shapes.Silence(plan.NodeCount, words.Node(plan)), words.For()),
-            "clog" => new ClogStep(ReadCut(words), words.For()),
-            "pass" => new PassStep(words.Links(plan)),
-            "release" => ReadRelease(words),
-            "thread" => ReadThread(words),
-            "forge" => ReadForgery(words),
-            "reads" => new ReadStormStep(words.Node(plan), words.Times()),
-            _ => new RuleStep(words.Links(plan), ReadKind(words), Enum.Parse<RuleAction>(first, ignoreCase: true)),
-        };
+        if (!Verbs.ContainsKey(words.Peek)) return null;
+        Step step = Verbs[words.Next("a word")](words);
         words.End();
         return step;
     }
@@ -124,19 +130,32 @@ internal sealed class StepParser(RunPlan plan)
 
     private static DiskHangStep ReadHang(int node, Words words)
     {
-        DiskPart part = DiskPart.Whole;
-        if (words.Skip("in"))
-        {
-            part = words.Skip("log") ? DiskPart.Log : DiskPart.Snapshots;
-            if (part == DiskPart.Snapshots) words.Expect("snapshots");
-        }
-
+        DiskPart part = ReadPart(words);
         return new DiskHangStep(node, words.For(), part);
+    }
+
+    private static DiskPart ReadPart(Words words)
+    {
+        if (!words.Skip("in")) return DiskPart.Whole;
+        if (words.Skip("log")) return DiskPart.Log;
+        words.Expect("snapshots");
+        return DiskPart.Snapshots;
+    }
+
+    private static NamedDamageStep ReadDamage(int node, Words words)
+    {
+        long? entry = words.Skip("entry") ? words.Number("index", 1, long.MaxValue) : null;
+        if (entry is null) words.Expect("hard-state");
+        int offset = words.Skip("at") ? (int)words.Number("offset", 0, 1 << 26) : 0;
+        return new NamedDamageStep(node, entry, offset, words.Skip("over") ? (int)words.Number("number of bytes", 1, 1 << 20) : 0);
     }
 
     private Step ReadDisk(Words words)
     {
         int node = words.Node(plan);
+        if (words.Skip("damages")) return ReadDamage(node, words);
+        if (words.Skip("resumes")) return new DiskResumeStep(node, ReadPart(words));
+        if (words.Skip("advances")) return new DiskAdvanceStep(node, ReadPart(words));
         if (words.Skip("hangs")) return ReadHang(node, words);
         if (words.Skip("full")) return new DiskFullStep(node, words.Skip("but") ? words.Number("number of bytes", 0, long.MaxValue / 4) : 0, words.For());
         if (words.Skip("rots"))

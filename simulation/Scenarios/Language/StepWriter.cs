@@ -21,6 +21,11 @@ internal static class StepWriter
         CrashNewLeaderStep crash => $"crash n{crash.Node + 1} leading term {crash.Term} before effect {crash.Effects}{For(crash.Down)}",
         StopStep stop => $"stop n{stop.Node + 1}{For(stop.Down)}",
         RestartStep restart => $"restart n{restart.Node + 1}",
+        RestartClientStep restart => $"restart c{restart.Client}",
+        SendStep send => FrameText.Write(send),
+        NamedDamageStep damage => WriteDamage(damage),
+        DiskResumeStep resume => $"disk n{resume.Node + 1} resumes{In(resume.Part)}",
+        DiskAdvanceStep advance => $"disk n{advance.Node + 1} advances{In(advance.Part)}",
         DiskFaultStep fault => WriteDiskFault(fault),
         DiskHangStep hang => $"disk n{hang.Node + 1} hangs{In(hang.Part)}{For(hang.Duration)}",
         DiskFullStep full => $"disk n{full.Node + 1} full but {full.Room}{For(full.Duration)}",
@@ -112,6 +117,12 @@ internal static class StepWriter
         return $"disk n{fault.Node + 1} {what} {operation} {fault.Count}{dropped}{For(fault.Down)}";
     }
 
+    private static string WriteDamage(NamedDamageStep damage)
+    {
+        string what = damage.Entry is { } index ? $"entry {index}" : "hard-state";
+        return $"disk n{damage.Node + 1} damages {what} at {damage.Offset}{(damage.Bytes == 0 ? "" : $" over {damage.Bytes}")}";
+    }
+
     private static string WriteRelease(ReleaseStep release)
     {
         string count = release.Count == int.MaxValue ? "" : $" {release.Count}";
@@ -148,6 +159,7 @@ internal static class StepWriter
         if (step.FromFollower) text.Append(" from follower");
         if (step.ThroughNode) text.Append(" through node");
         if (step.Via is { } via) text.Append(CultureInfo.InvariantCulture, $" via n{via + 1}");
+        if (step.Patience is { } patience) text.Append(For(patience));
         return text.ToString();
     }
 

@@ -44,9 +44,10 @@ internal sealed class Words
     /// <summary>Gives the word that was read last back.</summary>
     public void Back() => _next--;
 
-    public void Expect(string word)
+    public Words Expect(string word)
     {
         if (!Skip(word)) throw Wrong(AtEnd ? $"'{word}' is missing at the end of the line" : $"'{Peek}' stands where '{word}' belongs");
+        return this;
     }
 
     public List<string> Rest()

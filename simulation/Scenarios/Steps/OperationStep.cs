@@ -28,4 +28,13 @@ internal sealed record OperationStep(int Client, long Number, ClientFunction Fun
 
     /// <summary>The node to ask, by position, and no other; null: the client chooses, and tries another one when it gets nowhere.</summary>
     public int? Via { get; init; }
+
+    /// <summary>The time after which the client gives it up; null: the client's usual time.</summary>
+    public TimeSpan? Patience { get; init; }
+}
+
+/// <summary>A client's process starts anew: it forgets its session and its operations, without a word to the cluster.</summary>
+internal sealed record RestartClientStep(int Client) : Step
+{
+    public override int Subject => Client;
 }

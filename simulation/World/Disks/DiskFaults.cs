@@ -24,6 +24,9 @@ internal sealed class DiskFaults : IDiskFaults
     /// <summary>The step whose fault came true last and ends the process, and has not been taken yet. A refused write ends nothing.</summary>
     public DiskFaultStep? Fired { get; private set; }
 
+    /// <summary>The steps whose faults have come true.</summary>
+    public HashSet<DiskFaultStep> Struck { get; } = new(ReferenceEqualityComparer.Instance);
+
     public void Arm(DiskFaultStep step) => _armed.Add(new Armed(step, step.Count));
 
     /// <summary>Nothing goes wrong from here on.</summary>
@@ -71,6 +74,7 @@ internal sealed class DiskFaults : IDiskFaults
             }
 
             _armed.RemoveAt(i);
+            Struck.Add(step);
             if (step.Fault != DiskFaultKind.Full) Fired = step;
             if (step.Fault == DiskFaultKind.IoError) _failure = step;
             _hasRefused |= step.Fault == DiskFaultKind.Full;

@@ -7,13 +7,19 @@ namespace DEngine.Simulation.World.Network;
 /// <summary>What scenarios do to frames by kind and link: drop them, hold them back, keep copies; and let go of what is held.</summary>
 internal sealed class FrameRules(EventQueue queue)
 {
-    private readonly List<RuleStep> _rules = [];
+    private readonly List<(Link Link, RuleStep Step)> _rules = [];
     private readonly List<Held> _held = [];
+    private readonly HashSet<RuleStep> _met = new(ReferenceEqualityComparer.Instance);
 
-    public void Add(RuleStep rule) => _rules.Add(rule);
+    public void Add(RuleStep rule) => _rules.AddRange(rule.Links.Select(link => (link, rule)));
 
-    /// <summary>Ends the rules of these links; what they have held stays held.</summary>
-    public void Remove(IReadOnlyList<Link> links) => _rules.RemoveAll(rule => rule.Links.Any(links.Contains));
+    /// <summary>Ends the rules of these links, and of no others; what they have held stays held.</summary>
+    public void Remove(IReadOnlyList<Link> links) => _rules.RemoveAll(rule => links.Contains(rule.Link));
+
+    public bool HasRuleFor(Link link) => _rules.Exists(rule => rule.Link == link);
+
+    /// <summary>Whether the rule has decided about a frame.</summary>
+    public bool WasMet(RuleStep rule) => _met.Contains(rule);
 
     public void Clear()
     {
@@ -28,8 +34,9 @@ internal sealed class FrameRules(EventQueue queue)
         MessageKind kind = KindOf(frame.Bytes);
         for (int i = _rules.Count - 1; i >= 0; i--)
         {
-            RuleStep rule = _rules[i];
-            if (!rule.Links.Contains(link) || (rule.Kind is { } wanted && wanted != kind)) continue;
+            (Link ruled, RuleStep rule) = _rules[i];
+            if (ruled != link || (rule.Kind is { } wanted && wanted != kind)) continue;
+            _met.Add(rule);
             if (rule.Action != RuleAction.Drop) _held.Add(new Held(link, kind, id, frame));
             return rule.Action != RuleAction.Copy;
         }
@@ -40,10 +47,8 @@ internal sealed class FrameRules(EventQueue queue)
     /// <summary>Delivers what is held, in order or the other way round.</summary>
     public void Release(ReleaseStep step)
     {
-        List<Held> wanted = _held.FindAll(held => step.Links.Contains(held.Link) && (step.Kind is null || step.Kind == held.Kind));
-        if (step.LastFirst) wanted.Reverse();
         TimeSpan arrival = queue.Now;
-        foreach (Held held in wanted.Take(step.Count))
+        foreach (Held held in HeldFor(step))
         {
             _held.Remove(held);
             arrival += new TimeSpan(1);
@@ -51,7 +56,15 @@ internal sealed class FrameRules(EventQueue queue)
         }
     }
 
+    /// <summary>The frames that the step would deliver.</summary>
+    public List<Held> HeldFor(ReleaseStep step)
+    {
+        List<Held> wanted = _held.FindAll(held => step.Links.Contains(held.Link) && (step.Kind is null || step.Kind == held.Kind));
+        if (step.LastFirst) wanted.Reverse();
+        return [.. wanted.Take(step.Count)];
+    }
+
     private static MessageKind KindOf(byte[] frame) => (MessageKind)frame[FrameFormat.HeaderBytes];
 
-    private sealed record Held(Link Link, MessageKind Kind, long Id, SimulatedFrame Frame);
+    internal sealed record Held(Link Link, MessageKind Kind, long Id, SimulatedFrame Frame);
 }

@@ -68,6 +68,7 @@ internal sealed partial class SimulatedNode
         HasRottenSinceStart = true;
         Home.Rotten.OnRot(Id, file, Disk.Peek(file));
         _passes.AsSpan().Clear();
+        DamageCount++;
     }
 
     /// <summary>Tries on a copy what a start would find.</summary>

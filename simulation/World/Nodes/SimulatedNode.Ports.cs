@@ -361,6 +361,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         _world.Passes.OnEffect(Position);
         if (--_effectsUntilCrash != 0) return;
+        LivesEndedInPass.Add(Life);
         _world.FaultWatcher?.OnEndInPass(_world.Queue.Now, this, next);
         throw new SimulatedCrashException($"{Id} ends between two effects of a pass");
     }

@@ -65,7 +65,7 @@ public sealed class MeetingTests
 
     [Fact]
     public void A_transfer_that_a_node_cannot_take_up_is_none() =>
-        Assert.All(PhaseColumn.All, column => Assert.Equal(0, Watch(Elected + "transfer n2 to n1").CountOf(NodeFault.Transfer, column.Phase)));
+        Assert.All(PhaseColumn.All, column => Assert.Equal(0, Watch(Elected + "maybe transfer n2 to n1").CountOf(NodeFault.Transfer, column.Phase)));
 
     [Fact]
     public void A_leader_of_the_past_is_stale_and_what_it_has_alone_is_doomed()
@@ -157,7 +157,7 @@ public sealed class MeetingTests
     [Fact]
     public void What_nobody_meets_does_not_count()
     {
-        RunCoverage met = Watch(Elected + "crash n3 for 500ms\ncrash n3 for 500ms\npause n3 for 1ms\ndisk n3 fails sync 1\nisolate n3 for 10ms");
+        RunCoverage met = Watch(Elected + "crash n3 for 500ms\nmaybe crash n3\nmaybe pause n3 for 1ms\nmaybe disk n3 fails sync 1\nisolate n3 for 10ms");
         Assert.Equal(1, met.CountOf(NodeFault.Crash, NodePhases.Idle));
         Assert.Equal(0, met.CountOf(NodeFault.Crash, NodePhases.Down));
         Assert.All(PhaseColumn.All, column => Assert.Equal(0, met.CountOf(NodeFault.Pause, column.Phase)));

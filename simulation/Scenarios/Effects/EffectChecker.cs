@@ -1,0 +1,121 @@
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Scenarios.Effects;
+
+/// <summary>
+/// Fails a scenario in which a line has no effect, because such a scenario proves less than it says. A line that acts at once is judged at once; one that
+/// waits for a frame, a job of a disk or a pass is judged at the end.
+/// </summary>
+internal sealed class EffectChecker
+{
+    private readonly Scenario _scenario;
+    private readonly SimulatedWorld _world;
+    private readonly Tally _tally;
+    private readonly List<(int Line, Func<bool> HasHappened, string Reason)> _awaited = [];
+
+    public EffectChecker(Scenario scenario, SimulatedWorld world, Tally tally)
+    {
+        (_scenario, _world, _tally) = (scenario, world, tally);
+        RunScript happened = world.Recording = new RunScript();
+        foreach ((int line, CrashNewLeaderStep crash) in scenario.CrashLines)
+            Await(line, () => happened.NewLeaders.Contains(crash), $"n{crash.Node + 1} was not elected in term {crash.Term}");
+        foreach ((int line, FrameName frame, FrameFate fate) in scenario.FateLines)
+        {
+            bool isOfClient = Math.Max(frame.From, frame.To) >= scenario.Plan.NodeCount;
+            if (isOfClient && fate.Kind is FateKind.Copied or FateKind.Corrupted) Await(line, () => false, "a client's message can only be lost or postponed");
+            else if (scenario.Script.Fates[frame] != fate) Await(line, () => false, "a later line names the same frame");
+            else Await(line, () => happened.Fates.ContainsKey(frame), "no such frame was sent over an open link");
+        }
+    }
+
+    /// <summary>Performs the step of a line.</summary>
+    /// <exception cref="UnmetException">It has no effect.</exception>
+    public void Perform(int line, Step step)
+    {
+        Reject(line, Obstacles.To(step, _world));
+        AwaitEffect(line, step);
+        long lastFrame = _tally.LastFrame;
+        long damage = CountDamage(step);
+        _world.Perform(step);
+        if (step is EchoStep or ForgeStep or SendStep)
+        {
+            if (_tally.LastFrame == lastFrame) Reject(line, $"no such frame was sent to n{step.Subject + 1}");
+            AwaitArrival(line, [.. Enumerable.Range(1, (int)(_tally.LastFrame - lastFrame)).Select(i => lastFrame + i)]);
+        }
+
+        if (step is BitRotStep or PartLossStep or NamedDamageStep && CountDamage(step) == damage)
+            Reject(line, $"the disk of n{step.Subject + 1} has nothing there, or nothing that is known to be synced");
+    }
+
+    /// <summary>Ends the run if there is a reason why the line has no effect, unless the line need not have one.</summary>
+    public void Reject(int line, string? reason)
+    {
+        if (reason is not null && NeedsEffect(line)) throw new UnmetException(line, Explain(reason));
+    }
+
+    /// <summary>Notes what must have happened by the end. For a line that runs several times, once is enough.</summary>
+    public void Await(int line, Func<bool> hasHappened, string reason)
+    {
+        if (NeedsEffect(line)) _awaited.Add((line, hasHappened, reason));
+    }
+
+    /// <summary>The first line whose effect has not come; null: there is none.</summary>
+    public (int Line, string Problem)? FindMissed()
+    {
+        HashSet<int> effective = [.. _awaited.Where(awaited => awaited.HasHappened()).Select(awaited => awaited.Line)];
+        foreach ((int line, _, string reason) in _awaited.OrderBy(awaited => awaited.Line))
+        {
+            if (!effective.Contains(line)) return (line, Explain(reason));
+        }
+
+        return null;
+    }
+
+    private static string Explain(string reason) => $"this line has no effect: {reason} (write 'maybe' before it if that is intended)";
+
+    private bool NeedsEffect(int line) => !_scenario.IsRecorded && !_scenario.OptionalLines.Contains(line);
+
+    private long CountDamage(Step step) => step is NodeStep ofNode ? NodeOf(ofNode).DamageCount : 0;
+
+    private SimulatedNode NodeOf(NodeStep step) => _world.Nodes[step.Node];
+
+    private void AwaitEffect(int line, Step step)
+    {
+        switch (step)
+        {
+            case RuleStep rule:
+                Await(line, () => _world.Network.Rules.WasMet(rule), "no frame met the rule");
+                break;
+            case ReleaseStep release:
+                AwaitArrival(line, [.. _world.Network.Rules.HeldFor(release).Select(held => held.Id)]);
+                break;
+            case OperationStep operation:
+                Await(line, () => _tally.Begun.Contains(operation), $"c{operation.Client} was busy with an earlier operation, and never began this one");
+                break;
+            case DiskFaultStep fault:
+                Await(line, () => NodeOf(fault).Faults.Struck.Contains(fault), "the disk never came to that operation");
+                break;
+            case CrashInPassStep crash:
+                int life = NodeOf(crash).Life;
+                Await(line, () => NodeOf(crash).LivesEndedInPass.Contains(life), "the process never came to that effect");
+                break;
+            case ThreadReadStep read:
+                Await(line, () => NodeOf(read).ReachedReads.Contains(read), "no pass came to that point");
+                break;
+            case WrongEffectStep wrong when NodeOf(wrong).Node is { AppliedIndex: var applied } process:
+                Await(line, () => process.AppliedIndex > applied, "the process applied nothing after it");
+                break;
+            default:
+                break;
+        }
+    }
+
+    private void AwaitArrival(int line, long[] frames)
+    {
+        TimeSpan now = _world.Queue.Now;
+        bool HasArrived(long frame) => _tally.ArrivedAt.TryGetValue(frame, out TimeSpan at) && at >= now;
+        Await(line, () => frames.Any(HasArrived), "nothing arrived; the link was cut, the receiver did not run, or no time passed");
+    }
+}

@@ -1,0 +1,77 @@
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Network;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Scenarios.Effects;
+
+/// <summary>Says why a line can have no effect on the world as it is now; null: it can have one.</summary>
+internal static class Obstacles
+{
+    public static string? To(Step step, SimulatedWorld world) => step switch
+    {
+        CutStep { Links.Count: 0 } or ClogStep { Links.Count: 0 } => "it names no link",
+        HealStep when AreAllLinksOpen(world) => "no link is cut or clogged; rules end with 'pass'",
+        PassStep pass when !pass.Links.Any(world.Network.Rules.HasRuleFor) => "these links have no rule; cuts end with 'heal'",
+        ReleaseStep release => ToRelease(world.Network.Rules.HeldFor(release), world),
+        WireStep wire when world.Clients[wire.Client].Native?.Wire is not { State: WireState.Open } => $"c{wire.Client} has no open connection",
+        RestartClientStep restart when world.Clients[restart.Client].Native is not null => "a native client cannot restart; 'reset' breaks its connection",
+        RestartClientStep restart when world.Clients[restart.Client].Latest is null => $"c{restart.Client} has nothing to forget",
+        NodeStep ofNode => ToMachine(ofNode, world.Nodes[ofNode.Node], world.Queue.Now) ?? ToProcess(ofNode, world.Nodes[ofNode.Node], world),
+        _ => null,
+    };
+
+    public static string? ToCampaign(SimulatedNode node) => IfDown(node) ?? ToElection(node);
+
+    public static string? ToElection(SimulatedNode node) => node.IsLeader ? $"{node.Id} leads already" : null;
+
+    private static string? ToRelease(List<FrameRules.Held> frames, SimulatedWorld world) => frames.Count == 0
+        ? "no such frame is held"
+        : frames.Select(held => IfCut(held.Link.From, held.Link.To, world)).FirstOrDefault(reason => reason is not null);
+
+    private static string? ToMachine(NodeStep step, SimulatedNode node, TimeSpan now) => step switch
+    {
+        // A machine can lose power while its process is down.
+        CrashStep { Unsynced: Unsynced.Stays } or ClockJumpStep => IfDown(node),
+        RestartStep when node.Node is not null => $"{node.Id} still runs",
+        RestartStep when node.IsBroken || node.Aftermath == Aftermath.Down => $"{node.Id} is down for good",
+        RollbackStep when node.Image is null => $"there is no image of {node.Id}",
+        DiskResumeStep resume when !IsEndless(HangsUntil(node, resume.Part), now) => "only what hangs without 'for' can resume",
+        DiskAdvanceStep advance when !node.HasWaitingJob(advance.Part) => "no job waits there; the disk must hang without 'for', and time must pass",
+        _ => null,
+    };
+
+    private static string? ToProcess(NodeStep step, SimulatedNode node, SimulatedWorld world) => step switch
+    {
+        not (StopStep or CrashInPassStep or PauseStep or ResumeStep or SlowStep or ProposeStep or ReadStormStep or ThreadReadStep or WrongEffectStep
+            or ForgeStep or SendStep or AcceptLossStep or SaveSnapshotStep or MembershipStep or OrderStep or TransferStep) => null,
+        _ when node.Node is null => IfDown(node),
+        _ when node.HasLeftLoop || (step is StopStep && node.IsStopping) => $"{node.Id} is stopping",
+        MembershipStep or OrderStep or TransferStep or ForgeStep when node.PausedUntil > world.Queue.Now => $"{node.Id} is paused",
+        ResumeStep when node.PausedUntil <= world.Queue.Now => $"{node.Id} is not paused",
+        MembershipStep or TransferStep or ReadStormStep when !node.IsLeader => $"{node.Id} does not lead",
+        ProposeStep when node.Node.Raft.Leader.IsNone => $"{node.Id} knows no leader",
+        AcceptLossStep when !node.Node.Raft.IsRecovering => $"{node.Id} is not recovering",
+        SaveSnapshotStep when node.Node.AppliedIndex == node.Node.Raft.Snapshot.Last.Index => $"{node.Id} has applied nothing that a snapshot lacks",
+        SendStep send => IfDown(world.Nodes[send.From]) ?? IfCut(send.From, send.Node, world),
+        ForgeStep forge when !world.CanForge(forge) =>
+            IfDown(world.Nodes[forge.From]) ?? IfCut(forge.From, forge.Node, world) ?? $"{node.Id} could not tell now that the frame is forged",
+        _ => null,
+    };
+
+    private static string? IfDown(SimulatedNode node) => node.Node is null ? $"{node.Id} is down" : null;
+
+    private static string? IfCut(int from, int to, SimulatedWorld world) => world.Network.IsCut(from, to) ? $"n{from + 1}>n{to + 1} is cut" : null;
+
+    private static bool IsEndless(TimeSpan until, TimeSpan now) => until - now >= Lasting.Forever / 2;
+
+    private static TimeSpan HangsUntil(SimulatedNode node, DiskPart part) =>
+        part == DiskPart.Log ? node.DiskWorker.HangsUntil : part == DiskPart.Snapshots ? node.SnapshotWorker.HangsUntil : node.DiskHangsUntil;
+
+    private static bool AreAllLinksOpen(SimulatedWorld world)
+    {
+        int[] nodes = [.. Enumerable.Range(0, world.Nodes.Length)];
+        return nodes.All(from => nodes.All(to => world.Network.IsOpen(from, to)));
+    }
+}

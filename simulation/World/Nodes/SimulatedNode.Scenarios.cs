@@ -1,0 +1,61 @@
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Storage.Wal;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.World.Nodes;
+
+/// <summary>What only scenarios do to a node, and the counts by which they tell that a line has had an effect.</summary>
+internal sealed partial class SimulatedNode
+{
+    /// <summary>Grows whenever a file is damaged or lost.</summary>
+    public long DamageCount { get; private set; }
+
+    /// <summary>The lives of the process that ended between two effects of a pass.</summary>
+    public HashSet<int> LivesEndedInPass { get; } = [];
+
+    /// <summary>The reads of threads whose point in a pass was reached.</summary>
+    public HashSet<ThreadReadStep> ReachedReads { get; } = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>Whether a job waits for a part of the disk that hangs without a time limit.</summary>
+    public bool HasWaitingJob(DiskPart part) => FindWaitingJob(part) >= 0;
+
+    public SimulationEvent? TakeWaitingJob(DiskPart part)
+    {
+        int at = FindWaitingJob(part);
+        if (at < 0) return null;
+        SimulationEvent job = _putOff[at];
+        _putOff.RemoveAt(at);
+        return job;
+    }
+
+    /// <summary>Damages what the step names, if the disk has it.</summary>
+    public void DamageNamed(NamedDamageStep step)
+    {
+        if ((step.Entry is { } index ? FindRecordOf(index) : FindHardState()) is not { } place || step.Offset >= place.Length) return;
+        OnRotten(place.File);
+        int bits = Math.Max(1, 8 * Math.Min(step.Bytes, place.Length - step.Offset));
+        for (int bit = 0; bit < bits; bit++) Disk.FlipBit(place.File, place.Offset + step.Offset + (bit / 8), bit % 8);
+    }
+
+    private int FindWaitingJob(DiskPart part) => PausedUntil > _world.Queue.Now
+        ? -1
+        : _putOff.FindIndex(job => TakesIn(job)
+            && (job.Kind, part) is (EventKind.DiskDone or EventKind.FlushDue, not DiskPart.Snapshots) or (EventKind.SnapshotStep, not DiskPart.Log));
+
+    private Found? FindHardState() =>
+        Disk.Shown().Contains(HardStateFile.Name, StringComparer.Ordinal) ? new Found(HardStateFile.Name, 0, Disk.Peek(HardStateFile.Name).Length) : null;
+
+    /// <summary>The newest record with this index: older ones were replaced by it.</summary>
+    private Found? FindRecordOf(long index)
+    {
+        if (Segments().Length == 0) return null;
+        SimulatedDisk copy = Disk.Copy();
+        copy.ProcessCrash();
+        Found? found = null;
+        LogInspection.Read(copy, (in LoggedRecord record) =>
+        {
+            if (record.IsEntry && record.Position.Index == index) found = new Found(record.File, record.Offset, (int)record.Length);
+        });
+        return found;
+    }
+}

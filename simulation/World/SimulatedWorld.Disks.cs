@@ -1,0 +1,32 @@
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.World;
+
+/// <summary>What only scenarios do to a disk: put its jobs in an order, and damage what they name.</summary>
+internal sealed partial class SimulatedWorld
+{
+    /// <summary>False: the step is none of these.</summary>
+    private bool PerformOnDisk(SimulatedNode node, NodeStep step)
+    {
+        switch (step)
+        {
+            case NamedDamageStep damage:
+                node.DamageNamed(damage);
+                return true;
+            case DiskResumeStep resume:
+                node.Hang(resume.Part, TimeSpan.Zero);
+                foreach (SimulationEvent putOff in node.TakePutOff()) Queue.After(TimeSpan.Zero, putOff);
+                return true;
+            case DiskAdvanceStep advance:
+                if (node.TakeWaitingJob(advance.Part) is not { } job) return true;
+                DiskPart part = job.Kind == EventKind.SnapshotStep ? DiskPart.Snapshots : DiskPart.Log;
+                node.Hang(part, TimeSpan.Zero);
+                Happen(job);
+                node.Hang(part, Queue.Now + Lasting.Forever);
+                return true;
+            default:
+                return false;
+        }
+    }
+}

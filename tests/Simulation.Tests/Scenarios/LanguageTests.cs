@@ -1,0 +1,101 @@
+using System.Text.RegularExpressions;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios;
+using DEngine.Simulation.Scenarios.Language;
+using DEngine.Simulation.Scenarios.Steps;
+using Step = DEngine.Simulation.Scenarios.Steps.Step;
+
+namespace DEngine.Simulation.Tests.Scenarios;
+
+/// <summary>Each statement and setting that the parser knows is on the page, and has an example in statements.txt or settings.txt that needs it.</summary>
+public sealed partial class LanguageTests
+{
+    private static readonly string[] Statements = ReadExamples("statements.txt");
+    private static readonly string[] Settings = ReadExamples("settings.txt");
+    private static readonly string Page = ScenarioFiles.Read("../../docs/scenarios.md");
+
+    public static TheoryData<string> Examples => [.. Statements, .. Settings];
+
+    private static string[] Verbs =>
+    [
+        .. ScenarioParser.Presets.Keys,
+        .. LineParser.Fates.Keys,
+        .. new LineParser(ScenarioParser.Read("empty", "")).Verbs.Keys,
+        .. new StepParser(PlainPlan.Create()).Verbs.Keys,
+        .. OperationParser.Verbs.Keys.Select(verb => $"c0 {verb}"),
+    ];
+
+    [Theory]
+    [MemberData(nameof(Examples))]
+    public void An_example_passes_and_fails_without_the_part_in_brackets(string example)
+    {
+        ScenarioResult passing = ScenarioRunner.Run("with", With(example));
+        ScenarioResult failing = ScenarioRunner.Run("without", Without(example));
+        if (example.StartsWith('!')) (passing, failing) = (failing, passing);
+        Assert.True(passing.IsAsExpected, passing.ToString());
+        Assert.False(failing.IsAsExpected, failing.ToString());
+
+        // The cluster must show the difference, except for the two words that only allow a line without effect.
+        Assert.Equal(Part().Match(example).Value is "[maybe]" or "[recorded]", failing.Problem.Contains("no effect", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Every_setting_has_an_example() =>
+        Assert.Empty(PlanSetting.All.Select(setting => setting.Name).Except(Settings.Select(example => Part().Match(example).Groups[1].Value.Split(' ')[0])));
+
+    [Fact]
+    public void Every_word_that_begins_a_statement_has_an_example() =>
+        Assert.All(Verbs, verb => Assert.Contains(Statements, example => Regex.IsMatch(example, $@"(^|[;!] )\[{verb}[] ]")));
+
+    [Fact]
+    public void Every_kind_of_step_and_of_hand_made_frame_has_an_example()
+    {
+        Step[] needed =
+        [
+            .. Statements.SelectMany(example => StepsOf(With(example)).ExceptBy(StepsOf(Without(example)).Select(TextOf), TextOf)),
+        ];
+        IEnumerable<Type> kinds = typeof(Step).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Step)) && !type.IsAbstract);
+        Assert.Empty(kinds.Except(needed.Select(step => step.GetType())));
+        Assert.Empty(FrameText.Fields.Keys.Except(needed.OfType<SendStep>().Select(send => send.Kind)));
+        Assert.Empty(Enum.GetValues<DirectoryPart>().Except(needed.OfType<PartLossStep>().Select(loss => loss.Part)));
+    }
+
+    [Fact]
+    public void The_page_lists_exactly_the_settings_that_exist()
+    {
+        IEnumerable<string> rows = Page.Split("### Settings")[1].Split("###")[0].Split('\n').Where(line => line.StartsWith("| `", StringComparison.Ordinal));
+        IEnumerable<string> listed = rows.SelectMany(row => row.Split('|')[1].Split(',')).Select(name => name.Trim(' ', '`'));
+        Assert.Equal(PlanSetting.All.Select(setting => setting.Name).Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void The_page_has_every_statement_forgery_and_hand_made_frame()
+    {
+        Assert.All(Verbs, verb => Assert.Matches($@"(?m)^\| [^|\n]*`{verb}[` ]", Page));
+        Assert.All(Enum.GetValues<Forgery>(), what => Assert.Contains(StepWriter.Write(what), Page, StringComparison.Ordinal));
+        Assert.All(FrameText.Fields, kind => Assert.Matches($"`{kind.Key}`.*{string.Join(".*", kind.Value)}", Page));
+    }
+
+    private static string TextOf(Step step) => StepWriter.Write(step);
+
+    private static IEnumerable<Step> StepsOf(string text)
+    {
+        Scenario scenario = ScenarioParser.Read("example", text);
+        return scenario.Statements.OfType<DoStatement>().Select(statement => statement.Step).Concat(scenario.Script.NewLeaders);
+    }
+
+    private static string With(string example) => Expand(Part().Replace(example, "$1"));
+
+    private static string Without(string example) => Expand(Part().Replace(example, ""));
+
+    private static string Expand(string example) => example.TrimStart('!')
+        .Replace("NEEDS", "LED; crash n3; propose n1 x40; wait 1s; snapshot n1; wait 50ms; restart n3", StringComparison.Ordinal)
+        .Replace("LED", "elect n1; wait 50ms", StringComparison.Ordinal)
+        .Replace(';', '\n');
+
+    private static string[] ReadExamples(string file) =>
+        [.. ScenarioFiles.Read($"../Simulation.Tests/Scenarios/{file}").Split('\n').Where(line => line.Length > 0 && line[0] != '#')];
+
+    [GeneratedRegex(@"\[(.*?)\]")]
+    private static partial Regex Part();
+}
