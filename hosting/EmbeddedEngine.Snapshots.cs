@@ -48,8 +48,9 @@ public sealed partial class EmbeddedEngine
     private async Task<long> WriteCaptureAsync(Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
     {
         await _client.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
-        using SnapshotCapture capture = await AskLoopAsync(static (node, _) => node.Capture(), cancellationToken)
-            .ConfigureAwait(false);
+
+        // Not cancelled: a capture that no caller takes would keep old values for good.
+        using SnapshotCapture capture = await AskLoopAsync(static (node, _) => node.Capture(), CancellationToken.None).ConfigureAwait(false);
         if (capture.Last.Index == 0)
         {
             throw new NotReadyException(

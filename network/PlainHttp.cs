@@ -16,6 +16,9 @@ internal static class PlainHttp
     public static readonly ReadOnlyMemory<byte> NoPlace = Answer("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded,
         "This node has as many connections as it may (raft.limits.max_connections, ulimit -n). Nothing was done. Ask again, or another node.");
 
+    public static readonly ReadOnlyMemory<byte> LongHead = Answer("431 Request Header Fields Too Large", ErrorCodes.TooLarge,
+        "A request to the port of the metrics has at most 4 KiB. Leave out cookies and tokens: none is looked at.");
+
     private static readonly TimeSpan HeadPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Waits until the head of a request has come, or fills the buffer, and leaves it unread.</summary>

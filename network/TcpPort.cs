@@ -29,6 +29,7 @@ public sealed class TcpPort : IAsyncDisposable
     private readonly TransportOptions _options;
     private readonly ConnectionPlaces _places;
     private readonly ByteBudget _memory;
+    private readonly ByteBudget _readMemory;
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<IPAddress> _refused = new(RefusalInterval);
     private readonly ConcurrentDictionary<Socket, Task> _connections = new();
@@ -54,6 +55,7 @@ public sealed class TcpPort : IAsyncDisposable
         _options = options;
         _places = new ConnectionPlaces(options.ConnectionsMax, options.SparePlaces);
         _memory = new ByteBudget(options.ClientBytesMax);
+        _readMemory = new ByteBudget(options.ClientBytesMax / 2);
         _identity = services.Identity;
     }
 
@@ -189,9 +191,11 @@ public sealed class TcpPort : IAsyncDisposable
         int count = await socket.ReceiveAsync(buffer.AsMemory(0, 1), SocketFlags.Peek, deadline.Token).ConfigureAwait(false);
         if (count == 0) return false;
         byte first = buffer[0];
+
+        // For HTTP too: the web server takes what the system has buffered for read, and would wait minutes for a client that reads nothing.
+        TcpSockets.Prepare(socket, _options);
         if (first == Handshake.FirstByte)
         {
-            TcpSockets.Prepare(socket, _options);
             await GreetAsync(socket, source, isForClient, buffer, deadline).ConfigureAwait(false);
             return false;
         }
@@ -268,7 +272,7 @@ public sealed class TcpPort : IAsyncDisposable
     private Task<string?> RunAcceptedAsync(Socket socket, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received) =>
         hello.Role != ConnectionRole.Client
             ? RunPeerAsync(socket, source, hello, received)
-            : new ClientConnection(socket, _services.Clients, _options, _memory, hello.FrameBytesMax).RunAsync(received);
+            : new ClientConnection(socket, _services.Clients, _options, _memory, _readMemory, hello.FrameBytesMax).RunAsync(received);
 
     private async Task<string?> RunPeerAsync(Socket socket, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received)
     {

@@ -25,7 +25,7 @@ internal sealed partial class ClientConnection
     /// <summary>Counts what the reads under way hold: the reading task adds, the writing task takes off. False: it is too much for another one.</summary>
     private bool TryHoldReads(int moreBytes)
     {
-        lock (_readsGate) return _memory.TryHold(ref _readShare, _readBytes += moreBytes);
+        lock (_readsGate) return _readMemory.TryHold(ref _readShare, _readBytes += moreBytes);
     }
 
     private ClientRead RentRead(ulong id, int limit, ReadOnlySpan<byte> key, ReadOnlySpan<byte> after)

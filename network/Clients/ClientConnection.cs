@@ -32,6 +32,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     private readonly int _answerBytesMax;
     private readonly AnswerExchange<ClientRead, RealThreads> _answers;
     private readonly ByteBudget _memory;
+    private readonly ByteBudget _readMemory;
     private long _requestShare;
     private bool _isDirty;
     private volatile bool _watchesMembers;
@@ -39,11 +40,13 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     /// <param name="socket">Greeted already; the caller's to dispose of.</param>
     /// <param name="services">What requests need.</param>
     /// <param name="options">Limits.</param>
-    /// <param name="memory">Shared with the other clients.</param>
+    /// <param name="memory">For long requests and answers; shared with the other clients.</param>
+    /// <param name="readMemory">For reads that wait, shared too. They have no time limit, so they must not take the room of those.</param>
     /// <param name="answerBytesMax">Largest whole frame that the client accepts.</param>
-    public ClientConnection(Socket socket, ClientServices services, TransportOptions options, ByteBudget memory, int answerBytesMax)
+    public ClientConnection(Socket socket, ClientServices services, TransportOptions options, ByteBudget memory, ByteBudget readMemory, int answerBytesMax)
     {
         _memory = memory;
+        _readMemory = readMemory;
         _socket = socket;
         _services = services;
         _options = options;
@@ -69,7 +72,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
             _answers.Close();
             _socket.Dispose();
             await writing.ConfigureAwait(false);
-            _memory.Release(ref _readShare);
+            _readMemory.Release(ref _readShare);
         }
     }
 

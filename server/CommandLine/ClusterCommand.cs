@@ -41,10 +41,12 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         using ClusterClient cluster = _options.Open(parsed, Terminal);
+        bool isDone = false;
         try
         {
             ClusterReply reply = await AskAsync(cluster, parsed, cancellationToken).ConfigureAwait(false);
-            if (reply.Status != HttpStatusCode.OK)
+            isDone = reply.Status == HttpStatusCode.OK;
+            if (!isDone)
                 return Refused(reply, _options.IsJson(parsed));
             if (!_options.IsJson(parsed))
                 return Show(parsed, reply.Body);
@@ -62,7 +64,8 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
         }
         catch (IOException e)
         {
-            return Terminal.Fail(ExitCode.Unreachable, $"the answer was lost on its way here, or cannot be printed: {e.Message}");
+            string what = isDone ? "the request was carried out, and its answer cannot be printed" : "the answer was lost on its way here, or cannot be printed";
+            return Terminal.Fail(ExitCode.Unreachable, $"{what}: {e.Message}");
         }
         catch (OperationCanceledException)
         {

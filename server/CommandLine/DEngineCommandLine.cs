@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
 using DEngine.Configuration.Loading;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Directories;
@@ -49,6 +50,9 @@ internal static class DEngineCommandLine
             return terminal.Fail(ExitCode.WrongUse, $"'{HelpFor(parsed)} --help' says what there is");
         }
 
+        if (parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).FirstOrDefault(token => IsMistypedOption(parsed, token)) is { } option)
+            return terminal.Fail(ExitCode.WrongUse, $"{HelpFor(parsed)} has no option {option.Value}; if that is a key or a value, write -- before it");
+
         // A node stops by its own rules (NodeProcess); every other command just ends.
         bool runsNode = parsed.CommandResult.Command.Name is "start";
         InvocationConfiguration configuration = new()
@@ -89,6 +93,9 @@ internal static class DEngineCommandLine
             root.Add(later);
         return root;
     }
+
+    private static bool IsMistypedOption(ParseResult parsed, Token token) =>
+        token.Value is ['-', '-', >= 'a' and <= 'z', ..] && parsed.CommandResult.Children.OfType<ArgumentResult>().Any(given => given.Tokens.Contains(token));
 
     private static string HelpFor(ParseResult parsed) =>
         parsed.CommandResult.Command is RootCommand ? "dengine" : $"dengine {parsed.CommandResult.Command.Name}";

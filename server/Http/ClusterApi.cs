@@ -25,8 +25,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         uint? target = body.Has(RequestFields.NodeId) ? body.NodeId : null;
         EmbeddedEngine engine = node.Require();
         await engine.TransferLeadershipAsync(target, context.RequestAborted).ConfigureAwait(false);
-        EngineStatus after = await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
-        await ApiResponse.WriteAsync(context, after, static (json, status) => WriteLeader(json, status)).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, engine.Leader, WriteLeader).ConfigureAwait(false);
     }
 
     public async Task JoinAsync(HttpContext context)
@@ -157,7 +156,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     {
         json.WriteNumber("node_id"u8, status.NodeId);
         json.WriteString("role"u8, NameOf(status.Role));
-        WriteLeader(json, status);
+        WriteLeader(json, LeaderOf(status));
         foreach ((string name, long number) in status.NamedNumbers) json.WriteNumber(name, number);
         json.WriteString("digest"u8, Hex(status.Digest));
         json.WriteString("standing"u8, status.Standing);
@@ -205,9 +204,9 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             json.WriteNull(name);
     }
 
-    private static void WriteLeader(Utf8JsonWriter json, EngineStatus status)
+    private static void WriteLeader(Utf8JsonWriter json, LeaderInfo? known)
     {
-        if (LeaderOf(status) is { } leader)
+        if (known is { } leader)
             ApiResponse.WriteLeader(json, leader.NodeId, leader.Address);
         else
             json.WriteNull("leader"u8);

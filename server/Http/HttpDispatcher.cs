@@ -36,6 +36,7 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
     public async Task ProcessRequestAsync(DefaultHttpContext context)
     {
         long start = Stopwatch.GetTimestamp();
+        _unread.OnRequest(context);
         try
         {
             await Find(context.Request).Handler(context).ConfigureAwait(false);
@@ -58,7 +59,6 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
                 context.Abort();
                 return;
             }
-            _unread.BeforeAnswer(context);
             await ApiResponse.WriteErrorAsync(context, error).ConfigureAwait(false);
         }
         HttpMetrics.Count(context.Response.StatusCode, Stopwatch.GetElapsedTime(start));

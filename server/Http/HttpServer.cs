@@ -12,24 +12,33 @@ internal sealed class HttpServer : IAsyncDisposable
 
     private const int HeaderBytesMax = 16 << 10;
 
+    /// <summary>Handlers refuse what is too long for them. So much of it is still read, for its client to get the answer.</summary>
+    private const long DrainedBytesMax = 64 << 20;
+
     /// <summary>By default a client may take an hour for a megabyte, and hold the memory of others all that time.</summary>
     private static readonly MinDataRate SlowestClient = new(bytesPerSecond: 32 << 10, gracePeriod: TimeSpan.FromSeconds(10));
 
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LastAnswersTime = TimeSpan.FromMilliseconds(500);
+
     private readonly KestrelServer _kestrel;
-    private bool _isDisposed;
+    private readonly CancellationTokenSource _cut = new();
+    private Task? _stopping;
 
     private HttpServer(KestrelServer kestrel) => _kestrel = kestrel;
 
-    /// <summary>Requests under way get a little time, then their connections are cut. A second call does nothing.</summary>
+    private Task Stopping => _stopping ??= _kestrel.StopAsync(_cut.Token);
+
+    /// <summary>Takes no more requests, and gives those under way a little time. The rest stay connected: the end of the engine answers them.</summary>
+    public Task DrainAsync() => Task.WhenAny(Stopping, Task.Delay(DrainTime));
+
+    /// <summary>Cuts the connections that are left after a moment.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_isDisposed)
-            return;
-        _isDisposed = true;
-        using CancellationTokenSource enough = new(DrainTime);
-        await _kestrel.StopAsync(enough.Token).ConfigureAwait(false);
+        _cut.CancelAfter(LastAnswersTime);
+        await Stopping.ConfigureAwait(false);
         _kestrel.Dispose();
+        _cut.Dispose();
     }
 
     /// <summary>Serves connections that a port has accepted, and counts.</summary>
@@ -39,7 +48,7 @@ internal sealed class HttpServer : IAsyncDisposable
         KestrelServerOptions options = new() { AddServerHeader = false };
         options.Limits.MaxRequestLineSize = RequestLineBytesMax;
         options.Limits.MaxRequestHeadersTotalSize = HeaderBytesMax;
-        options.Limits.MaxRequestBodySize = bodyBytesMax;
+        options.Limits.MaxRequestBodySize = Math.Max(bodyBytesMax, DrainedBytesMax);
         options.Limits.MinRequestBodyDataRate = SlowestClient;
         options.Limits.MinResponseDataRate = SlowestClient;
         options.Listen(IPAddress.None, 0, listen =>

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace DEngine.Server.Http;
@@ -10,12 +11,15 @@ internal sealed class UnreadBodies
 {
     private const int DrainingMax = 1024;
 
+    private readonly Func<object, Task> _onAnswer;
     private int _draining;
 
-    public void BeforeAnswer(HttpContext context)
+    public UnreadBodies() => _onAnswer = context => OnAnswer((HttpContext)context);
+
+    public void OnRequest(HttpContext context)
     {
-        if (Volatile.Read(ref _draining) >= DrainingMax && IsUnread(context))
-            context.Response.Headers.Connection = "close";
+        if (IsUnread(context))
+            context.Response.OnStarting(_onAnswer, context);
     }
 
     public async Task AfterAnswerAsync(HttpContext context)
@@ -25,7 +29,7 @@ internal sealed class UnreadBodies
         await context.Response.CompleteAsync().ConfigureAwait(false);
 
         // Unlike an abort, the end of the output lets the answer leave first.
-        if (!await TryDrainAsync(context.Request).ConfigureAwait(false))
+        if (!context.Items.ContainsKey(this) || !await TryDrainAsync(context.Request).ConfigureAwait(false))
             await context.Features.GetRequiredFeature<JsonRefusals>().CompleteAsync().ConfigureAwait(false);
     }
 
@@ -33,25 +37,32 @@ internal sealed class UnreadBodies
     private static bool IsUnread(HttpContext context) =>
         context.Features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody && !context.Request.CheckTrailersAvailable();
 
-    private async Task<bool> TryDrainAsync(HttpRequest request)
+    private static async Task<bool> TryDrainAsync(HttpRequest request)
     {
         try
         {
-            if (Interlocked.Increment(ref _draining) > DrainingMax)
-                return false;
             await request.Body.CopyToAsync(Stream.Null).ConfigureAwait(false);
             return true;
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // A body that is too long or too slow still gets its answer; otherwise the client is gone.
-            if (e is not BadHttpRequestException)
+            // A body that is malformed, too long or too slow still gets its answer.
+            if (e is ConnectionResetException or OperationCanceledException)
                 request.HttpContext.Abort();
             return false;
         }
-        finally
-        {
-            Interlocked.Decrement(ref _draining);
-        }
+    }
+
+    /// <summary>Decided before the headers leave: a connection that is to be closed says so, and takes no further request.</summary>
+    private Task OnAnswer(HttpContext context)
+    {
+        if (!IsUnread(context))
+            return Task.CompletedTask;
+        context.Response.OnCompleted(() => Task.FromResult(Interlocked.Decrement(ref _draining)));
+        if (Interlocked.Increment(ref _draining) <= DrainingMax)
+            context.Items[this] = null;
+        else
+            context.Response.Headers.Connection = "close";
+        return Task.CompletedTask;
     }
 }

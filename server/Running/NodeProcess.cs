@@ -92,7 +92,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         using CancellationTokenSource enough = new(StopTime);
         try
         {
-            await http.DisposeAsync().ConfigureAwait(false);
+            await http.DrainAsync().ConfigureAwait(false);
             await engine.StopAsync(enough.Token).WaitAsync(StopTime).ConfigureAwait(false);
             await engine.DisposeAsync().AsTask().WaitAsync(StopTime).ConfigureAwait(false);
             LogStopped(log, options.Cluster.NodeId);

@@ -8,11 +8,17 @@ namespace DEngine.Server.Running;
 /// </summary>
 internal sealed class StopSignal : IDisposable
 {
+    /// <summary>SIGXFSZ would end the process without a word. Ignored, it leaves a write that fails.</summary>
+    private const PosixSignal FileTooLarge = (PosixSignal)25;
+
     private readonly TaskCompletionSource<PosixSignal> _arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PosixSignalRegistration[] _registrations;
 
     public StopSignal() => _registrations =
-        [.. new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP }.Select(s => PosixSignalRegistration.Create(s, OnSignal))];
+    [
+        .. new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP }.Select(s => PosixSignalRegistration.Create(s, OnSignal)),
+        .. OperatingSystem.IsWindows() ? [] : new[] { PosixSignalRegistration.Create(FileTooLarge, context => context.Cancel = true) },
+    ];
 
     public Task<PosixSignal> Arrived => _arrived.Task;
 

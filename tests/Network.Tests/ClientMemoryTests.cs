@@ -16,6 +16,7 @@ public sealed class ClientMemoryTests : IAsyncLifetime
     private const int MiB = 1 << 20;
 
     private readonly ByteBudget _memory = new(32 * MiB);
+    private readonly ByteBudget _reads = new(16 * MiB);
     private readonly FrameBuffer _frames = new();
     private SocketPair _pair = null!;
     private Task _serving = Task.CompletedTask;
@@ -28,7 +29,7 @@ public sealed class ClientMemoryTests : IAsyncLifetime
         _pair.Right.SendBufferSize = 4096;
         await Alone.PutAsync("k", new string('a', MiB));
         var services = new ClientServices(Alone.Loop, Alone.Store, (_, _) => true, asked => asked);
-        _serving = new ClientConnection(_pair.Right, services, new TransportOptions(), _memory, FrameFormat.ClientFrameBytesMax).RunAsync(default);
+        _serving = new ClientConnection(_pair.Right, services, new TransportOptions(), _memory, _reads, FrameFormat.ClientFrameBytesMax).RunAsync(default);
     }
 
     public async Task DisposeAsync()
@@ -37,7 +38,7 @@ public sealed class ClientMemoryTests : IAsyncLifetime
         Exception? end = await Record.ExceptionAsync(() => _serving);
         await Alone.DisposeAsync();
         Assert.True(end is null || TcpSockets.IsConnectionGone(end), $"{end}");
-        Assert.Equal(0, _memory.Held);
+        Assert.Equal((0, 0), (_memory.Held, _reads.Held));
     }
 
     [Theory]
@@ -56,11 +57,12 @@ public sealed class ClientMemoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Short_reads_that_wait_are_counted()
+    public async Task Short_reads_that_wait_are_counted_apart_from_long_requests()
     {
         for (ulong id = 0; id < 2000; id++) MessageEncoder.Write(_frames, new ClientGet(id, ReadConsistency.Eventual), new("k"u8));
         await _pair.Left.SendAsync(_frames.WrittenMemory);
-        await Patience.UntilAsync(() => _memory.Held >= MiB + 100_000);
+        await Patience.UntilAsync(() => _reads.Held >= 100_000);
+        Assert.InRange(_memory.Held, 0, MiB);
     }
 
     [Fact]

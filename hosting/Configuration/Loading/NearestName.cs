@@ -9,12 +9,20 @@ internal static class NearestName
     /// <summary>
     /// The candidate that the fewest insertions, deletions and replacements turn into the name, letters' case aside. A right name in the wrong
     /// table counts as one step: <c>election.election_timeout_min</c> means raft.election's. The first of equals.
+    /// A name that is like none gets one of its own table.
     /// </summary>
     public static string Of(string name, IEnumerable<string> candidates)
     {
         string written = Fold(name);
-        return candidates.MinBy(c => Fold(c) is var known && Last(known) == Last(written) ? Math.Min(1, Distance(written, known)) : Distance(written, known))
-            ?? throw new ArgumentException("there must be candidates", nameof(candidates));
+        string table = written[..^Last(written).Length];
+        return candidates.MinBy(candidate => Steps(Fold(candidate))) ?? throw new ArgumentException("there must be candidates", nameof(candidates));
+
+        int Steps(string known) => Distance(written, known) switch
+        {
+            var steps when Last(known) == Last(written) => Math.Min(1, steps),
+            var steps when steps > Last(written).Length && !known.StartsWith(table, StringComparison.Ordinal) => steps + ComparedCharactersMax,
+            var steps => steps,
+        };
     }
 
     /// <summary>Levenshtein's distance, one row at a time.</summary>

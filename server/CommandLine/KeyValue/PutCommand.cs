@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using System.Text;
 using System.Text.Json;
 
@@ -38,8 +37,6 @@ internal sealed class PutCommand(Terminal terminal) : ClusterCommand(terminal)
 
     private byte[] ValueOf(ParseResult parsed)
     {
-        if (parsed.GetValue(_value) is ['-', '-', >= 'a' and <= 'z', ..] option && !parsed.Tokens.Any(token => token.Type == TokenType.DoubleDash))
-            throw new CommandFailedException(ExitCode.WrongUse, $"put has no option {option}; if that is the value, write -- before it");
         if (parsed.GetValue(_value) is { } text and not "-")
             return Encoding.UTF8.GetBytes(text);
         try

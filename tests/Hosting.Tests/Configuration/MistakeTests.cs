@@ -83,6 +83,7 @@ public sealed class MistakeTests : IDisposable
     [InlineData("[monitoring]\nprometheus_enabled = 1", "n1.toml:8: monitoring.prometheus_enabled: found 1, allowed: true or false")]
     [InlineData("[raft]\nelection = 5", "n1.toml:8: raft.election: found 5, allowed: a table, [raft.election]")]
     [InlineData("[[raft]]\nelection.election_timeout_min = 5", "n1.toml:7: raft: found [{ election = { election_timeout_min = 5 } }], allowed: a table, [raft]")]
+    [InlineData("[raft]\nfoo = 1", "n1.toml:8: raft.foo: found an unknown name, allowed: the nearest known name is raft.watch")]
     [InlineData("[election]\nelection_timeout_min = 500", "n1.toml:7: election: found an unknown name, allowed: the nearest known name is raft.election")]
     [InlineData("[raft]\nelection_timeout_min = 500", "n1.toml:8: raft.election_timeout_min: found an unknown name, allowed: the nearest known name is raft.election.election_timeout_min")]
     [InlineData("[raft.batching]\n\"max_batch_size \" = 500", "n1.toml:8: raft.batching.\"max_batch_size \": found an unknown name, allowed: the nearest known name is raft.batching.max_batch_size")]

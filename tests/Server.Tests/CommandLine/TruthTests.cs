@@ -96,6 +96,8 @@ public sealed class TruthTests
         await File.WriteAllTextAsync(cluster.DataOf(9), text);
         await cluster.Run("put", "a", "--file", cluster.DataOf(9));
         foreach (string mistake in (string[])["--jsno", "\uFFFD"]) Assert.Equal(2, (await cluster.Run("put", "a", mistake)).ExitCode);
+        foreach (string line in (string[])["put --jsno v", "cas a 1 --jsno", "get --jsno"])
+            Assert.Contains("has no option --jsno", (await cluster.Run(line.Split(' '))).Error, StringComparison.Ordinal);
         await cluster.PutAsync("b", "@no-file");
         Assert.Equal(text, (await cluster.Run("get", "a", "--raw")).Out);
     }

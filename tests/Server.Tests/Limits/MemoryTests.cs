@@ -76,8 +76,10 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
         Assert.False(cluster.LogOf(1).Contains("Kestrel", StringComparison.Ordinal), cluster.LogOf(1));
     }
 
-    [Fact]
-    public async Task Every_refused_body_gets_its_answer_and_only_so_many_are_waited_for()
+    [Theory]
+    [InlineData("POST /put", 400, "Origin")]
+    [InlineData("GET /cluster", 200, "members")]
+    public async Task Every_refused_body_gets_its_answer_and_only_so_many_are_waited_for(string request, int status, string word)
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         List<TcpClient> clients = [];
@@ -89,11 +91,11 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
                 clients.Add(new TcpClient());
                 await clients[^1].ConnectAsync(IPEndPoint.Parse(cluster.Addresses[0]));
                 NetworkStream stream = clients[^1].GetStream();
-                await stream.WriteAsync("POST /put HTTP/1.1\r\nHost: a\r\nOrigin: http://b\r\nContent-Length: 99\r\n\r\n"u8.ToArray());
+                await stream.WriteAsync(Encoding.ASCII.GetBytes($"{request} HTTP/1.1\r\nHost: a\r\nOrigin: http://b\r\nContent-Length: 99\r\n\r\n"));
                 using StreamReader answer = new(stream, leaveOpen: true);
-                Assert.StartsWith("HTTP/1.1 400", await answer.ReadLineAsync(), StringComparison.Ordinal);
+                Assert.StartsWith($"HTTP/1.1 {status}", await answer.ReadLineAsync(), StringComparison.Ordinal);
                 while (await answer.ReadLineAsync() is { Length: > 0 } header) isClosed |= header == "Connection: close";
-                Assert.Contains("Origin", isClosed ? await answer.ReadToEndAsync() : await answer.ReadLineAsync(), StringComparison.Ordinal);
+                Assert.Contains(word, isClosed ? await answer.ReadToEndAsync() : await answer.ReadLineAsync(), StringComparison.Ordinal);
             }
             Assert.InRange(clients.Count, 1025, 3001);
         }

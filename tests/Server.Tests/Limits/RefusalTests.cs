@@ -46,12 +46,15 @@ public sealed class RefusalTests
             ("POST /put HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nxyz", 400),
             ("POST /put HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n80000000", 413),
             ("POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: 12\r\n\r\n{\"\\ud800\":1}", 400),
+            ($"POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: {20 << 20}\r\n\r\n{new string('a', 20 << 20)}", 413),
             ("POST /upgrade HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: 0\r\nOrigin: http://b", 400),
             ($"GET /{new string('a', 26_000)} HTTP/1.1\r\nHost: a", 414),
             ($"GET / HTTP/1.1\r\nHost: a\r\nLong: {new string('a', 17_000)}", 431),
             ("GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET / HTTP/3.0", 505),
         ];
-        foreach ((string request, int status) in cases)
+
+        // Each several times: an answer may lose a race with the end of its connection.
+        foreach ((string request, int status) in cases.SelectMany(one => Enumerable.Repeat(one, one.Request.Length < 1000 ? 20 : 1)))
         {
             using TcpClient client = new();
             await client.ConnectAsync(IPEndPoint.Parse(cluster.Addresses[0]));
@@ -103,6 +106,32 @@ public sealed class RefusalTests
     }
 
     [Fact]
+    public async Task A_stop_without_a_majority_answers_the_requests_that_wait()
+    {
+        using RealCluster cluster = new();
+        cluster.Start(1);
+        await cluster.UntilLoggedAsync(1, "listens on");
+        using HttpClient http = new() { BaseAddress = new Uri($"http://{cluster.Addresses[0]}") };
+        using StringContent body = new("""{"key":"a","value":"1"}""");
+        Task<HttpResponseMessage> put = http.PostAsync(new Uri("/put", UriKind.Relative), body);
+        (await http.GetAsync(new Uri("/metrics", UriKind.Relative))).EnsureSuccessStatusCode();
+        await Task.Delay(500);
+        await cluster[1].TerminateAsync();
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await put).StatusCode);
+    }
+
+    [Fact]
+    public async Task A_limit_on_the_size_of_files_ends_a_node_with_a_reason()
+    {
+        using RealCluster cluster = new(nodes: 1);
+
+        // The runtime keeps its code in a file of its own, which the limit would hit first.
+        cluster.Start(1, "env", "DOTNET_EnableWriteXorExecute=0", "prlimit", "--fsize=100000");
+        Assert.Equal(70, await cluster[1].WaitForExitAsync());
+        Assert.Contains("too large", cluster.LogOf(1), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_third_backup_is_refused_until_one_ends()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
@@ -112,11 +141,15 @@ public sealed class RefusalTests
         HttpResponseMessage[] answers = [await BeginAsync(), await BeginAsync(), await BeginAsync()];
         Assert.Equal([200, 200, 429], answers.Select(answer => (int)answer.StatusCode));
         answers[0].Dispose();
+        await RealCluster.UntilAsync(async () => (answers[0] = await BeginAsync()).IsSuccessStatusCode);
+
+        // Or until its client has read nothing for too long.
         await RealCluster.UntilAsync(async () => (await BeginAsync()).IsSuccessStatusCode);
+        GC.KeepAlive(answers);
     }
 
     [Fact]
-    public async Task Metrics_listen_only_where_the_name_of_the_node_leads()
+    public async Task Metrics_listen_only_where_the_name_of_the_node_leads_and_refuse_a_long_head()
     {
         int[] ports = FreePorts.Take(2);
         using RealCluster cluster = new($"[monitoring]\nprometheus_enabled = true\nprometheus_port = {ports[1]}", nodes: 1);
@@ -124,5 +157,8 @@ public sealed class RefusalTests
         await RealCluster.UntilAsync(() => Task.FromResult(node.HasExited || node.Said.Contains("listens on", StringComparison.Ordinal)));
         IPEndPoint[] listening = System.Net.NetworkInformation.IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
         Assert.Equal(listening.Single(one => one.Port == ports[0]).Address, listening.Single(one => one.Port == ports[1]).Address);
+
+        using HttpClient http = new() { DefaultRequestHeaders = { { "Cookie", new string('a', 5000) } } };
+        Assert.Equal(HttpStatusCode.RequestHeaderFieldsTooLarge, (await http.GetAsync(new Uri($"http://localhost:{ports[1]}/healthz"))).StatusCode);
     }
 }
