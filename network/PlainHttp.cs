@@ -27,7 +27,7 @@ internal static class PlainHttp
     {
         while (true)
         {
-            int count = await socket.ReceiveAsync(buffer, SocketFlags.Peek, deadline).ConfigureAwait(false);
+            int count = await FirstBytes.ReceiveAsync(socket, buffer, SocketFlags.Peek, deadline).ConfigureAwait(false);
             if (count == 0 || count == buffer.Length || IsWhole(buffer.Span[..count])) return count;
             await Task.Delay(HeadPause, deadline).ConfigureAwait(false);
         }
@@ -40,9 +40,10 @@ internal static class PlainHttp
     /// <summary>Reads the request to its end: a socket that is closed with unread bytes is reset, and the answer lost.</summary>
     public static async Task AnswerAsync(Socket socket, ReadOnlyMemory<byte> answer, Memory<byte> buffer, CancellationToken deadline)
     {
+        if (socket.SafeHandle.IsClosed) return;
         await socket.SendAsync(answer, deadline).ConfigureAwait(false);
         socket.Shutdown(SocketShutdown.Send);
-        while (await socket.ReceiveAsync(buffer, deadline).ConfigureAwait(false) > 0) await Task.Yield();
+        while (await FirstBytes.ReceiveAsync(socket, buffer, SocketFlags.None, deadline).ConfigureAwait(false) > 0) await Task.Yield();
     }
 
     public static bool IsWhole(ReadOnlySpan<byte> head) => head.IndexOf("\n\r\n"u8) >= 0 || head.IndexOf("\n\n"u8) >= 0;

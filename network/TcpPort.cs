@@ -188,12 +188,12 @@ public sealed class TcpPort : IAsyncDisposable
     {
         using var deadline = new CancellationTokenSource(isForClient ? _options.HelloTimeout : _options.MemberHelloTimeout);
         byte[] buffer = new byte[Handshake.HelloBytesMax];
-        int count = await socket.ReceiveAsync(buffer.AsMemory(0, 1), SocketFlags.Peek, deadline.Token).ConfigureAwait(false);
+        int count = await FirstBytes.ReceiveAsync(socket, buffer.AsMemory(0, 1), SocketFlags.Peek, deadline.Token).ConfigureAwait(false);
         if (count == 0) return false;
         byte first = buffer[0];
 
         // For HTTP too: the web server takes what the system has buffered for read, and would wait minutes for a client that reads nothing.
-        TcpSockets.Prepare(socket, _options);
+        if (isForClient || first == Handshake.FirstByte) TcpSockets.Prepare(socket, _options);
         if (first == Handshake.FirstByte)
         {
             await GreetAsync(socket, source, isForClient, buffer, deadline).ConfigureAwait(false);
@@ -233,7 +233,7 @@ public sealed class TcpPort : IAsyncDisposable
         HelloStatus status;
         do
         {
-            int count = await socket.ReceiveAsync(buffer.AsMemory(received), SocketFlags.None, deadline.Token).ConfigureAwait(false);
+            int count = await FirstBytes.ReceiveAsync(socket, buffer.AsMemory(received), SocketFlags.None, deadline.Token).ConfigureAwait(false);
             if (count == 0) return;
             received += count;
             status = Handshake.Parse(buffer.AsSpan(0, received), out hello, out length);
@@ -288,6 +288,9 @@ public sealed class TcpPort : IAsyncDisposable
             if (!_identity.Directory.History.IsRelatedTo(hello.Directory.History)) return null;
             if (!isOnly && _twice.IsDue(peer, _clock.Now, out _)) _services.Observer.OnPeerTwice(peer, source.ToString());
             _services.OnPeerSeen(peer, hello.Directory);
+
+            // A node that is no member may be one of a flood, and gets its buffer only when it has something to say.
+            if (received.IsEmpty && await FirstBytes.ReceiveAsync(socket, new byte[1], SocketFlags.Peek, default).ConfigureAwait(false) == 0) return null;
             var connection = new PeerConnection(socket, peer, hello.Directory, _services.Clients.Loop, _options.PeerFrameBytesMax);
             return await connection.RunAsync(received).ConfigureAwait(false);
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using DEngine.Server.Metrics;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -8,9 +9,9 @@ using Microsoft.AspNetCore.Http.Features;
 namespace DEngine.Server.Http;
 
 /// <summary>Finds a request's handler, and makes an answer of whatever it throws.</summary>
-internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRoute> routes, ILogger logger) : IHttpApplication<DefaultHttpContext>
+internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRoute> routes, UnreadBodies unread, ILogger logger)
+    : IHttpApplication<DefaultHttpContext>
 {
-    private readonly UnreadBodies _unread = new();
     private readonly string _paths = string.Join(' ', routes.Keys.Order(StringComparer.Ordinal));
 
     /// <summary>A context is kept with its connection and used again for the next request.</summary>
@@ -36,12 +37,12 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
     public async Task ProcessRequestAsync(DefaultHttpContext context)
     {
         long start = Stopwatch.GetTimestamp();
-        _unread.OnRequest(context);
+        unread.OnRequest(context);
         try
         {
-            await Find(context.Request).Handler(context).ConfigureAwait(false);
+            await HandleAsync(context).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is ConnectionResetException || context.RequestAborted.IsCancellationRequested)
+        catch (Exception e) when (e is ConnectionResetException or SocketException || context.RequestAborted.IsCancellationRequested)
         {
             // The client is gone.
             context.Abort();
@@ -62,22 +63,24 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
             await ApiResponse.WriteErrorAsync(context, error).ConfigureAwait(false);
         }
         HttpMetrics.Count(context.Response.StatusCode, Stopwatch.GetElapsedTime(start));
-        await _unread.AfterAnswerAsync(context).ConfigureAwait(false);
+        await unread.AfterAnswerAsync(context).ConfigureAwait(false);
     }
 
-    private HttpRoute Find(HttpRequest request)
+    private Task HandleAsync(HttpContext context)
     {
+        HttpRequest request = context.Request;
+
         // A browser sends a plain POST of any page without asking first.
         if (request.Headers.Origin.Count > 0 && HttpMethods.IsPost(request.Method))
             throw new ApiException(ApiError.InvalidRequest("a web page may not change anything here: leave out the header Origin"));
         if (routes.TryGetValue(request.Path.Value ?? "", out HttpRoute? route) && route.Allows(request.Method))
-            return route;
+            return route.Handler(context);
 
         // It may have a place of the health checks.
-        request.HttpContext.Response.Headers.Connection = "close";
+        context.Response.Headers.Connection = "close";
         if (route is null)
-            throw new ApiException(ApiError.NotFound($"there is no {request.Path.Value}; there are: {_paths}"));
-        request.HttpContext.Response.Headers.Allow = route.Method;
+            return ApiResponse.WriteErrorAsync(context, ApiError.NotFound($"there is no {request.Path.Value}; there are: {_paths}"));
+        context.Response.Headers.Allow = route.Method;
         throw new ApiException(ApiError.MethodNotAllowed($"{request.Path.Value} takes {route.Method}, not {request.Method}"));
     }
 

@@ -15,6 +15,8 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>Handlers refuse what is too long for them. So much of it is still read, for its client to get the answer.</summary>
     private const long DrainedBytesMax = 64 << 20;
 
+    private const int DrainingMax = 1024;
+
     /// <summary>By default a client may take an hour for a megabyte, and hold the memory of others all that time.</summary>
     private static readonly MinDataRate SlowestClient = new(bytesPerSecond: 32 << 10, gracePeriod: TimeSpan.FromSeconds(10));
 
@@ -57,10 +59,12 @@ internal sealed class HttpServer : IAsyncDisposable
             listen.Use(JsonRefusals.Around);
         });
 
+        // The port of the metrics takes no bodies, and has too few places to wait for any.
+        UnreadBodies unread = new(bodyBytesMax > 0 ? DrainingMax : 0);
         KestrelServer kestrel = new(Options.Create(options), transport, loggers);
         try
         {
-            await kestrel.StartAsync(new HttpDispatcher(routes, loggers.CreateLogger("DEngine.Http")), CancellationToken.None).ConfigureAwait(false);
+            await kestrel.StartAsync(new HttpDispatcher(routes, unread, loggers.CreateLogger("DEngine.Http")), CancellationToken.None).ConfigureAwait(false);
             return new HttpServer(kestrel);
         }
         catch

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -9,12 +10,11 @@ namespace DEngine.Server.Http;
 /// </summary>
 internal sealed class UnreadBodies
 {
-    private const int DrainingMax = 1024;
-
+    private readonly int _drainingMax;
     private readonly Func<object, Task> _onAnswer;
     private int _draining;
 
-    public UnreadBodies() => _onAnswer = context => OnAnswer((HttpContext)context);
+    public UnreadBodies(int drainingMax) => (_drainingMax, _onAnswer) = (drainingMax, context => OnAnswer((HttpContext)context));
 
     public void OnRequest(HttpContext context)
     {
@@ -44,10 +44,10 @@ internal sealed class UnreadBodies
             await request.Body.CopyToAsync(Stream.Null).ConfigureAwait(false);
             return true;
         }
-        catch (Exception e) when (e is IOException or OperationCanceledException)
+        catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
         {
             // A body that is malformed, too long or too slow still gets its answer.
-            if (e is ConnectionResetException or OperationCanceledException)
+            if (e is ConnectionResetException or SocketException or OperationCanceledException)
                 request.HttpContext.Abort();
             return false;
         }
@@ -59,7 +59,7 @@ internal sealed class UnreadBodies
         if (!IsUnread(context))
             return Task.CompletedTask;
         context.Response.OnCompleted(() => Task.FromResult(Interlocked.Decrement(ref _draining)));
-        if (Interlocked.Increment(ref _draining) <= DrainingMax)
+        if (Interlocked.Increment(ref _draining) <= _drainingMax)
             context.Items[this] = null;
         else
             context.Response.Headers.Connection = "close";

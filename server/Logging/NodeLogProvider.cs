@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+
 
 namespace DEngine.Server.Logging;
 
@@ -36,8 +38,9 @@ internal sealed class NodeLogProvider(LineWriter lines, LogLevel minimum) : ILog
 
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
-            // Kestrel warns of itself whenever a client hangs up in the middle of a body.
-            if (exception is InvalidOperationException { Message: "Reading is already in progress." } && category.Contains("Kestrel", StringComparison.Ordinal))
+            // Kestrel warns of itself whenever a client hangs up in the middle of a body, or is cut off because it reads nothing.
+            if (exception is InvalidOperationException { Message: "Reading is already in progress." } or SocketException
+                && category.Contains("Kestrel", StringComparison.Ordinal))
                 logLevel = LogLevel.Trace;
             if (!IsEnabled(logLevel))
                 return;

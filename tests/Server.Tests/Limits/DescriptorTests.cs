@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Net;
 using System.Text;
 using DEngine.Server.Tests.Processes;
@@ -95,19 +96,26 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
             await eyes.ReadyAsync(restarted);
             TimeSpan back = Stopwatch.GetElapsedTime(start);
 
+            await RealCluster.UntilAsync(() => Task.FromResult(_cluster[restarted].Said.Contains($"Connected to node {node}", StringComparison.Ordinal)));
+
             // At the node's port health checks may crowd each other out: members must not wait for them.
             foreach (string port in kind.Name.EndsWith("health check", StringComparison.Ordinal) ? ports[1..] : ports)
             {
                 Assert.Contains("alive", await _http.GetStringAsync(new Uri($"http://{port}/healthz")), StringComparison.Ordinal);
                 Assert.Contains("process_max_fds 1024", await _http.GetStringAsync(new Uri($"http://{port}/metrics")), StringComparison.Ordinal);
             }
-            output.WriteLine($"{kind.Name} at node {node}: {_cluster[node].Descriptors} descriptors, a member is ready {back.TotalMilliseconds:0} ms after it listens");
+            output.WriteLine($"{kind.Name} at node {node}: {_cluster[node].Descriptors} descriptors; a member is connected "
+                + $"{(TimeOf(restarted, $"Connected to node {node}") - TimeOf(restarted, "listens on")).TotalMilliseconds:0} ms "
+                + $"and ready {back.TotalMilliseconds:0} ms after it listens");
         }
 
         for (DateTime end = DateTime.UtcNow + RealCluster.Patience; _cluster[node].Descriptors > 230; await Task.Delay(50))
             Assert.True(DateTime.UtcNow < end, $"{_cluster[node].Descriptors} descriptors stay");
         await PutAsync(node);
     }
+
+    private DateTime TimeOf(int node, string words) => DateTime.Parse(
+        _cluster[node].Said.Split('\n').First(line => line.Contains(words, StringComparison.Ordinal)).Split(' ')[0], CultureInfo.InvariantCulture);
 
     private async Task PutAsync(int node)
     {

@@ -146,6 +146,8 @@ public sealed class RefusalTests
         // Or until its client has read nothing for too long.
         await RealCluster.UntilAsync(async () => (await BeginAsync()).IsSuccessStatusCode);
         GC.KeepAlive(answers);
+        await cluster[1].TerminateAsync();
+        Assert.DoesNotContain(" error ", cluster.LogOf(1), StringComparison.Ordinal);
     }
 
     [Fact]
