@@ -28,7 +28,14 @@ internal sealed class OperationBook(SimulatedWorld world, int client)
             throw new ViolationException($"ANS {Client} got a reply that cannot be read for {operation.Function} {operation.Key}");
         world.Commands.OnApplied(Client, operation.Command, parsed.Revision);
         world.Reads.OnAcknowledged(parsed.Revision);
-        if (operation.Function == ClientFunction.Cas && !parsed.Succeeded) return Failed(operation, now);
+        world.Commands.JudgeReply(Client, reply, parsed.Revision);
+        if (operation.Judge == Judge.History && (operation.Function == ClientFunction.Delete || !parsed.Succeeded))
+        {
+            // Both say something of the value before them, so the search must find an instant at which it was there.
+            world.History.OkHavingFound(client, now, HistoryValue.From(world.Commands.FoundBy(parsed.Revision, operation.Key)), hasDeleted: parsed.Succeeded);
+            return operation.Function == ClientFunction.Cas ? nameof(HistoryEventType.Fail) : nameof(HistoryEventType.Ok);
+        }
+
         if (operation.Judge == Judge.Counter) world.Counters.OnAdded(Client, operation.Key, operation.CountMin, count);
         else world.History.Ok(client, now);
         return nameof(HistoryEventType.Ok);

@@ -20,6 +20,8 @@ internal sealed class WorkloadStore : IStateMachine
     private long _applied;
     private long _looked;
 
+    public KeyValueStore Store => _store;
+
     /// <summary>The newest state that has been published.</summary>
     public KeyValueView View() => _published;
 

@@ -79,6 +79,7 @@ internal sealed partial class SimulatedWorld
         home.Checker.Check(node.Position, running);
         home.Accounts.Check(node.Position, running);
         if (isPass) home.Memberships.OnPass(node.Position, running);
+        if (isPass && !node.IsWitness && !node.HasGoneWrong) home.Reads.JudgeCounts(node.Id, running.Sessions, node.View());
         Orders.Look(node);
         Divergence.Look(node);
         Limits.Look(running);

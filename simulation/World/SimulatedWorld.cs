@@ -51,7 +51,7 @@ internal sealed partial class SimulatedWorld
         Dials = new PeerDials(this, plan);
         Addresses = new SimulatedAddresses(plan);
         Orders = new OrderChecker(this, plan);
-        var states = new CommittedStates(plan.Node.Sessions);
+        CommittedStates states = States = new CommittedStates(plan.Node.Sessions);
         Commands = new CommandBooks(states);
         Machine = plan.Machine is { } own ? new MachineBooks(own, states) : null;
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
@@ -160,7 +160,18 @@ internal sealed partial class SimulatedWorld
 
     public long FaultCount => _faults + Network.FaultCount;
 
-    public ulong TraceHash => _trace.Value;
+    /// <summary>Of every event, frame and answer so far, and of the state that each node is in now.</summary>
+    public ulong TraceHash
+    {
+        get
+        {
+            TraceHash trace = _trace;
+            foreach (SimulatedNode node in _nodes) trace.Add(node.StateDigest);
+            return trace.Value;
+        }
+    }
+
+    public CommittedStates States { get; }
 
     public ReadOnlySpan<SimulatedNode> Nodes => _nodes;
 
@@ -278,6 +289,7 @@ internal sealed partial class SimulatedWorld
         // No client has asked for this.
         if (!_requests.TryGetValue(number, out Request? request)) return;
         _unanswered.Remove(number);
+        _trace.Add(answer);
 
         // A request may be answered once only; a node that answers twice is found out here.
         if (!_answers.TryAdd(number, answer)) throw new ViolationException($"ANS request {number} of client {request.Client} was answered twice");

@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.World;
@@ -27,5 +29,12 @@ internal struct TraceHash
         Add(((ulong)happened.Kind << 32) ^ ((ulong)(uint)happened.Node << 16) ^ (uint)happened.From);
         Add((ulong)happened.Number);
         if (happened.Frame is { Bytes: var bytes }) Add(((ulong)bytes.Length << 32) | Crc32C.Compute(bytes));
+    }
+
+    public void Add(Answer answer)
+    {
+        Add(((ulong)answer.Status << 48) | ((ulong)answer.Outcome << 40) | ((ulong)answer.ReadStatus << 32) | Crc32C.Compute(answer.Reply));
+        Add(Crc32C.Compute(MemoryMarshal.AsBytes(answer.Value.AsSpan())));
+        foreach (KeyValueRecord record in answer.FirstPage) Add(record.Digest());
     }
 }

@@ -71,6 +71,15 @@ public sealed class HistoryRecorder
     /// <summary>What was recorded so far, to be checked or written; recording may go on.</summary>
     public History ToHistory() => History.From(_events);
 
+    /// <summary>The open operation turns out to have been a read of a value, or a swap of it for nothing.</summary>
+    internal void OkHavingFound(long process, TimeSpan now, HistoryValue found, bool hasDeleted)
+    {
+        HistoryEvent invoke = Opened(process, HistoryEventType.Ok);
+        _events[_events.FindLastIndex(happened => happened.Process == process)] = _open[process] =
+            invoke with { Function = hasDeleted ? HistoryFunction.Cas : HistoryFunction.Read, Value = hasDeleted ? found : default, NewValue = default };
+        Ok(process, now, found);
+    }
+
     /// <summary>Adds an event if it may follow those before it.</summary>
     /// <returns>The reason against it, or null when it was added.</returns>
     internal string? TryAdd(in HistoryEvent happened)

@@ -1,7 +1,8 @@
-using DEngine.Core.StateMachine;
+using System.Text;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Model;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
@@ -26,6 +27,20 @@ internal sealed class CommandBooks(CommittedStates states)
             throw new ViolationException($"OWN {client} has an answer from entry {index}, which is not its command");
     }
 
+    /// <summary>A client has the reply of an entry.</summary>
+    public void JudgeReply(string client, ReadOnlySpan<byte> reply, long index)
+    {
+        ModelOutcome expected = states.At(index).Outcome;
+        if (!reply.SequenceEqual(expected.Reply))
+            throw new ViolationException($"STORE {client} has the reply {Convert.ToHexString(reply)} of entry {index}; the model says {expected}");
+    }
+
+    /// <summary>What the command at an index has found under a key; null: nothing.</summary>
+    public string? FoundBy(long index, string key) =>
+        states.At(index - 1).Records.TryGetValue(StoreModel.Text(Encoding.UTF8.GetBytes(key)), out ModelRecord? found)
+            ? Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(found.Value))
+            : null;
+
     /// <summary>A client was told that its command has certainly not been applied.</summary>
     /// <param name="client">Whose, for people.</param>
     /// <param name="command">The bytes; no other command of this run has the same.</param>
@@ -48,7 +63,7 @@ internal sealed class CommandBooks(CommittedStates states)
     /// <summary>A committed command may have been refused by its session when its turn came: then it did fail.</summary>
     private void Judge(string client, long index)
     {
-        if (states.StatusAt(index) == ApplyStatus.Applied)
+        if (states.At(index).Outcome.Status == ModelOutcome.Applied)
             throw new ViolationException($"OWN {client} was told that its command had failed, and it is applied as entry {index}");
     }
 

@@ -1,54 +1,100 @@
+using System.Collections.Immutable;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Log;
+using DEngine.Simulation.Model;
 using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
+/// <summary>What the model says after an entry.</summary>
+internal sealed record CommittedState(ModelOutcome Outcome, ImmutableSortedDictionary<string, ModelRecord> Records, int Sessions)
+{
+    public static ModelRecord? Of(KeyValueRecord? record) => record is null
+        ? null
+        : new(StoreModel.Text(record.Key.Span), StoreModel.Text(record.Value.Span), record.CreateRevision, record.ModifyRevision, record.Version);
+
+    /// <summary>The first difference between a scan and this state; null: there is none.</summary>
+    public string? FindDifference(string prefix, IReadOnlyList<KeyValueRecord> found)
+    {
+        int count = 0;
+        foreach (ModelRecord? expected in Records.Values.Where(record => record.Key.StartsWith(prefix, StringComparison.Ordinal)).Append(null))
+        {
+            ModelRecord? shown = count < found.Count ? Of(found[count++]) : null;
+            if (shown != expected) return $"{shown?.ToString() ?? "the end"} where the model has {expected?.ToString() ?? "the end"}";
+        }
+
+        return null;
+    }
+}
+
 /// <summary>
-/// What the committed log makes of an empty store, entry by entry: every state that there ever was, kept. Replayed no further than is asked for.
+/// What the committed log makes of an empty store, by the model: every state that there ever was. The engine's applier gets the same entries and is compared,
+/// for most statuses and replies reach no client.
 /// </summary>
 internal sealed class CommittedStates
 {
+    private const int EntriesBetweenScans = 32;
+
     private readonly List<Entry> _entries = [];
-    private readonly List<KeyValueView> _views = [default];
-    private readonly List<ApplyStatus> _statuses = [ApplyStatus.Applied];
+    private readonly List<CommittedState> _states = [];
+    private readonly StoreModel _records = new();
+    private readonly SessionModel _sessions;
     private readonly WorkloadStore _store = new();
     private readonly Applier _applier;
 
-    public CommittedStates(SessionOptions sessions) => _applier = new Applier(_store, sessions);
+    public CommittedStates(SessionOptions sessions)
+    {
+        _applier = new Applier(_store, sessions);
+        _sessions = new SessionModel(_records, sessions.SessionsMax, sessions.RememberedRepliesMax);
+        _states.Add(new CommittedState(new(ModelOutcome.Applied, []), _records.Records, 0));
+    }
 
     /// <summary>The last entry that is known to be committed.</summary>
     public long LastIndex => _entries.Count;
 
     /// <summary>The next entry has been committed.</summary>
-    public void OnCommitted(in Entry entry) => _entries.Add(entry);
+    public void OnCommitted(in Entry entry)
+    {
+        ApplyStatus status = _applier.Apply(entry, out ReadOnlySpan<byte> reply);
+        ModelOutcome outcome = entry.Kind switch
+        {
+            EntryKind.Command => _sessions.Apply(entry.Index, entry.Payload),
+            EntryKind.RegisterSession => _sessions.Open(entry.Index, reply),
+            _ => _states[0].Outcome,
+        };
+        _entries.Add(entry);
+        _states.Add(new CommittedState(outcome, _records.Records, _sessions.Count));
+        if (status.ToString() != outcome.Status || !reply.SequenceEqual(outcome.Reply))
+            throw new ViolationException($"STORE entry {entry.Index} comes to {status} {Convert.ToHexString(reply)}; the model says {outcome}");
+        if (entry.Index % EntriesBetweenScans == 0) JudgePages(limit: 1 + (int)(entry.Index % 7), bytesMax: 1 + (entry.Index % 97));
+    }
 
     /// <summary>The committed entry at an index, from 1 to <see cref="LastIndex"/>.</summary>
     public Entry EntryAt(long index) => _entries[(int)index - 1];
 
-    /// <summary>What becomes of the entry at an index, from 1 to <see cref="LastIndex"/>, when its turn comes.</summary>
-    public ApplyStatus StatusAt(long index)
-    {
-        Replay(index);
-        return _statuses[(int)index];
-    }
-
     /// <summary>The state after the entry at an index, from 0 to <see cref="LastIndex"/>.</summary>
-    public KeyValueView At(long index)
-    {
-        Replay(index);
-        return _views[(int)index];
-    }
+    public CommittedState At(long index) => _states[(int)index];
 
-    private void Replay(long index)
+    /// <summary>Each page has as many records as its two limits allow, and at least one.</summary>
+    private void JudgePages(int limit, long bytesMax)
     {
-        while (_views.Count <= index)
+        _applier.Publish();
+        _applier.Validate();
+        _store.Store.Validate();
+        ModelRecord[] expected = [.. _records.Records.Values];
+        var found = new List<KeyValueRecord>();
+        for (bool hasMore = true; hasMore;)
         {
-            _statuses.Add(_applier.Apply(_entries[_views.Count - 1], out _));
-            _applier.Publish();
-            _views.Add(_store.View());
+            long bytes = 0;
+            int end = found.Count + expected.Skip(found.Count).Take(limit)
+                .TakeWhile((record, place) => (bytes += record.Key.Length + record.Value.Length) <= bytesMax || place == 0).Count();
+            (long index, hasMore) = _store.Store.Scan(default, found.Count == 0 ? default : found[^1].Key.Span, limit, bytesMax, found);
+            if (found.Count != end || hasMore != end < expected.Length || index != LastIndex)
+                throw new ViolationException($"SCAN a page at index {index} ends at key {found.Count} (more: {hasMore}); the model says {end} of {expected.Length}");
         }
+
+        if (_states[^1].FindDifference("", found) is { } difference) throw new ViolationException($"STORE at index {LastIndex} there is {difference}");
     }
 }

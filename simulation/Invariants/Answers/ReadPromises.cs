@@ -2,6 +2,7 @@ using System.Text;
 using DEngine.Core.Nodes;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Model;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
@@ -13,8 +14,6 @@ namespace DEngine.Simulation.Invariants.Answers;
 internal sealed class ReadPromises(CommittedStates states, int nodeCount)
 {
     private readonly long[] _shown = new long[nodeCount];
-    private readonly List<KeyValueRecord> _expected = [];
-    private readonly List<KeyValueRecord> _restored = [];
 
     /// <summary>The highest index that any client has had an answer from.</summary>
     public long Acknowledged { get; private set; }
@@ -32,13 +31,18 @@ internal sealed class ReadPromises(CommittedStates states, int nodeCount)
     {
         if (view.AppliedIndex > states.LastIndex)
             throw new ViolationException($"SNAP {node} restores a state at index {view.AppliedIndex}; only {states.LastIndex} entries are committed");
-        _restored.Clear();
-        _expected.Clear();
-        view.Scan(default, default, int.MaxValue, _restored);
-        states.At(view.AppliedIndex).Scan(default, default, int.MaxValue, _expected);
-        bool isSame = _restored.Count == _expected.Count;
-        for (int i = 0; isSame && i < _expected.Count; i++) isSame = AreSame(_restored[i], _expected[i]);
-        if (!isSame) throw new ViolationException($"SNAP {node} restores {_restored.Count} keys at index {view.AppliedIndex} that are not the {_expected.Count} committed ones");
+        var restored = new List<KeyValueRecord>();
+        view.Scan(default, default, int.MaxValue, restored);
+        if (states.At(view.AppliedIndex).FindDifference("", restored) is { } difference)
+            throw new ViolationException($"SNAP {node} restores at index {view.AppliedIndex} {difference}");
+    }
+
+    /// <summary>A node has as many sessions and keys as the model.</summary>
+    public void JudgeCounts(NodeId node, int sessions, in KeyValueView view)
+    {
+        CommittedState state = states.At(view.AppliedIndex);
+        if (sessions != state.Sessions || view.Count != state.Records.Count)
+            throw new ViolationException($"STORE {node} has {sessions} sessions and {view.Count} keys; the model has {state.Sessions} and {state.Records.Count}");
     }
 
     /// <summary>A client has been answered.</summary>
@@ -66,23 +70,16 @@ internal sealed class ReadPromises(CommittedStates states, int nodeCount)
     {
         byte[] name = Encoding.UTF8.GetBytes(key);
         view.TryGet(name, out KeyValueRecord? shown);
-        states.At(view.AppliedIndex).TryGet(name, out KeyValueRecord? expected);
-        if (!AreSame(shown, expected))
-            throw new ViolationException($"READ {node} shows {Text(shown)} for {key} at index {view.AppliedIndex}; committed is {Text(expected)}");
+        ModelRecord? expected = states.At(view.AppliedIndex).Records.GetValueOrDefault(StoreModel.Text(name));
+        if (CommittedState.Of(shown) != expected)
+            throw new ViolationException($"READ {node} shows [{CommittedState.Of(shown)}] for {key} at index {view.AppliedIndex}; the model has [{expected}]");
     }
 
     /// <summary>All keys with a prefix, in a state that was shown.</summary>
     public void JudgeScan(string client, string prefix, long index, List<KeyValueRecord> found)
     {
-        _expected.Clear();
-        states.At(index).Scan(Encoding.UTF8.GetBytes(prefix), default, int.MaxValue, _expected);
-        if (found.Count != _expected.Count)
-            throw new ViolationException($"SCAN {client} got {found.Count} keys with '{prefix}' at index {index}; committed are {_expected.Count}");
-        for (int i = 0; i < found.Count; i++)
-        {
-            if (!AreSame(found[i], _expected[i]))
-                throw new ViolationException($"SCAN {client} got {Text(found[i])} in '{prefix}' at index {index}; committed is {Text(_expected[i])}");
-        }
+        if (states.At(index).FindDifference(StoreModel.Text(Encoding.UTF8.GetBytes(prefix)), found) is { } difference)
+            throw new ViolationException($"SCAN {client} got in '{prefix}' at index {index} {difference}");
     }
 
     /// <summary>A linearizable or lease read, or such a scan, is over.</summary>
@@ -95,17 +92,4 @@ internal sealed class ReadPromises(CommittedStates states, int nodeCount)
             throw new ViolationException($"FRESH {what} is from index {index}; before it began, somebody had an answer from index {acknowledged}");
         OnAcknowledged(index);
     }
-
-    private static bool AreSame(KeyValueRecord? left, KeyValueRecord? right)
-    {
-        if (left is null || right is null) return left is null && right is null;
-        return left.CreateRevision == right.CreateRevision && left.ModifyRevision == right.ModifyRevision && left.Version == right.Version
-            && left.Key.Span.SequenceEqual(right.Key.Span) && left.Value.Span.SequenceEqual(right.Value.Span);
-    }
-
-    private static string Text(KeyValueRecord? record) => record is null
-        ? "nothing"
-        : $"{Encoding.UTF8.GetString(record.Key.Span)} = '{Short(Encoding.UTF8.GetString(record.Value.Span))}' of revision {record.ModifyRevision}";
-
-    private static string Short(string text) => text.Length <= 40 ? text : $"{text[..20]}…{text[^20..]}";
 }

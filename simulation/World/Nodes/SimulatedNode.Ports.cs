@@ -319,22 +319,18 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     private Answer Show(Request request, long appliedIndex)
     {
         KeyValueView view = View();
-        bool isScan = request.Kind == RequestKind.Scan;
-        if (isScan || request.Consistency == ReadConsistency.Eventual)
-        {
-            // What this very pass has committed must be known before it is judged.
-            Home.Checker.Check(Position, Running);
-            Home.Reads.OnShown(Running, Position, appliedIndex, view);
-        }
 
-        if (isScan)
+        // What this very pass has committed must be known before it is judged.
+        Home.Checker.Check(Position, Running);
+        Home.Reads.OnShown(Running, Position, appliedIndex, view);
+        if (request.Kind == RequestKind.Scan)
         {
             var page = new List<KeyValueRecord>();
             bool hasMore = view.Scan(Encoding.UTF8.GetBytes(request.Key), default, FirstPageMax, page);
             return new Answer { ReadStatus = ReadStatus.Ready, View = view, FirstPage = page, HasMore = hasMore };
         }
 
-        if (request.Consistency == ReadConsistency.Eventual) Home.Reads.JudgeValue(Id, request.Key, view);
+        Home.Reads.JudgeValue(Id, request.Key, view);
         return new Answer { ReadStatus = ReadStatus.Ready, View = view, Value = ValueOf(request.Key) };
     }
 

@@ -137,6 +137,8 @@ internal sealed partial class SimulatedNode
 
     private Node Running => Node ?? throw IsDown();
 
+    public ulong StateDigest => _store?.StateDigest ?? 0;
+
     public KeyValueView View() => _store!.Inner.View();
 
     /// <summary>A command has had another effect on its state than elsewhere.</summary>

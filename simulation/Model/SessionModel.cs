@@ -1,0 +1,59 @@
+namespace DEngine.Simulation.Model;
+
+/// <summary>What must become of an entry.</summary>
+/// <param name="Status">The name of its status.</param>
+/// <param name="Reply">What its client is told.</param>
+internal sealed record ModelOutcome(string Status, byte[] Reply)
+{
+    public const string Applied = "Applied";
+
+    public override string ToString() => $"{Status} {Convert.ToHexString(Reply)}";
+}
+
+/// <summary>What sessions must do (thesis §6.3), as a list in order of use. It uses nothing of the engine.</summary>
+internal sealed class SessionModel(StoreModel store, int sessionsMax, int window)
+{
+    private const int HeaderBytes = 24;
+
+    private readonly List<Session> _byUse = [];
+    private readonly HashSet<ulong> _given = [0];
+
+    public int Count => _byUse.Count;
+
+    /// <summary>The engine may choose any identity that it has not given before.</summary>
+    public ModelOutcome Open(long index, ReadOnlySpan<byte> chosen)
+    {
+        if (chosen.Length != sizeof(ulong) || !_given.Add(BitConverter.ToUInt64(chosen))) return new("a new identity", []);
+        if (Count == sessionsMax) _byUse.RemoveAt(0);
+        _byUse.Add(new Session(BitConverter.ToUInt64(chosen), index, 1, []));
+        return new(ModelOutcome.Applied, chosen.ToArray());
+    }
+
+    public ModelOutcome Apply(long index, ReadOnlyMemory<byte> payload)
+    {
+        if (payload.Length < HeaderBytes) return new("Malformed", []);
+        (ulong id, ulong sequence, ulong acknowledged) = (Number(0), Number(8), Number(16));
+        ReadOnlyMemory<byte> command = payload[HeaderBytes..];
+        if ((id == 0) != (sequence == 0) || acknowledged > sequence) return new("Malformed", []);
+        if (id == 0) return new(ModelOutcome.Applied, store.Apply(index, command.Span));
+
+        Session? session = _byUse.Find(known => known.Id == id);
+        _byUse.RemoveAll(known => known.Id == id);
+        if (sequence == ulong.MaxValue && command.IsEmpty) return new(ModelOutcome.Applied, []);
+        if (session is null) return new("SessionExpired", BitConverter.GetBytes(Count == 0 ? index : _byUse[0].LastUse));
+
+        _byUse.Add(session = session with { LastUse = index, First = Math.Max(session.First, acknowledged) });
+        if (sequence < session.First) return new("SequenceForgotten", []);
+        if (sequence - session.First >= (ulong)window) return new("SessionWindowExceeded", []);
+        if (session.Done.TryGetValue(sequence, out Done? done))
+            return done.Command.Span.SequenceEqual(command.Span) ? new("Duplicate", done.Reply) : new("SequenceReused", []);
+        session.Done[sequence] = done = new Done(command, store.Apply(index, command.Span));
+        return new(ModelOutcome.Applied, done.Reply);
+
+        ulong Number(int offset) => BitConverter.ToUInt64(payload.Span[offset..]);
+    }
+
+    private sealed record Session(ulong Id, long LastUse, ulong First, Dictionary<ulong, Done> Done);
+
+    private sealed record Done(ReadOnlyMemory<byte> Command, byte[] Reply);
+}
