@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Coverage;
 using DEngine.Simulation.Runs;
 using Spectre.Console;
@@ -24,7 +25,11 @@ internal static class SweepCommand
         };
         var joining = new Option<bool>("--joining") { Description = "Run only those of the seeds in which nodes join and operators give orders; not with --coverage." };
         var witnesses = new Option<bool>("--witnesses") { Description = "Run only those of the seeds that have a witness; not with --coverage." };
-        var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.") { seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses };
+        var contents = new Option<bool>("--contents") { Description = "Print how much of everything the runs have had, and what they have had together." };
+        var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.")
+        {
+            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, contents,
+        };
         command.Validators.Add(result =>
         {
             if ((result.GetValue(joining) || result.GetValue(witnesses)) && (result.GetValue(coverage) || result.GetValue(corpus) is not null))
@@ -35,7 +40,12 @@ internal static class SweepCommand
             _ = SeedRange.TryParse(parsed.GetRequiredValue(seeds), out SeedRange range);
             string? corpusPath = parsed.GetValue(corpus);
             SweepCoverage? met = parsed.GetValue(coverage) || corpusPath is not null ? new SweepCoverage(range.First) : null;
-            var totals = new SweepTotals(met) { OnlyJoining = parsed.GetValue(joining), OnlyWitnesses = parsed.GetValue(witnesses) };
+            var totals = new SweepTotals(met)
+            {
+                OnlyJoining = parsed.GetValue(joining),
+                OnlyWitnesses = parsed.GetValue(witnesses),
+                Contents = parsed.GetValue(contents) ? new SweepContents() : null,
+            };
             int code = Run(range, parsed.GetValue(jobs), parsed.GetValue(stopAtFirst), totals, parsed.InvocationConfiguration.Output);
             if (met is null) return code;
             return Report(met, corpusPath, parsed.InvocationConfiguration) ? code : ExitCodes.WrongUse;
@@ -72,6 +82,8 @@ internal static class SweepCommand
 
         foreach (RunResult failure in totals.Failures.Take(FailuresShown)) output.WriteLine(failure);
         if (totals.Failures.Count > FailuresShown) output.WriteLine($"… and {totals.Failures.Count - FailuresShown} more");
+        totals.Contents?.Write(output);
+        output.WriteLine(totals.Excuses);
         output.WriteLine(totals.Summary(Stopwatch.GetElapsedTime(started), jobs));
         return totals.Failures.Count == 0 ? ExitCodes.Done : ExitCodes.No;
     }

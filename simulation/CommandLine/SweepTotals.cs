@@ -1,5 +1,7 @@
 using System.Globalization;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Coverage;
+using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 
@@ -11,6 +13,7 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
 {
     private readonly Lock _lock = new();
     private readonly List<RunResult> _failures = [];
+    private readonly SortedDictionary<Excuse, long> _excuses = [];
     private TimeSpan _simulated;
     private long _events;
     private long _operations;
@@ -27,6 +30,13 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
 
     /// <summary>Seeds that were run or skipped.</summary>
     public long Visited => Runs + Volatile.Read(ref _skipped);
+
+    /// <summary>Null: it is not gathered.</summary>
+    public SweepContents? Contents { get; init; }
+
+    public string Excuses => "runs that needed an excuse: " + string.Join(", ", _excuses
+        .Select(taken => string.Create(CultureInfo.InvariantCulture, $"#{(int)taken.Key} {taken.Key} {taken.Value} ({100.0 * taken.Value / Runs:F1} %)"))
+        .DefaultIfEmpty("none"));
 
     public long Runs { get; private set; }
 
@@ -66,6 +76,8 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
         {
             if (met is not null) coverage?.Add(met);
             Runs++;
+            Contents?.Add(result);
+            foreach (Excuse excuse in result.Excuses) _excuses[excuse] = _excuses.GetValueOrDefault(excuse) + 1;
             _simulated += result.SimulatedTime;
             _events += result.Events;
             _operations += result.Operations;

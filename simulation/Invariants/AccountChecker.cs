@@ -66,11 +66,11 @@ internal sealed class AccountChecker(SafetyChecker checker)
 
         DurableShadow disk = checker.DiskOf((int)peer.Id.Value - 1);
         if (disk.HardState.Term > raft.Term || IsHeld(disk, raft, peer.Match)) return;
-        if (!disk.IsIncomplete && !disk.SaysRecovering && !WasHeld(disk, raft, peer.Match))
+        if (!WasHeld(disk, raft, peer.Match))
             throw new ViolationException($"ACC {node.Id} leads term {raft.Term} and takes {peer.Id} to have {peer.Match} entries of its log; it has not");
     }
 
-    /// <summary>By a disk that has been replaced by an empty one since.</summary>
+    /// <summary>By a disk that has lost it since.</summary>
     private static bool WasHeld(DurableShadow disk, RaftNode raft, long index) =>
         raft.Log.TryTermAt(index, out long term) && disk.HasLost(new LogPosition(term, index));
 

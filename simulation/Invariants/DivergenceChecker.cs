@@ -7,7 +7,7 @@ namespace DEngine.Simulation.Invariants;
 /// Judges the comparison of states (S2): a node that has applied something wrong stops, and no other node ever does, nor doubts itself. Knows which node is
 /// wrong, as no node can.
 /// </summary>
-internal sealed class DivergenceChecker(int nodeCount)
+internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
 {
     private readonly bool[] _wasWrong = new bool[nodeCount];
     private bool _isToGoWrong;
@@ -16,7 +16,10 @@ internal sealed class DivergenceChecker(int nodeCount)
     /// Those that were ever wrong are so many that they may have been a majority: a leader gives its state away in snapshots before any node knows. Then
     /// nothing can be judged, and no node need be right.
     /// </summary>
-    public bool HasSpread => _wasWrong.Count(wasWrong => wasWrong) > (nodeCount - 1) / 2;
+    public bool HasSpread => WrongCount > 0 && cluster.Checker.CommittedMemberships.Concat(cluster.Checker.PossibleMemberships)
+        .Any(members => !Majorities.Agree(members, voter => !_wasWrong[voter.Id.Value - 1] && cluster.Nodes[(int)voter.Id.Value - 1] is { WasWiped: false, IsBroken: false }));
+
+    public int WrongCount => _wasWrong.Count(wasWrong => wasWrong);
 
     /// <summary>A command is to have another effect somewhere.</summary>
     public void OnGoingWrong() => _isToGoWrong = true;

@@ -46,6 +46,16 @@ internal sealed class DurableShadow(List<LogPosition> committed)
     /// <summary>Everything that it holds, from index 1 on: what is in the snapshot, and in the log behind it.</summary>
     public IReadOnlyList<LogPosition> Log => _log.Count == 0 ? committed[..(int)_snapshotIndex] : [.. committed[..(int)(_first - 1)], .. _log];
 
+    /// <summary>Entries of its log that nothing under way is about to replace.</summary>
+    public IReadOnlyList<LogPosition> Settled
+    {
+        get
+        {
+            long replacedFrom = ReplacedFrom();
+            return _log.FindAll(position => position.Index < replacedFrom);
+        }
+    }
+
     public long LastIndex => Math.Max(_snapshotIndex, LogEnd);
 
     private long LogEnd => _first - 1 + _log.Count;
@@ -216,7 +226,7 @@ internal sealed class DurableShadow(List<LogPosition> committed)
         else
         {
             Losses++;
-            _lost.UnionWith(_log);
+            _lost.UnionWith(Log);
             if (!SaysRecovering) _owed.UnionWith(_log.Where(position => position.Index < ReplacedFrom()));
             IsIncomplete = true;
             SaysRecovering = true;

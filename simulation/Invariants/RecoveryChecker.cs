@@ -5,6 +5,7 @@ using DEngine.Core.Recovery;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Excuses;
 
 namespace DEngine.Simulation.Invariants;
 
@@ -27,19 +28,25 @@ internal sealed class RecoveryChecker(SafetyChecker checker, int nodeCount)
     /// <param name="node">Its id.</param>
     /// <param name="recovery">What it has found.</param>
     /// <param name="hasLostPower">Its machine has lost power since it was last whole, and not only while it was stopped in order.</param>
-    /// <param name="isRotten">Its disk has been damaged.</param>
-    public void OnStarted(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isRotten)
+    /// <param name="isHurt">Damage has taken something that cannot be repaired.</param>
+    public void OnStarted(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt)
     {
-        RecoveryReason claimed = recovery.Storage.Recovery;
-        bool isDue = checker.DiskOf(position).SaysRecovering;
         _acceptedBefore[position] = _accepted;
         _hasLostMajority[position] = false;
         _hasChanged[position] = false;
+        JudgeClaim(position, node, recovery, hasLostPower, isHurt);
+    }
+
+    /// <summary>What a start says that it has lost, it may have lost.</summary>
+    public void JudgeClaim(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt)
+    {
+        RecoveryReason claimed = recovery.Storage.Recovery;
+        bool isDue = checker.DiskOf(position).SaysRecovering;
         if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue)
             throw new ViolationException($"REC {node} takes itself to have lost entries, and its machine has not lost power");
         bool mayBeTorn = (hasLostPower || checker.DiskOf(position).IsWriting) && recovery.Storage.Damage.Contains(InDoubt, StringComparison.Ordinal);
-        if (claimed == RecoveryReason.Damaged && !isRotten && !isDue && !mayBeTorn)
-            throw new ViolationException($"REC {node} takes its log to be damaged, and its disk is not");
+        if (claimed == RecoveryReason.Damaged && !isHurt && !isDue && !checker.Excuses.Take(Excuse.TornLikeDamage, mayBeTorn))
+            throw new ViolationException($"REC {node} takes its log to be damaged, and has lost nothing that it cannot repair: {recovery.Storage.Damage}");
     }
 
     /// <summary>A node hands a batch to its disk: a gap is not filled any more when something has taken the place of what was behind it (Y5).</summary>
@@ -95,15 +102,15 @@ internal sealed class RecoveryChecker(SafetyChecker checker, int nodeCount)
         if (holder < 0)
         {
             throw new UnrecoverableException(
-                $"a majority lost power at once, and {node} has said so: of {checker.CommittedCount} committed entries the longest log left ends at {happened.Required}");
+                $"a majority has lost entries, and {node} has said so: of {checker.CommittedCount} committed entries the longest log left ends at {happened.Required}");
         }
 
         // The voters would not have given that up by themselves (Y3).
-        Membership? members = checker.MembershipIn(log)?.Membership ?? checker.Formed;
+        Membership? members = checker.MembershipIn(log)?.Membership ?? checker.Formed ?? checker.CommittedMembership;
         bool isHeldByVoter = members is null
             || Enumerable.Range(0, nodeCount).Any(i => IsKeptBy(checker.DiskOf(i), last) && IsServer(members, new NodeId((uint)i + 1)));
         if (happened.Stage == RecoveryStage.LossOrdered && !isHeldByVoter)
-            throw new UnrecoverableException($"a majority lost power at once, and an operator has given up what only n{holder + 1} holds, which has no vote or no data");
+            throw new UnrecoverableException($"a majority has lost entries, and an operator has given up what only n{holder + 1} holds, which has no vote or no data");
 
         // What has been committed without this node since the others answered is none of its loss (seed 21854).
         if (happened.Stage == RecoveryStage.LossAccepted && LastLost(position) is var lost && lost > happened.Required)

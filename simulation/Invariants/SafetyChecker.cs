@@ -8,6 +8,7 @@ using DEngine.Core.Recovery;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants.Answers;
 
 namespace DEngine.Simulation.Invariants;
@@ -33,6 +34,11 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
 
     /// <summary>Whether a node's disk has been empty for so long that a leader which hears of it knows.</summary>
     public Func<NodeId, bool>? HasLongBeenEmpty { get; set; }
+
+    public ExcuseBook Excuses { get; } = new();
+
+    /// <summary>How many terms have had a leader.</summary>
+    public int Elections => _leaders.Count;
 
     /// <summary>How many entries are known to be committed.</summary>
     public int CommittedCount => _committed.Count;
@@ -291,7 +297,8 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
         LogPosition position = entry.Position;
         bool IsHeld(Member voter) =>
             Disks[(int)voter.Id.Value - 1] is var disk && (disk.Holds(position) || (disk.HasLost(position) && !HasBeenTold!(node.Id, voter.Id)));
-        if (!IsDecided(node, entry, IsHeld))
+        if (IsDecided(node, entry, voter => Disks[(int)voter.Id.Value - 1].Holds(position))) return;
+        if (!Excuses.Take(Excuse.LossNotHeardOf, IsDecided(node, entry, IsHeld)))
         {
             IEnumerable<NodeId> holders =
                 Enumerable.Range(1, nodeCount).Select(id => new Member(new NodeId((uint)id), MembershipRole.Voter)).Where(IsHeld).Select(holder => holder.Id);

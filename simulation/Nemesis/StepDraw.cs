@@ -20,6 +20,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
     private readonly PartLossDraw _parts = new(plan, world);
     private readonly DirectoryStepDraw _directories = new(plan, world);
     private readonly ForgeryDraw _forgeries = new(plan, world);
+    private readonly DamageStepDraw _damage = new(plan, world);
     private int? _wrong;
     private int? _cutOff;
     private int? _unnamed;
@@ -87,6 +88,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 DrawOfTime(kind, node, duration, ref random);
                 break;
             case FaultKind.CrashAtDisk or FaultKind.DiskHang or FaultKind.DiskFull or FaultKind.WriteError or FaultKind.SyncError or FaultKind.BitRot:
+            case FaultKind.Damage or FaultKind.CrashAtName:
                 DrawOfDisk(kind, node, duration, ref random);
                 break;
             default:
@@ -134,6 +136,18 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 return;
             case Moment.Recovered or Moment.Follows or Moment.Restored when random.Chance(0.7):
                 world.Perform(DrawPast(node, MessageKind.AppendRequest, ref random));
+                return;
+            case Moment.Ended:
+                world.Perform(new CrashStep(node, DrawUnsynced(ref random), DrawDown(ref random)));
+                return;
+            case Moment.Saved:
+                DrawOfDisk(plan.Faults.WeightOf(FaultKind.Damage) > 0 && random.Chance(0.5) ? FaultKind.Damage : FaultKind.CrashAtName, node, duration, ref random);
+                return;
+            case Moment.ReadIndex when random.Chance(0.5):
+                // Leader and asker stay together, and the others go on without them.
+                int leader = world.LeaderOr(node);
+                world.Perform(new CutStep(Shapes.Between(plan.NodeCount, i => i == node || i == leader), duration));
+                world.Perform(DrawPast(leader, MessageKind.ReadIndexRequest, ref random));
                 return;
             case Moment.Elected:
                 if (_members.Draw(node, ref random) is { } asked) world.Perform(asked);
@@ -271,6 +285,12 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
             case FaultKind.CrashAtDisk:
                 DiskFaultKind crash = DiskFaultKind.CrashBefore + (byte)random.Next(3);
                 world.Perform(new DiskFaultStep(node, crash, null, count, (int)random.Next(1 << 20), duration));
+                break;
+            case FaultKind.CrashAtName:
+                world.Perform(DamageStepDraw.CrashAtName(node, DrawDown(ref random), ref random));
+                break;
+            case FaultKind.Damage:
+                _damage.Perform(node, ref random);
                 break;
             case FaultKind.DiskHang:
                 world.Perform(new DiskHangStep(node, duration, plan.Faults.HangsInParts ? (DiskPart)random.Next(3) : DiskPart.Whole));

@@ -143,4 +143,10 @@ internal enum Concern
 
     /// <summary>In which runs there are witnesses, and in which an own state machine.</summary>
     Deployment,
+
+    /// <summary>Which bits of a place are damaged; by node and instant.</summary>
+    Damage,
+
+    /// <summary>In which runs faults of storage, sizes and kinds are combined.</summary>
+    Combination,
 }

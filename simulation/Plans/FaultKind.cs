@@ -98,4 +98,10 @@ public enum FaultKind : byte
 
     /// <summary>A machine at fault says what no correct node says. Drawn apart from the others, see <see cref="ForgeDraw"/>.</summary>
     Forge,
+
+    /// <summary>A place of a directory is damaged, chosen by what it is for; or a read fails.</summary>
+    Damage,
+
+    /// <summary>The process ends between two operations on the names of its directory.</summary>
+    CrashAtName,
 }

@@ -54,4 +54,13 @@ public enum Moment : byte
 
     /// <summary>A leader's snapshot has taken the place of a node's state. Drawn apart from the others.</summary>
     Restored,
+
+    /// <summary>A process has ended in the middle of something: the power may be why.</summary>
+    Ended,
+
+    /// <summary>A node's snapshot is durable, and what it covers is about to be removed.</summary>
+    Saved,
+
+    /// <summary>A node asks for a read index, or gives one.</summary>
+    ReadIndex,
 }

@@ -52,6 +52,9 @@ public sealed record WorkloadPlan
     /// <summary>That a client, when it has the answer to a command, uses its number again: for the same command or for another one. In [0, 1].</summary>
     public double Careless { get; init; }
 
+    /// <summary>While faults go on, each client writes its share of the keys one after the other, then deletes them, and so on.</summary>
+    public bool Ebbs { get; init; }
+
     /// <summary>Which of them talk over connections.</summary>
     public NativeClientPlan Native { get; init; } = new();
 

@@ -7,6 +7,7 @@ using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
 using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Runs;
@@ -90,15 +91,21 @@ internal static class LeftoverJudge
         var highest = new Dictionary<string, long>();
         string lastMending = "";
         int damaged = 0;
+        long foundAt = 0;
         using SimulatedDisk copy = node.Disk.Copy();
         LogInspection log = LogInspection.Read(copy, (in LoggedRecord record) =>
         {
             if (record.IsEntry) highest[record.File] = Math.Max(highest.GetValueOrDefault(record.File), record.Position.Index);
 
             // Each damaged place may have had a recovery of its own (seed 45021).
-            bool isMended = damaged > 0 && record.Recovery == RecoveryReason.None;
+            if (record.IsLost) foundAt = Math.Max(foundAt, record.Position.Index);
+            bool isMended = damaged > 0 && record.Recovery == RecoveryReason.None
+                && SegmentName.TryParse(record.File, out long sequence) && LogAddress.At(sequence, record.Offset).Packed >= foundAt;
             if (record.IsFill || isMended) lastMending = record.File;
             damaged += record.IsLost ? 1 : isMended ? -1 : 0;
+
+            // An end that was lost leaves no mark but this.
+            if (record.Recovery == RecoveryReason.Damaged) damaged = Math.Max(1, damaged);
         });
         if (log.Damage.Length > 0 || log.FirstIndex != first) return "";
         string[] old = [.. log.Segments.SkipLast(1).TakeWhile(segment => highest.GetValueOrDefault(segment) < first)];

@@ -5,11 +5,11 @@ using DEngine.Core.Snapshots;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Checking;
 using DEngine.Simulation.Checking.Histories;
+using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Workload;
 using DEngine.Simulation.World;
-using DEngine.Simulation.World.Disks;
 using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Runs;
@@ -26,40 +26,24 @@ internal static class Phases
     public static Ending Finish(SimulatedWorld world, RunPlan plan)
     {
         world.Settle();
-        if (!world.HasQuorumOfDisks)
-        {
-            SimulatedNode[] nodes = world.Nodes.ToArray();
-            int damaged = nodes.Count(node => node.Finding != DiskFinding.Whole);
-            int incomplete = nodes.Count(node => node.IsIncomplete && node.Finding == DiskFinding.Whole);
-            string lost = incomplete == 0 ? "" : $", and {incomplete} lack what they acknowledged";
-            string reason = $"of {plan.NodeCount} disks {damaged} are damaged{lost}";
-
-            // What each node has lost the others may give back: that is known only when they have tried.
-            foreach (SimulatedClient client in world.Clients) client.SetGoal(SuccessesOwed);
-            bool isMended = world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => IsMajorityWhole(world) && AllDone(world));
-            return !isMended || Recover(world, plan).Length > 0 ? EndUnrecoverable(world, reason) : Ending.StuckIf("");
-        }
-
         string stuck = Recover(world, plan);
-        if (stuck.Length > 0 && world.Divergence.HasSpread) return new Ending(RunVerdict.Unrecoverable, "a wrong state has spread by snapshots");
+        if (stuck.Length > 0 && !world.HasQuorumOfDisks) return EndUnrecoverable(world, Excuse.NoQuorumOfDisks, "the nodes that can start are no quorum");
+        if (stuck.Length > 0 && world.Divergence.HasSpread) return EndUnrecoverable(world, Excuse.WrongStateSpread, "a wrong state has spread by snapshots");
         if (stuck.StartsWith("LIVE no progress", StringComparison.Ordinal) && WitnessJudge.IsOnlyCopyGone(world))
-            return EndUnrecoverable(world, "the servers that have what a witness has seen are gone");
-        if (stuck.Length > 0 && !world.IsQuorumLeft) return new Ending(RunVerdict.Unrecoverable, "disks were wiped just when their nodes became voters");
+            return EndUnrecoverable(world, Excuse.OnlyWitnessLeft, "the servers that have what a witness has seen are gone");
+        if (stuck.Length > 0 && !world.IsQuorumLeft)
+            return EndUnrecoverable(world, Excuse.WipedAtPromotion, "disks were wiped just when their nodes became voters");
         return Ending.StuckIf(stuck);
     }
 
-    private static bool IsMajorityWhole(SimulatedWorld world)
-    {
-        int whole = 0;
-        foreach (SimulatedNode node in world.Nodes) whole += node.Node is { Raft.IsRecovering: false } ? 1 : 0;
-        return whole > world.Nodes.Length / 2;
-    }
-
     /// <summary>No node can go on, by design; what has been answered until then is judged all the same.</summary>
-    public static Ending EndUnrecoverable(SimulatedWorld world, string reason)
+    public static Ending EndUnrecoverable(SimulatedWorld world, Excuse excuse, string reason)
     {
+        world.Checker.Excuses.Take(excuse);
         try
         {
+            if (excuse != Excuse.CommittedEntriesLost) CompareDigests(world);
+            world.Machine?.JudgeContexts();
             string undecided = JudgeHistory(world.History);
             return undecided.Length > 0 ? Ending.StuckIf(undecided) : new Ending(RunVerdict.Unrecoverable, reason);
         }
@@ -81,7 +65,7 @@ internal static class Phases
         if (!isDone && world.LeaderOr(-1) < 0) world.AcceptLosses();
 
         // No node can lead as things are: there is no backlog to wait for.
-        if (!isDone && WitnessJudge.IsOnlyCopyGone(world) && !world.HasAcceptedLoss) bound = plan.Node.Raft.ElectionTimeoutMax * 60;
+        if (!isDone && (!world.HasQuorumOfDisks || (WitnessJudge.IsOnlyCopyGone(world) && !world.HasAcceptedLoss))) bound = plan.Node.Raft.ElectionTimeoutMax * 60;
         if (!isDone && !world.RunUntil(world.Queue.Now + bound, () => AllDone(world)))
             return $"LIVE no progress within {bound.TotalSeconds:F3} s after healing: {Describe(world)}";
         world.EmptyAbandoned();
@@ -105,7 +89,8 @@ internal static class Phases
         var leases = new LeaseWatch(world, plan);
         world.RunUntil(world.Queue.Now + peace, leases.Look);
         string busy = world.Passes.FindBusy(peace);
-        bool isPeace = world.HighestTerm() == term || DisksMayHang(plan) || LinksMaySeemCut(plan);
+        bool isPeace = world.HighestTerm() == term
+            || world.Checker.Excuses.Take(Excuse.SlowDisk, DisksMayHang(plan)) || world.Checker.Excuses.Take(Excuse.SlowLink, LinksMaySeemCut(plan));
         if (!isPeace || !world.RunUntil(world.Queue.Now + (isPeace ? quiet : TimeSpan.Zero), () => AtRest(world)))
             return $"LIVE no peace: term {term} has become {world.HighestTerm()} although nothing goes wrong in a quorum: {Describe(world)}";
 
@@ -123,6 +108,13 @@ internal static class Phases
         if (uncompared.Length > 0) return uncompared;
         string rotten = ScrubJudge.FindRot(world, plan);
         if (rotten.Length > 0) return rotten;
+        return Operate(world, plan, bound, quiet);
+    }
+
+    /// <summary>What operators and single faults do to a cluster at peace; then the end.</summary>
+    private static string Operate(SimulatedWorld world, RunPlan plan, TimeSpan bound, TimeSpan quiet)
+    {
+        if (new PriceJudge(world, plan, quiet).FindExcess() is { } excess) return $"PRICE {excess}: {Describe(world)}";
         string handOver = HandOver(world, plan, bound);
         if (handOver.Length > 0) return handOver;
         string refused = MembershipJudge.FindRefusal(world, plan);
@@ -248,7 +240,7 @@ internal static class Phases
     /// Every node that is whole and hears the leader has applied everything any of them has, and nothing waits anywhere. A leader that a minority cannot
     /// hear is a leader all the same.
     /// </summary>
-    private static bool AtRest(SimulatedWorld world)
+    public static bool AtRest(SimulatedWorld world)
     {
         long last = -1;
         int leader = world.LeaderOr(-1);

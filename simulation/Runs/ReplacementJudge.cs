@@ -24,7 +24,8 @@ internal static class ReplacementJudge
         {
             int leader = world.LeaderOr(-1);
             if (leader < 0 || !world.TakesPart(world.Nodes[leader])) return "";
-            if (node.Node is null || node.Aftermath != Aftermath.Whole || node.Position == leader || world.Network.IsCut(leader, node.Position)) continue;
+            if (node is not { Node: not null, Aftermath: Aftermath.Whole, HasGoneWrong: false }) continue;
+            if (node.Position == leader || world.Network.IsCut(leader, node.Position)) continue;
             bool hasVote = world.Members.IsVoter(node.Id) && world.TakesPart(node);
             if (!hasVote && !node.WasWiped && node.HasOwnDirectory) continue;
 

@@ -1,5 +1,7 @@
 using System.Globalization;
 using DEngine.Simulation.Checking.Histories;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Excuses;
 
 namespace DEngine.Simulation.Runs;
 
@@ -43,6 +45,10 @@ public sealed record RunResult(
     /// The cluster went on only because an operator accepted that something may be lost: a majority of the voters lacked what it had acknowledged.
     /// </summary>
     public bool NeededOperator { get; init; }
+
+    internal IReadOnlyCollection<Excuse> Excuses { get; init; } = [];
+
+    internal RunContents Contents { get; init; } = new();
 
     /// <summary>Whether the code is to blame.</summary>
     public bool IsFailure => Verdict is RunVerdict.Violation or RunVerdict.Stuck;

@@ -13,7 +13,7 @@ internal static class ScrubJudge
     public static string FindRot(SimulatedWorld world, RunPlan plan)
     {
         if (plan.Disk.Scrub is not { } limits) return "";
-        SimulatedNode[] rotten = [.. world.Nodes.ToArray().Where(node => node.IsRotten && node.Aftermath == Aftermath.Whole && node.Node is not null)];
+        SimulatedNode[] rotten = [.. world.Nodes.ToArray().Where(node => node.IsRotten && node.Aftermath == Aftermath.Whole && node.Node is { Raft.IsRecovering: false })];
         if (rotten.Length == 0) return "";
         double pass = 2.0 * rotten.Max(node => node.Disk.UsedBytes) / limits.BytesPerSecond;
         TimeSpan bound = (limits.Interval + TimeSpan.FromSeconds(pass)) * 5;
@@ -26,6 +26,8 @@ internal static class ScrubJudge
         {
             if (node.Node is not null && node.FindDamage() is { Length: > 0 } left)
                 return $"SCRUB {node.Id} has read again all that it has on disk, and there is still: {left}";
+            if (node.Node is not null && node.ReadTruth(node.Disk).Places.FirstOrDefault(place => place.WrongBits > 0) is { } missed)
+                return $"SCRUB {node.Id} has read again all that it has on disk, and has missed {missed}";
         }
 
         return "";

@@ -1,4 +1,5 @@
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios;
@@ -35,7 +36,7 @@ public static class Simulator
         }
         catch (UnrecoverableException lost)
         {
-            ending = Phases.EndUnrecoverable(world, lost.Message);
+            ending = Phases.EndUnrecoverable(world, Excuse.CommittedEntriesLost, lost.Message);
         }
         catch (ViolationException violation)
         {
@@ -56,6 +57,8 @@ public static class Simulator
             plan.Seed, ending.Verdict, ending.Reason, world.TraceHash, world.Queue.Now, world.Events, world.Operations, world.FaultCount, world.History)
         {
             NeededOperator = world.HasAcceptedLoss,
+            Excuses = world.Checker.Excuses.Taken,
+            Contents = world.Contents.Finish(world),
         };
     }
 

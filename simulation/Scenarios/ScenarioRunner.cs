@@ -1,5 +1,6 @@
 using DEngine.Core.Raft;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
@@ -46,7 +47,7 @@ public static class ScenarioRunner
         }
         catch (UnrecoverableException lost)
         {
-            (ending, line) = (Phases.EndUnrecoverable(run.World, lost.Message), run.Line);
+            (ending, line) = (Phases.EndUnrecoverable(run.World, Excuse.CommittedEntriesLost, lost.Message), run.Line);
         }
         catch (ViolationException violation)
         {

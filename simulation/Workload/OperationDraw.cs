@@ -14,11 +14,17 @@ internal sealed class OperationDraw(RunPlan plan, int client)
 
     private WorkloadPlan Load => plan.Workload;
 
-    public OperationStep Draw(long number)
+    public OperationStep Draw(long number, bool isUnderFaults = false)
     {
         DeterministicRandom random = _draws.Of(Concern.Operation, client, number);
         ClientFunction function = Load.Pick(ref random);
         string key = DrawKey(function, ref random);
+        if (Load.Ebbs && isUnderFaults && function == ClientFunction.Write)
+        {
+            (long tide, long place) = Math.DivRem((number * Load.ClientCount) + client, Load.KeyCount);
+            (function, key) = (tide % 2 == 0 ? ClientFunction.Write : ClientFunction.Delete, WorkloadPlan.KeyOf(place));
+        }
+
         bool asks = function is ClientFunction.Read or ClientFunction.Scan;
         ReadConsistency consistency = DrawConsistency(ref random);
         bool fromFollower = random.Chance(Load.FollowerReads);

@@ -121,7 +121,7 @@ internal sealed class SimulatedClient : ISessionPort
     public void BeginNext(int generation)
     {
         if (generation != _generation || _current is not null || !MayBegin()) return;
-        OperationStep operation = _operations.Draw(++_drawn);
+        OperationStep operation = _operations.Draw(++_drawn, isUnderFaults: !_world.IsSettled);
         if (_goal is null) _world.Perform(operation);
         else Begin(Owed(operation));
     }

@@ -1,6 +1,7 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Nemesis;
 using DEngine.Simulation.Plans;
@@ -59,6 +60,7 @@ internal sealed partial class SimulatedWorld
         catch (SimulatedCrashException)
         {
             EndProcess(node, Unsynced.Stays, node.DownTime());
+            OnMoment(node, Moment.Ended);
         }
         catch (StateDivergedException diverged)
         {
@@ -100,6 +102,7 @@ internal sealed partial class SimulatedWorld
         if (hangsUntil > until)
         {
             until = hangsUntil;
+            if (until > Queue.Now) Contents.Add(Quantity.DiskWaits);
             if (until > Queue.Now) FaultWatcher?.OnDiskHangs(Queue.Now, node);
         }
 

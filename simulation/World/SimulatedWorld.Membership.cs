@@ -2,6 +2,7 @@ using DEngine.Core.Members;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
@@ -22,7 +23,7 @@ internal sealed partial class SimulatedWorld
     /// </summary>
     public void AcceptLosses()
     {
-        bool Counts(Member member) => _nodes[member.Id.Value - 1] is { IsIncomplete: false } node && node.Identity == member.Identity;
+        bool Counts(Member member) => _nodes[member.Id.Value - 1] is { IsIncomplete: false, Aftermath: not Aftermath.Down } node && node.Identity == member.Identity;
 
         // So too where a server says that a witness is ahead of it: the one that has the entries may be recovering (seed 36729).
         bool isWitnessAhead = _nodes.Any(node => node.SaysWitnessIsAhead);
@@ -99,13 +100,16 @@ internal sealed partial class SimulatedWorld
         int wiped = _nodes.Count(node => HasForgotten(node) || gone.Contains(node));
         if (!Checker.IsFormed && wiped > (_told.Voters.Length - 1) / 2) return false;
         if (!_nodes.Any(node => _told.IsVoter(node.Id) && !HasForgotten(node) && !gone.Contains(node))) return false;
-        foreach (Membership possible in Checker.PossibleMemberships)
-        {
-            if (!possible.IsQuorum(voter => !gone.Contains(_nodes[(int)voter.Value - 1]) && IsIntact(voter, possible))) return false;
-        }
-
-        return true;
+        return IsQuorumOfAll(node => !gone.Contains(node) && !(node.IsRotten && node.IsHurt));
     }
+
+    /// <summary>Whether the others lack nothing that a quorum needs, by the oracle.</summary>
+    public bool CanDoWithout(int position) =>
+        Checker.CommittedMembership is not null && _nodes[position].HasOwnDirectory && IsQuorumOfAll(node => node.Position != position && !node.IsHurt);
+
+    /// <summary>In whatever configuration may yet be in effect.</summary>
+    private bool IsQuorumOfAll(Func<SimulatedNode, bool> isSound) => Checker.PossibleMemberships.All(members => Majorities.Agree(
+        members, voter => IsIntact(voter.Id, members) && _nodes[voter.Id.Value - 1] is { HasGoneWrong: false, Aftermath: not Aftermath.Down } node && isSound(node)));
 
     /// <summary>
     /// Whether any node can still be elected: among the members that it knows, a quorum has its directories and no longer a log. A leader may make a voter of a
@@ -154,6 +158,7 @@ internal sealed partial class SimulatedWorld
 
     private void Wipe(SimulatedNode node, TimeSpan down)
     {
+        Contents.Add(Quantity.Wipes);
         node.Wipe();
         node.EmptySince = Queue.Now;
         Operator.OnDirectoryChanged(node);

@@ -1,6 +1,7 @@
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios;
@@ -21,29 +22,10 @@ internal sealed partial class SimulatedWorld
     /// <summary>The safety phase is over: nothing goes wrong any more in a quorum.</summary>
     public bool IsSettled { get; private set; }
 
-    /// <summary>
-    /// Whether the nodes whose disks are neither damaged nor lack what they acknowledged are a quorum, or else no disk is damaged, so that every node can
-    /// report what it has. Otherwise, by design, no node goes on.
-    /// </summary>
-    public bool HasQuorumOfDisks
-    {
-        get
-        {
-            int whole = 0;
-            int damaged = 0;
-            foreach (SimulatedNode node in _nodes)
-            {
-                // Of those whose directories are not the members' there are never more than the others can do without.
-                if (!node.HasOwnDirectory) whole++;
-                else if (node.Finding is DiskFinding.Unusable or DiskFinding.Damaged) damaged++;
-                else if (!node.IsIncomplete) whole++;
-            }
-
-            // A cluster that has not been formed is formed by all.
-            if (Checker.CommittedMembership is null) return damaged == 0;
-            return whole > _nodes.Length / 2 || (damaged == 0 && _plan.Disk.Flush is not null);
-        }
-    }
+    /// <summary>Whether the nodes that can start are a quorum. A cluster that has not been formed is formed by all, on sound disks.</summary>
+    public bool HasQuorumOfDisks => Checker.CommittedMembership is null
+        ? !_nodes.Any(node => node.HasOwnDirectory && node.Finding != DiskFinding.Whole)
+        : !_nodes.Any(node => node.HasOwnDirectory && node.Finding == DiskFinding.Unusable) || IsQuorumOfAll(node => node.Finding != DiskFinding.Unusable);
 
     /// <summary>The leader of the highest term, or <paramref name="other"/> when there is none; by position.</summary>
     public int LeaderOr(int other)
@@ -161,6 +143,9 @@ internal sealed partial class SimulatedWorld
             case BitRotStep rot:
                 node.Rot(rot.Where, rot.Bytes);
                 return true;
+            case DamageStep damage:
+                node.Damage(damage);
+                return true;
             case EchoStep echo:
                 Network.Echo(echo);
                 return true;
@@ -254,6 +239,7 @@ internal sealed partial class SimulatedWorld
     public void Settle()
     {
         IsSettled = true;
+        Contents.OnSettled(this);
         Network.Settle();
         Operator.GiveUp();
         Watcher?.OnSettled(Queue.Now);
@@ -350,7 +336,7 @@ internal sealed partial class SimulatedWorld
         catch (IOException failure)
         {
             bool wasInjected = node.Faults.Fired is not null;
-            if (!wasInjected && !node.HasRottenSinceStart) throw new ViolationException($"DUR {node.Id} cannot start: {failure.Message}");
+            if (!wasInjected) node.JudgeOfStart().OnRefused(failure.Message);
             node.IsBroken = !wasInjected;
             EndProcess(node, Unsynced.Stays, node.DownTime());
         }
@@ -377,6 +363,7 @@ internal sealed partial class SimulatedWorld
     /// <summary>A process has stopped in order; it starts again after a while.</summary>
     private void OnStopped(SimulatedNode node)
     {
+        Contents.Add(Quantity.CleanStops);
         TimeSpan down = node.EndInOrder();
         if (node.Aftermath != Aftermath.Down) Queue.After(IsSettled ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
     }

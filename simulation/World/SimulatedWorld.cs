@@ -3,6 +3,7 @@ using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Checking.Histories;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Machines;
@@ -75,7 +76,7 @@ internal sealed partial class SimulatedWorld
         Replacements = new ReplacementChecker(Checker);
         Operator = new SimulatedOperator(this, plan.Node.Raft.HeartbeatInterval / 2);
         Reads = new ReadPromises(states, plan.NodeCount);
-        Divergence = new DivergenceChecker(plan.NodeCount);
+        Divergence = new DivergenceChecker(this, plan.NodeCount);
         Recoveries = new RecoveryChecker(Checker, plan.NodeCount);
         _nodes = new SimulatedNode[plan.NodeCount];
         for (int i = 0; i < _nodes.Length; i++) _nodes[i] = new SimulatedNode(this, plan, i);
@@ -170,6 +171,8 @@ internal sealed partial class SimulatedWorld
             return trace.Value;
         }
     }
+
+    public RunContents Contents { get; } = new();
 
     public CommittedStates States { get; }
 

@@ -39,6 +39,7 @@ internal sealed class CommittedStates
 
     private readonly List<Entry> _entries = [];
     private readonly List<CommittedState> _states = [];
+    private readonly List<ulong> _digests = [];
     private readonly StoreModel _records = new();
     private readonly SessionModel _sessions;
     private readonly WorkloadStore _store = new();
@@ -68,7 +69,10 @@ internal sealed class CommittedStates
         _states.Add(new CommittedState(outcome, _records.Records, _sessions.Count));
         if (status.ToString() != outcome.Status || !reply.SequenceEqual(outcome.Reply))
             throw new ViolationException($"STORE entry {entry.Index} comes to {status} {Convert.ToHexString(reply)}; the model says {outcome}");
-        if (entry.Index % EntriesBetweenScans == 0) JudgePages(limit: 1 + (int)(entry.Index % 7), bytesMax: 1 + (entry.Index % 97));
+        _digests.Add(_applier.Digest);
+        if (entry.Index % EntriesBetweenScans != 0) return;
+        JudgeDigests();
+        JudgePages(limit: 1 + (int)(entry.Index % 7), bytesMax: 1 + (entry.Index % 97));
     }
 
     /// <summary>The committed entry at an index, from 1 to <see cref="LastIndex"/>.</summary>
@@ -76,6 +80,16 @@ internal sealed class CommittedStates
 
     /// <summary>The state after the entry at an index, from 0 to <see cref="LastIndex"/>.</summary>
     public CommittedState At(long index) => _states[(int)index];
+
+    /// <summary>A digest that is remembered is what it was, and those of the last 1,024 entries and of every 1,024th are remembered (S2).</summary>
+    private void JudgeDigests()
+    {
+        for (int index = 1; index <= LastIndex; index++)
+        {
+            if (_applier.TryGetDigest(index, out ulong digest) ? digest != _digests[index - 1] : index % 1024 == 0 || index > LastIndex - 1024)
+                throw new ViolationException($"DIG at index {LastIndex} the digest of entry {index} is no longer what it was");
+        }
+    }
 
     /// <summary>Each page has as many records as its two limits allow, and at least one.</summary>
     private void JudgePages(int limit, long bytesMax)

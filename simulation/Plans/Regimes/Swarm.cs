@@ -29,7 +29,8 @@ internal static class Swarm
         if (nodes > 1) plan = OfRegime(plan, scale, ref random);
         plan = EchoDraw.Draw(OvertakingDraw.Draw(plan, scale));
         plan = PartsDraw.Draw(RotDraw.Draw(MembershipDraw.Draw(WrongEffectDraw.Draw(PersistenceDraw.Draw(ScrubDraw.Draw(plan), scale)))));
-        return DeploymentDraw.Draw(ForgeDraw.Draw(DirectoriesDraw.Draw(NativeClientPlan.Draw(RoomDraw.Draw(StopDraw.Draw(plan), scale)))));
+        plan = ForgeDraw.Draw(DirectoriesDraw.Draw(NativeClientPlan.Draw(RoomDraw.Draw(StopDraw.Draw(plan), scale))));
+        return DeploymentDraw.Draw(CombinedRegimes.Draw(plan));
     }
 
     private static RunPlan OfRegime(RunPlan plan, long scale, ref DeterministicRandom random) =>

@@ -2,6 +2,7 @@ using DEngine.Core.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire;
 using DEngine.Simulation.Nemesis;
+using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Network;
@@ -165,6 +166,7 @@ internal sealed class StepParser(RunPlan plan)
             return new BitRotStep(node, where, words.Skip("over") ? (int)words.Number("number of bytes", 1, 1 << 20) : 0);
         }
 
+        if (words.Skip("spoils")) return ReadDamage(node, words);
         if (words.Skip("loses")) return ReadLoss(node, words);
         if (words.Skip("garbles")) return ReadGarbage(node, words);
 
@@ -381,4 +383,17 @@ internal sealed class StepParser(RunPlan plan)
         bool isKind = !words.AtEnd && char.IsAsciiLetterUpper(words.Peek[0]);
         return isKind ? words.Kind() : null;
     }
+
+    private static DamageStep ReadDamage(int node, Words words)
+    {
+        PlaceRole? role = words.Skip("First") ? null : ReadName<PlaceRole>(words);
+        int back = words.Skip("back") ? (int)words.Number("number of places", 0, int.MaxValue) : 0;
+        words.Expect("with");
+        return new DamageStep(node, role, back, ReadName<Harm>(words));
+    }
+
+    private static T ReadName<T>(Words words)
+        where T : struct, Enum => Array.Find(Enum.GetNames<T>(), words.Skip) is { } name
+        ? Enum.Parse<T>(name)
+        : throw words.Wrong($"'{words.Peek}' is none of {string.Join(", ", Enum.GetNames<T>())}");
 }

@@ -1,5 +1,6 @@
 using DEngine.Protocol.Identity;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Oracle;
 using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Disks;
@@ -31,6 +32,9 @@ internal sealed record DirectoryTruth
 
     /// <summary>Something that was synced has been damaged.</summary>
     public bool IsRotten { get; init; }
+
+    /// <summary>Since the last start that came to its end.</summary>
+    public PastHarm Harm { get; init; }
 
     /// <summary>It has been found damaged, and is not started any more.</summary>
     public bool IsBroken { get; init; }

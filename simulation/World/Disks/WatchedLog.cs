@@ -2,6 +2,8 @@ using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Disks;
 
@@ -9,13 +11,16 @@ namespace DEngine.Simulation.World.Disks;
 /// A node's log with a witness in front of it, which counts what has been written and not synced by itself: what the log's work believes of that is judged
 /// by it.
 /// </summary>
-internal sealed class WatchedLog(ILogStorage log, WriteOrderChecker order, Action<PersistBatch> onWritten) : ILogStorage
+internal sealed class WatchedLog(ILogStorage log, SimulatedDisk disk, WriteOrderChecker order, Action<PersistBatch> onWritten) : ILogStorage
 {
     /// <summary>Entries written and not synced.</summary>
     public int UnsyncedEntries { get; private set; }
 
     /// <summary>Something has been written and not synced.</summary>
     public bool IsDirty { get; private set; }
+
+    /// <summary>A vote or an entry that names the members is among that: no node may forget those.</summary>
+    public bool HasUnsyncedPromise { get; private set; }
 
     public WriteOrderChecker Order => order;
 
@@ -32,6 +37,8 @@ internal sealed class WatchedLog(ILogStorage log, WriteOrderChecker order, Actio
         onWritten(batch);
         UnsyncedEntries += batch.EntryCount;
         IsDirty = true;
+        HasUnsyncedPromise |= batch.HardState is not null;
+        foreach (ref readonly Entry entry in batch.Entries) HasUnsyncedPromise |= entry.Kind == EntryKind.Membership;
     }
 
     public void Sync()
@@ -52,7 +59,8 @@ internal sealed class WatchedLog(ILogStorage log, WriteOrderChecker order, Actio
 
     private void OnSynced()
     {
+        if (IsDirty && disk.IsLastUnsynced(".log")) throw new ViolationException("DUR a sync of the log has returned, and its last segment is not synced");
         UnsyncedEntries = 0;
-        IsDirty = false;
+        IsDirty = HasUnsyncedPromise = false;
     }
 }

@@ -3,9 +3,12 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Disks;
 using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
@@ -20,6 +23,10 @@ internal sealed partial class SimulatedNode
     private const int PassesOwed = 3;
 
     private readonly long[] _passes = new long[2];
+
+    /// <summary>Damage beyond repair has been in its log at some time of this life.</summary>
+    private bool _wasLogHurt;
+    private bool _hasNewDamage;
 
     /// <summary>What a start would find on the disk, as of <see cref="LookAtDisk"/>.</summary>
     public DiskFinding Finding { get; private set; }
@@ -59,14 +66,29 @@ internal sealed partial class SimulatedNode
         Disk.FlipBit(file, offset, bit);
     }
 
-    /// <summary>Something on its disk has changed by itself since its last good start: the next one may be refused.</summary>
-    public bool HasRottenSinceStart { get; private set; }
+    /// <summary>Damages a place of a role; false: there is none that is known to be durable.</summary>
+    public bool Damage(DamageStep step)
+    {
+        if (AimedDamage.Find(Disk, step, _plan.Disk.MendBytesMax) is not { } place) return false;
+        OnRotten(place.File);
+        DeterministicRandom random = _draws.Of(Concern.Damage, Position, _world.Queue.Now.Ticks);
+        AimedDamage.Apply(Disk, place, step.Harm, ref random);
+        return true;
+    }
+
+    /// <summary>By the oracle it lacks something that it has acknowledged, or would if it started now.</summary>
+    public bool IsHurt => IsIncomplete || IsBroken || (IsRotten && JudgeOfStart().Harm != PastHarm.None);
+
+    public DiskTruth ReadTruth(SimulatedDisk disk) => new(disk, _plan.Disk.MendBytesMax);
+
+    public StartJudge JudgeOfStart() => new(Id, ReadTruth(Disk), _truth.Harm);
 
     private void OnRotten(string file)
     {
         _truth = _truth with { IsRotten = true };
-        HasRottenSinceStart = true;
+        _world.Contents.Add(Quantity.Damages);
         Home.Rotten.OnRot(Id, file, Disk.Peek(file));
+        _hasNewDamage = true;
         _passes.AsSpan().Clear();
         DamageCount++;
     }
@@ -90,12 +112,15 @@ internal sealed partial class SimulatedNode
 
         // A full disk may put the start off, and says nothing of what there is on it (seed 103863).
         copy.CapacityBytes = long.MaxValue;
+        StartJudge judge = JudgeOfStart();
         try
         {
             bool isRepaired = BeginLife(copy).IsRepaired;
             NodeRecovery found = NodeRecovery.Read(
                 new WriteAheadLog(copy, LogOptions()), new SnapshotFiles(copy), MachineOver(new OnceOnlyStore(Id)), _plan.Node.Sessions);
             found.Restore?.Dispose();
+            judge.OnStarted(found, Durable.Settled, ReadTruth(copy));
+            Home.Recoveries.JudgeClaim(Position, Id, found, _mayLackUnsynced, judge.MayClaimDamage(Durable.Settled));
             string damage = found.Storage.Damage;
             int repairs = found.Storage.Repairs + (isRepaired ? 1 : 0);
             if (repairs > 0) damage = $"{repairs} places to put right; {damage}";
@@ -103,15 +128,24 @@ internal sealed partial class SimulatedNode
         }
         catch (StorageDamagedException unusable)
         {
+            judge.OnRefused(unusable.Message);
             return (DiskFinding.Unusable, unusable.Message);
         }
+    }
+
+    private void BeforeScrub()
+    {
+        _wasLogHurt |= _hasNewDamage && ReadTruth(Disk).IsLogHurt;
+        _hasNewDamage = false;
     }
 
     private void OnScrubbed(in ScrubStep step, bool isLog)
     {
         if (step.EndsPass) _passes[isLog ? 0 : 1]++;
         if (step.Repaired.Length == 0 && step.Damage.Length == 0) return;
-        if (!IsRotten) throw new ViolationException($"SCRUB {Id} reports damage where there is none: {step.Repaired}{step.Damage}");
+        if (step.Damage.Length > 0 && isLog && !Faults.HasFailedRead && !_wasLogHurt)
+            throw new ViolationException($"SCRUB {Id} gives up what it could repair: {step.Damage}");
+        if (!IsRotten && !Faults.HasFailedRead) throw new ViolationException($"SCRUB {Id} reports damage where there is none: {step.Repaired}{step.Damage}");
         _world.FaultWatcher?.OnScrubFound(_world.Queue.Now, this);
     }
 }

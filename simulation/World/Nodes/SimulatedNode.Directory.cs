@@ -115,7 +115,7 @@ internal sealed partial class SimulatedNode
     {
         BecomeNew(_world);
         Disk.Erase();
-        _truth = _truth with { IsRotten = false };
+        _truth = _truth with { IsRotten = false, Harm = default };
     }
 
     /// <summary>There is no log, so the next start draws a new identity (Z8).</summary>
@@ -130,6 +130,7 @@ internal sealed partial class SimulatedNode
             Home = home,
             WasWiped = true,
             IsRotten = _truth.IsRotten,
+            Harm = _truth.Harm,
         };
         _hasLostPower = _mayLackUnsynced = false;
         _machineNote.Remove();

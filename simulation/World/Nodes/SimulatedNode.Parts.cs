@@ -1,4 +1,5 @@
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Storage.Wal;
@@ -108,6 +109,9 @@ internal sealed partial class SimulatedNode
     {
         if (!Disk.Shown().Contains(file, StringComparer.Ordinal)) return;
         OnRotten(file);
+        PastHarm harm = IsSegment(file) ? PastHarm.Log : file == HardStateFile.Name ? PastHarm.Copy : PastHarm.Snapshot;
+        bool isGone = harm == PastHarm.Copy || (bytes == 0 && harm == PastHarm.Log && Segments().Length == 1);
+        _truth = _truth with { Harm = _truth.Harm | harm | (isGone ? PastHarm.Files : 0) };
         if (bytes == 0) Disk.Lose(file);
         else Disk.CutShort(file, Math.Max(0, end - bytes));
     }

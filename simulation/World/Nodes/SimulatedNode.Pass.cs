@@ -38,8 +38,7 @@ internal sealed partial class SimulatedNode : IPassPort
         if (_readsToAsk > 0 && IsLeader)
         {
             _readsToAsk--;
-            Running.SubmitRead(OfNobody, ReadConsistency.Linearizable);
-            OnInput();
+            AskForRead(ReadConsistency.Linearizable);
         }
 
         long applied = Running.AppliedIndex;

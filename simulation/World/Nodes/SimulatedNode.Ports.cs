@@ -17,6 +17,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
@@ -36,6 +37,14 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public bool SaysWitnessIsAhead => _world.Queue.Now - _saidWitnessIsAheadAt < _plan.Node.Raft.ElectionTimeoutMax * 20;
 
+    /// <summary>In frames with entries or parts of snapshots, over all its lives.</summary>
+    public long BulkBytesReceived { get; private set; }
+
+    public int SnapshotsReceived { get; private set; }
+
+    /// <summary>Reads that it may serve, of those that no client waits for.</summary>
+    public int OwnReadsServed { get; private set; }
+
     public void OnFrame(int from, SimulatedFrame sent)
     {
         FrameResult frame = FrameParser.Parse(sent.Bytes, FrameFormat.PeerFrameBytesMax);
@@ -43,6 +52,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         HardState before = Running.Raft.HardState;
         string? reason = _world.Directories.OnArriving(this, from, sent);
         _hears = sent;
+        if (FrameFormat.KindOf(sent.Bytes) is MessageKind.AppendRequest or MessageKind.SnapshotChunk) BulkBytesReceived += sent.Bytes.Length;
         long committed = Running.Raft.CommitIndex;
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.LifeAt(this, from));
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
@@ -120,6 +130,12 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         OnInput();
     }
 
+    public void AskForRead(ReadConsistency consistency)
+    {
+        Running.SubmitRead(OfNobody, consistency);
+        OnInput();
+    }
+
     public void SaveSnapshot()
     {
         Running.SaveSnapshot();
@@ -148,7 +164,15 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public void OnSnapshotStep()
     {
-        if (_snapshots.FinishStep() is SnapshotResult.Saved saved) Home.Checker.OnSnapshot(Position, Id, saved.Snapshot, isOwn: true);
+        if (_snapshots.FinishStep() is not SnapshotResult.Saved saved) return;
+        Home.Checker.OnSnapshot(Position, Id, saved.Snapshot, isOwn: true);
+        _world.Contents.Add(Quantity.Snapshots);
+        _world.Contents.Reach(Quantity.SnapshotBytes, saved.Snapshot.Bytes);
+        bool isAtEase = !IsRotten && !Faults.HasFailedRead && !_hasBeenTight && _plan.Disk.CapacityBytes == long.MaxValue;
+        bool hasOlder = !Running.Raft.Snapshot.IsNone && Running.Raft.Snapshot.Last != saved.Snapshot.Last;
+        if (isAtEase && hasOlder && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
+            throw new ViolationException($"SNAP {Id} has room, and keeps no older snapshot to fall back on");
+        _world.OnMoment(this, Moment.Saved);
     }
 
     public void OnSnapshotResult()
@@ -156,6 +180,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         long applied = Running.AppliedIndex;
         SnapshotResult result = _snapshots.TakeResult();
         _isDropDue |= result is SnapshotResult.Saved or SnapshotResult.Received;
+        if (result is SnapshotResult.Received) SnapshotsReceived++;
         Running.OnSnapshot(result, Now);
 
         // What it does not take over it has not promised anything about.
@@ -168,7 +193,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public void OnLogScrub()
     {
+        BeforeScrub();
         ScrubStep step = _worker.Scrub();
+        if (step.EndsPass) _world.Contents.Add(Quantity.Scrubs);
         OnScrubbed(step, isLog: true);
         if (step.DropThrough == 0) return;
         Running.OnLogDamaged(step.DropThrough, Now);
@@ -255,6 +282,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void IReplySink.OnReadResult(ulong token, ReadStatus status, long appliedIndex)
     {
         CountEffect(PassEffect.Answer);
+        if (token == OfNobody && status == ReadStatus.Ready) OwnReadsServed++;
         if (token == OfNobody) return;
         if (status == ReadStatus.Ready) DivergenceChecker.OnServed(this, Running);
 
@@ -284,6 +312,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 _world.OnRoleChange(this, change);
                 break;
             case RecoveryEvent recovery:
+                if (recovery.Stage is RecoveryStage.LossAccepted or RecoveryStage.LossOrdered) _world.Contents.Add(Quantity.AcceptedLosses);
                 Home.Recoveries.OnRecovery(Position, Id, Running.Raft.Identity, Running.Raft.Log, recovery);
                 break;
             case MembershipEvent { Stage: MembershipStage.InEffect } when IsLeader:
@@ -338,6 +367,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         MessageKind.VoteResponse => Moment.Vote,
         MessageKind.AppendRejected => Moment.Conflict,
+        MessageKind.ReadIndexRequest or MessageKind.ReadIndexResponse => Moment.ReadIndex,
         MessageKind.TimeoutNow => Moment.HandOver,
         MessageKind.SnapshotChunk => Moment.Sending,
         MessageKind.PreVoteRequest or MessageKind.VoteRequest => Moment.Campaign,

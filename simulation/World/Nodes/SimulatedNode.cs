@@ -10,9 +10,11 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Scenarios.Steps;
@@ -55,6 +57,7 @@ internal sealed partial class SimulatedNode
     private List<SimulationEvent> _putOff = [];
     private long _proposed;
     private long _machineRuns = 1;
+    private bool _hasBeenTight;
     private bool _hasLostPower;
     private bool _mayLackUnsynced;
     private readonly MachineNote _machineNote = new();
@@ -162,18 +165,23 @@ internal sealed partial class SimulatedNode
         _wakeAt = TimeSpan.MaxValue;
         _effectsUntilCrash = long.MaxValue;
         _passes.AsSpan().Clear();
+        _wasLogHurt = Faults.HasFailedRead = false;
         _store = new OnceOnlyStore(Id);
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();
+        StartJudge? judge = IsRotten || _mayLackUnsynced || Durable.SaysRecovering ? JudgeOfStart() : null;
+        _truth = _truth with { Harm = judge?.Harm ?? default };
         _truth = _truth with { Identity = life.Directory };
         var log = new WriteAheadLog(Disk, LogOptions() with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
         var files = new SnapshotFiles(Disk) { ReserveBytes = _plan.Disk.ReserveBytes, PortionBytes = _plan.Disk.PortionBytes };
         IStateMachine machine = MachineOver(_store);
         NodeRecovery recovery = NodeRecovery.Read(log, files, machine, _plan.Node.Sessions);
         DirectoryIdentity.OnLogOpened(Disk);
-        Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, IsRotten);
+        Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, judge?.MayClaimDamage(Durable.Settled) ?? false);
+        judge?.OnStarted(recovery, Durable.Settled, ReadTruth(Disk));
         JudgeStart(recovery, wasAsStopped);
-        HasRottenSinceStart = false;
+        _truth = _truth with { Harm = default };
+        _world.Contents.Add(Quantity.Starts);
         Home.Checker.OnRecovered(Position, Id, recovery);
         _truth = _truth with { Past = _world.Directories.OnStarted(Position, _truth, life.Incarnation, Durable.Losses) };
         _hasLostPower = false;
@@ -181,7 +189,7 @@ internal sealed partial class SimulatedNode
         Home.Reads.OnStarted(Position, mayForget: Faults.TakeRefusal() || !wasAsStopped || recovery.Storage.Recovery != RecoveryReason.None);
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
-        _worker.Start(new WatchedLog(log, new WriteOrderChecker(Id, _worker.CountWaiting), write => _world.Limits.OnWritten(Id, write, log)));
+        _worker.Start(new WatchedLog(log, Disk, new WriteOrderChecker(Id, _worker.CountWaiting), write => _world.Limits.OnWritten(Id, write, log)));
         NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), machine, life.Stamp) with { Listed = _world.FileOf(this) };
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
         BeginPasses();
@@ -218,6 +226,7 @@ internal sealed partial class SimulatedNode
         }
 
         _machineRuns++;
+        _world.Contents.Add(Quantity.PowerLosses);
         _machineNote.Remove();
         _hasLostPower = _plan.Disk.Flush is not null;
         DeterministicRandom random = _draws.Of(Concern.DiskAtCrash, Position, -Life);
@@ -291,6 +300,7 @@ internal sealed partial class SimulatedNode
 
     public void LimitRoom(long room)
     {
+        _hasBeenTight = true;
         Disk.CapacityBytes = Math.Min(_plan.Disk.CapacityBytes, Disk.UsedBytes + room);
     }
 
@@ -298,7 +308,12 @@ internal sealed partial class SimulatedNode
 
     public void OnRoom(long freeBytes) => Running.OnRoom(freeBytes);
 
-    public void SetStorageFull(bool isFull) => Running.IsStorageFull = isFull;
+    public void SetStorageFull(bool isFull)
+    {
+        if (isFull && !Running.IsStorageFull) _world.Contents.Add(Quantity.FullDisks);
+        _hasBeenTight |= isFull;
+        Running.IsStorageFull = isFull;
+    }
 
     /// <summary>The clock has jumped or changed its pace: what was to happen by it happens at another time.</summary>
     public void OnClockChanged()

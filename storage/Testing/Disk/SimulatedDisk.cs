@@ -186,6 +186,12 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         inode.Sync();
     }
 
+    /// <summary>The bits of a file that have turned over and have not been overwritten since, by offset.</summary>
+    internal IReadOnlyDictionary<long, byte> FlipsOf(string file) => Find(file).Flips;
+
+    /// <summary>Whether the last file whose name ends so has been changed since its last sync.</summary>
+    internal bool IsLastUnsynced(string suffix) => _directory.Shown.LastOrDefault(file => file.Key.EndsWith(suffix, StringComparison.Ordinal)).Value is { HasPending: true };
+
     /// <summary>A file is gone, from the platter and the cache: no process has asked for it.</summary>
     internal void Lose(string file)
     {

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using DEngine.Protocol.Primitives;
-using DEngine.Storage.Disk;
 
 namespace DEngine.Testing.Disk;
 
@@ -15,8 +14,8 @@ internal sealed class SimulatedInode(string name)
     /// <summary>So many operations that wait are looked at together: a file that is written in one place only would keep all it ever said.</summary>
     private const int RewritesKeptMax = 256;
 
-    private readonly SparseBytes _durable = new();
-    private readonly SparseBytes _shown = new();
+    private readonly FileImage _durable = new();
+    private readonly FileImage _shown = new();
     private readonly List<Pending> _pending = [];
     private byte[] _pendingBytes = [];
     private int _pendingBytesUsed;
@@ -29,6 +28,10 @@ internal sealed class SimulatedInode(string name)
     public long Length { get; private set; }
 
     public bool HasUnsynced => _pending.Count > 0 || _lostBySync;
+
+    public bool HasPending => _pending.Count > 0;
+
+    public IReadOnlyDictionary<long, byte> Flips => _shown.Flips;
 
     public int Read(long offset, Span<byte> buffer)
     {
@@ -45,7 +48,7 @@ internal sealed class SimulatedInode(string name)
         ReadOnlySpan<byte> kept = bytes[..(bytes.LastIndexOfAnyExcept((byte)0) + 1)];
         if (_pending.Count == RewritesKeptMax) ForgetOldRewrites();
         _pending.Add(new Pending(offset, bytes.Length, Keep(kept), kept.Length));
-        Write(_shown, offset, kept, bytes.Length);
+        _shown.Write(offset, kept, bytes.Length);
         Length = Math.Max(Length, offset + bytes.Length);
     }
 
@@ -85,7 +88,7 @@ internal sealed class SimulatedInode(string name)
                 continue;
             }
 
-            Write(_shown, operation.Offset, _pendingBytes.AsSpan(operation.Bytes, operation.Kept), operation.Length);
+            _shown.Write(operation.Offset, _pendingBytes.AsSpan(operation.Bytes, operation.Kept), operation.Length);
             Length = Math.Max(Length, operation.Offset + operation.Length);
         }
     }
@@ -107,8 +110,8 @@ internal sealed class SimulatedInode(string name)
 
     public void FlipBit(long offset, int bit)
     {
-        Flip(_durable, offset, bit);
-        Flip(_shown, offset, bit);
+        _durable.Flip(offset, bit);
+        _shown.Flip(offset, bit);
     }
 
     public SimulatedInode Copy()
@@ -148,15 +151,8 @@ internal sealed class SimulatedInode(string name)
         }
         long offset = operation.Offset + start;
         int kept = Math.Clamp(operation.Kept - start, 0, length);
-        Write(_durable, offset, _pendingBytes.AsSpan(operation.Bytes + Math.Min(start, operation.Kept), kept), length);
+        _durable.Write(offset, _pendingBytes.AsSpan(operation.Bytes + Math.Min(start, operation.Kept), kept), length);
         _durableLength = Math.Max(_durableLength, offset + length);
-    }
-
-    /// <summary>Writes the bytes, and zeros behind them up to the length.</summary>
-    private static void Write(SparseBytes target, long offset, ReadOnlySpan<byte> bytes, int length)
-    {
-        if (!bytes.IsEmpty) target.Write(offset, bytes);
-        if (bytes.Length < length) target.Zero(offset + bytes.Length, length - bytes.Length);
     }
 
     private int Keep(ReadOnlySpan<byte> bytes)
@@ -188,14 +184,6 @@ internal sealed class SimulatedInode(string name)
     {
         _pending.Clear();
         _pendingBytesUsed = 0;
-    }
-
-    private static void Flip(SparseBytes bytes, long offset, int bit)
-    {
-        Span<byte> one = stackalloc byte[1];
-        bytes.Read(offset, one);
-        one[0] ^= (byte)(1 << bit);
-        bytes.Write(offset, one);
     }
 
     /// <param name="Offset">Where; the new length for <see cref="Cut"/>.</param>

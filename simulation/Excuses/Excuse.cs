@@ -1,0 +1,32 @@
+namespace DEngine.Simulation.Excuses;
+
+/// <summary>Why a check that has failed does not fail the run. docs/simulation.md has the bound of each. Never renumber.</summary>
+internal enum Excuse : byte
+{
+    /// <summary>By power or damage committed entries are in no voter's log any more, and the loss has been accepted.</summary>
+    CommittedEntriesLost = 1,
+
+    /// <summary>The nodes that can start are no quorum, and the oracle agrees with each refusal.</summary>
+    NoQuorumOfDisks = 2,
+
+    /// <summary>The nodes whose state was never wrong are no quorum.</summary>
+    WrongStateSpread = 3,
+
+    /// <summary>The servers that have what a witness has seen are gone.</summary>
+    OnlyWitnessLeft = 4,
+
+    /// <summary>Disks were wiped just when their nodes became voters.</summary>
+    WipedAtPromotion = 5,
+
+    /// <summary>An election at peace, where a healthy disk may take as long as one that hangs.</summary>
+    SlowDisk = 6,
+
+    /// <summary>An election at peace, where a healthy link may take as long as an election timeout.</summary>
+    SlowLink = 7,
+
+    /// <summary>A leader counts a node that has lost the entry, and has not been told yet.</summary>
+    LossNotHeardOf = 8,
+
+    /// <summary>A torn write is one bit away from a whole record, and is taken for damage.</summary>
+    TornLikeDamage = 9,
+}

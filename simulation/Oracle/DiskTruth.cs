@@ -1,0 +1,136 @@
+using System.Numerics;
+using DEngine.Protocol.Primitives;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.Oracle;
+
+/// <summary>
+/// What was written to a directory, and what damage has made of it. The disk knows every bit that has turned over, so this reads the files without them, by
+/// docs/wal-format.md and docs/snapshot-format.md. It asks nothing of the storage that is judged by it.
+/// </summary>
+internal sealed class DiskTruth
+{
+    private const int SectorBytes = 512, RecordHeaderBytes = 48, SnapshotHeaderBytes = 36, ChunkHeaderBytes = 12, EndSection = 3, ShortChunkBytes = 4096;
+
+    private readonly int _mendBytesMax;
+
+    public DiskTruth(SimulatedDisk disk, int mendBytesMax)
+    {
+        _mendBytesMax = mendBytesMax;
+        foreach (string name in disk.Shown())
+        {
+            switch (name.Split('-', '.'))
+            {
+                case ["wal", var number, "log" or "again"]:
+                    ReadSegment(new WrittenFile(disk, name), Convert.ToInt64(number, 16) << 32);
+                    break;
+                case ["snapshot", var index, var term, "snap"]:
+                    ReadSnapshot(new WrittenFile(disk, name), new LogPosition(Convert.ToInt64(term, 16), Convert.ToInt64(index, 16)));
+                    break;
+                case ["hard", "state"] or ["hard", "state", "again"]:
+                    var file = new WrittenFile(disk, name);
+                    for (int at = 0; at + SectorBytes <= file.Bytes.Length; at += SectorBytes) Copies.Add(file.Place(at, SectorBytes, PlaceRole.Copy, default));
+                    break;
+                default:
+                    break;
+            }
+        }
+    }
+
+    /// <summary>Headers and records, in the order in which they were written.</summary>
+    public List<DiskPlace> Log { get; } = [];
+
+    /// <summary>The copies of term and vote.</summary>
+    public List<DiskPlace> Copies { get; } = [];
+
+    /// <summary>The places of each, oldest first. One that is cut short has none of an end.</summary>
+    public List<List<DiskPlace>> Snapshots { get; } = [];
+
+    /// <summary>Some record says that everything before this address had been synced: damage there cannot be taken for a torn write.</summary>
+    public long WitnessedBefore { get; private set; }
+
+    public IEnumerable<DiskPlace> Places => Log.Concat(Copies).Concat(Snapshots.SelectMany(places => places));
+
+    /// <summary>Where the newest snapshot ends that a start must be able to read; the origin: there is none.</summary>
+    public LogPosition ReadableSnapshot => Snapshots.FindLast(IsReadable)?[0].Position ?? default;
+
+    public bool IsLogHurt => Log.Exists(IsBeyondRepair);
+
+    public bool IsSnapshotHurt => Snapshots.Count > 0 && !IsReadable(Snapshots[^1]);
+
+    public bool IsCopyHurt => Copies.Exists(IsBeyondRepair);
+
+    /// <summary>No repair is promised: there is for one bit in a header, a short record or a short chunk.</summary>
+    public bool IsBeyondRepair(DiskPlace place) => place.WrongBits > place.Role switch
+    {
+        PlaceRole.Header => 1,
+        PlaceRole.Copy => 0,
+        > PlaceRole.Copy => place.Length <= ShortChunkBytes ? 1 : 0,
+        _ => place.Length <= _mendBytesMax && !place.FollowsLoss ? 1 : 0,
+    };
+
+    public override string ToString() => string.Join("; ", Places.Where(place => place.WrongBits > 0).Select(place => $"{place}").DefaultIfEmpty("nothing"));
+
+    private bool IsReadable(List<DiskPlace> snapshot) => snapshot[^1].Role == PlaceRole.SnapshotEnd && !snapshot.Exists(IsBeyondRepair);
+
+    private void ReadSegment(WrittenFile file, long address)
+    {
+        if (file.Bytes.Length < SectorBytes) return;
+
+        // A header says where the segment before it ends.
+        if (file.I64(48) is > 0 and var end) Log.RemoveAll(place => place.Address >= address - (1L << 32) + end);
+        Log.Add(file.Place(0, SectorBytes, PlaceRole.Header, default) with { Address = address });
+        uint chain = file.U32(44);
+        for (int at = SectorBytes; at + RecordHeaderBytes <= file.Bytes.Length; at += Log[^1].Length)
+        {
+            long length = (RecordHeaderBytes + 7L + file.U32(at + 8)) & ~7;
+            if (at + length > file.Bytes.Length || file.U32(at + 4) != chain) return;
+            if (file.U32(at) != Crc32C.Compute(file.Bytes.AsSpan(at + 4, (int)length - 4), Crc32C.Compute(BitConverter.GetBytes(address + at)))) return;
+            var role = (PlaceRole)file.Bytes[at + 12];
+            DiskPlace record = file.Place(at, (int)length, role, new LogPosition(file.I64(at + 24), file.I64(at + 16)));
+            Log.Add(record with { Address = address + at, FollowsLoss = IsBeyondRepair(Log[^1]) });
+            if (record.WrongBits == 0) WitnessedBefore = Math.Max(WitnessedBefore, file.I64(at + 32));
+            chain = file.U32(role == PlaceRole.Lost ? at + 24 : at);
+        }
+    }
+
+    private void ReadSnapshot(WrittenFile file, LogPosition last)
+    {
+        List<DiskPlace> places = [file.Place(0, Math.Min(SnapshotHeaderBytes, file.Bytes.Length), PlaceRole.SnapshotHeader, last)];
+        Snapshots.Add(places);
+        for (int at = SnapshotHeaderBytes; at + ChunkHeaderBytes <= file.Bytes.Length && places[^1].Role != PlaceRole.SnapshotEnd; at += places[^1].Length)
+        {
+            long length = (long)ChunkHeaderBytes + file.U32(at);
+            if (at + length > file.Bytes.Length) return;
+            places.Add(file.Place(at, (int)length, file.U32(at + 4) == EndSection ? PlaceRole.SnapshotEnd : PlaceRole.SnapshotChunk, last));
+        }
+    }
+
+    /// <summary>A file as it would be without damage.</summary>
+    private sealed class WrittenFile
+    {
+        private readonly string _name;
+        private readonly byte[] _shown;
+
+        public WrittenFile(SimulatedDisk disk, string name)
+        {
+            (_name, _shown) = (name, disk.Peek(name));
+            Bytes = [.. _shown];
+            foreach ((long at, byte bits) in disk.FlipsOf(name).Where(flip => flip.Key < Bytes.Length)) Bytes[at] ^= bits;
+        }
+
+        public byte[] Bytes { get; }
+
+        public uint U32(int at) => BitConverter.ToUInt32(Bytes, at);
+
+        public long I64(int at) => BitConverter.ToInt64(Bytes, at);
+
+        public DiskPlace Place(int offset, int length, PlaceRole role, LogPosition position)
+        {
+            int wrong = 0;
+            for (int at = offset + Bytes.AsSpan(offset, length).CommonPrefixLength(_shown.AsSpan(offset, length)); at < offset + length; at++)
+                wrong += BitOperations.PopCount((uint)(Bytes[at] ^ _shown[at]));
+            return new DiskPlace(_name, offset, length, role, position, wrong);
+        }
+    }
+}

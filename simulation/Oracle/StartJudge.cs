@@ -1,0 +1,85 @@
+using DEngine.Core.Recovery;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+
+namespace DEngine.Simulation.Oracle;
+
+/// <summary>Harm that a directory no longer shows: a part of it is gone, or a start that did not come to its end has begun to put it aside.</summary>
+[Flags]
+internal enum PastHarm : byte
+{
+    None = 0,
+    Log = 1,
+    Snapshot = 2,
+    Copy = 4,
+
+    /// <summary>Files without which a start is refused.</summary>
+    Files = 8,
+}
+
+/// <summary>What one start must give back, may claim, must repair, and when it may be refused: by the damage that there really is.</summary>
+/// <param name="node">Whose.</param>
+/// <param name="before">The directory as the start finds it.</param>
+/// <param name="past">Since the last start that came to its end.</param>
+internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
+{
+    /// <summary>What the next start is to know, should this one not come to its end.</summary>
+    public PastHarm Harm { get; } =
+        past | (before.IsLogHurt ? PastHarm.Log : 0) | (before.IsSnapshotHurt ? PastHarm.Snapshot : 0) | (before.IsCopyHurt ? PastHarm.Copy : 0);
+
+    /// <summary>The node may say that it has lost something to damage. Not for a snapshot, if an older one and the log have all of it.</summary>
+    public bool MayClaimDamage(IReadOnlyList<LogPosition> owed) =>
+        (Harm & (PastHarm.Log | PastHarm.Files)) != 0 || past.HasFlag(PastHarm.Snapshot) || (before.IsSnapshotHurt && !IsSnapshotInLog(owed));
+
+    /// <summary>Term and vote are in the log and in their copy: a node gives up only if neither can be believed.</summary>
+    public void OnRefused(string reason)
+    {
+        if (!Harm.HasFlag(PastHarm.Files) && !Harm.HasFlag(PastHarm.Log | PastHarm.Copy)) throw Wrong($"does not start: {reason}");
+    }
+
+    /// <param name="found">What the start gives back.</param>
+    /// <param name="owed">Entries that the disk has reported as written, and that nothing was about to replace.</param>
+    /// <param name="after">The directory as the start leaves it.</param>
+    public void OnStarted(NodeRecovery found, IReadOnlyList<LogPosition> owed, DiskTruth after)
+    {
+        // A snapshot that the log contradicts was never acknowledged (K4).
+        LogPosition readable = before.ReadableSnapshot;
+        bool isContradicted = found.Storage.Recovery == RecoveryReason.None && !found.Log.Contains(readable);
+        if (found.Snapshot.Last.Index < readable.Index && !isContradicted) throw Wrong($"starts from {found.Snapshot}, and has one up to {readable}");
+
+        HashSet<LogPosition> given = [.. (found.Storage.Pieces ?? []).SelectMany(piece => piece).Select(entry => entry.Position)];
+        bool isOvertaken = owed.Any(entry => entry.Index == found.Snapshot.Last.Index && entry != found.Snapshot.Last);
+        foreach (LogPosition entry in isOvertaken ? [] : Readable(owed))
+        {
+            if (entry.Index > found.Snapshot.Last.Index && !found.Log.Contains(entry) && !given.Contains(entry))
+                throw Wrong($"does not give back entry {entry}, whose record can be read; its log ends at {found.Log.Last}");
+        }
+
+        IEnumerable<DiskPlace> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);
+        if (used.FirstOrDefault(place => place.WrongBits > 0) is { } left) throw Wrong($"has started, and has neither repaired nor marked {left}");
+    }
+
+    /// <summary>Those whose last record can be read, and that no later note has dropped.</summary>
+    private IEnumerable<LogPosition> Readable(IReadOnlyList<LogPosition> owed)
+    {
+        var records = new Dictionary<long, DiskPlace>();
+        long first = 0;
+        foreach (DiskPlace place in before.Log)
+        {
+            if (place.HoldsEntry) records[place.Position.Index] = place;
+            if (place.Role is PlaceRole.Drop or PlaceRole.Restart) first = Math.Max(first, place.Position.Index);
+        }
+
+        return owed.Where(entry =>
+            entry.Index >= first && records.TryGetValue(entry.Index, out DiskPlace? place) && place.Position == entry && !before.IsBeyondRepair(place));
+    }
+
+    private bool IsSnapshotInLog(IReadOnlyList<LogPosition> owed)
+    {
+        (long from, long to) = (before.ReadableSnapshot.Index, before.Snapshots[^1][0].Position.Index);
+        return Readable(owed).Count(entry => entry.Index > from && entry.Index <= to) == to - from;
+    }
+
+    private ViolationException Wrong(string what) => new($"ROT {node} {what}. Damaged: {before}");
+}

@@ -1,0 +1,50 @@
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans.Drawing;
+
+namespace DEngine.Simulation.Plans.Regimes;
+
+/// <summary>What is added to a plan whatever else it has. Nothing is ruled out here: the nemesis asks before each loss whether it can be survived.</summary>
+internal static class CombinedRegimes
+{
+    public static RunPlan Draw(RunPlan plan)
+    {
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Combination);
+        if (random.Chance(0.15)) plan = plan with { Faults = plan.Faults.With(Moment.ReadIndex, 0.1 * random.NextDouble()) };
+        bool hasRoom = plan.Disk.CapacityBytes == long.MaxValue;
+        if (hasRoom) plan = SizeRegimes.Draw(plan, ref random);
+        if (plan.Faults.SparesProcesses) return plan;
+        if (hasRoom && random.Chance(0.15)) plan = SmallSegments(plan, ref random);
+        if (plan.NodeCount < 3) return plan;
+        if (plan.Faults.WeightOf(FaultKind.Directory) == 0 && random.Chance(0.08)) return Everything(plan, ref random);
+        return random.Chance(0.3) ? plan with { Faults = plan.Faults.With(FaultKind.Damage, 2 + (plan.Faults.TotalWeight / 2)) } : plan;
+    }
+
+    /// <summary>Segments of a few records are made, dropped and recycled all the time, and the power fails between any two operations.</summary>
+    private static RunPlan SmallSegments(RunPlan plan, ref DeterministicRandom random) => plan with
+    {
+        Disk = plan.Disk with { SegmentBytes = 4096 },
+        Workload = plan.Workload.With(ClientFunction.Write, 10) with { LongValues = 0.8, ValueLengthMax = 1000, KeyCount = Math.Min(3, plan.Workload.KeyCount) },
+        Node = plan.Node with
+        {
+            Snapshots = plan.Node.Snapshots with { IsEnabled = true, EntriesMax = random.Between(2, 20), RetainedEntries = random.Between(0, 30) },
+        },
+        Faults = plan.Faults.With(FaultKind.CrashAtName, 2 + (plan.Faults.TotalWeight / 2))
+            .With(Moment.Ended, plan.Disk.Flush is null ? 0.7 : 0.1).With(Moment.Saved, 0.2 * random.NextDouble()),
+    };
+
+    private static RunPlan Everything(RunPlan plan, ref DeterministicRandom random)
+    {
+        FaultPlan faults = plan.Faults.Quieter(ref random).With(FaultKind.BitRot, 0).With(FaultKind.PartLoss, 0).With(FaultKind.Forge, 0);
+        foreach (FaultKind kind in (FaultKind[])[FaultKind.Membership, FaultKind.Damage, FaultKind.Stop, FaultKind.DiskFull, FaultKind.DiskHang])
+            faults = faults.With(kind, 10);
+        int nodes = plan.Spares > 0 ? plan.NodeCount : random.Chance(0.3) ? 7 : 5;
+        return plan with
+        {
+            NodeCount = nodes,
+            Aftermath = new Aftermath[nodes],
+            Faults = faults.With(FaultKind.Wipe, 3).With(FaultKind.WrongEffect, random.Chance(0.5) ? 4 : 0).With(FaultKind.PowerLossOfAll, 2),
+            Disk = plan.Disk with { Flush = random.Chance(0.6) ? new FlushLimits(4, plan.Node.Raft.HeartbeatInterval / 4, 8) : plan.Disk.Flush },
+        };
+    }
+}

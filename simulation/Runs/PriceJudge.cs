@@ -1,0 +1,104 @@
+using DEngine.Protocol.Messages;
+using DEngine.Simulation.Nemesis;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Runs;
+
+/// <summary>What a request, and one fault at a time, may cost a healthy cluster. Asked where links and disks are quick beside an election timeout.</summary>
+/// <param name="world">At peace.</param>
+/// <param name="plan">Its plan.</param>
+/// <param name="patience">How long the slowest node may take to catch up.</param>
+internal sealed class PriceJudge(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+{
+    private const int MissedEntries = 8;
+
+    /// <summary>Of a frame with one of those entries, or beside a part of a snapshot.</summary>
+    private const int FrameBytesMax = 160;
+
+    /// <summary>Votes may split by chance, again and again.</summary>
+    private const int TermsMax = 12;
+
+    private TimeSpan Timeout => plan.Node.Raft.ElectionTimeoutMax;
+
+    /// <summary>A frame, and the pass that takes it in.</summary>
+    private TimeSpan Hop => plan.Network.DelayMax + TimeSpan.FromMicroseconds(100);
+
+    private TimeSpan DiskJob => plan.Disk.LatencyMax * (plan.Disk.Stall > 0 ? 10 : 1);
+
+    /// <returns>What has cost too much; null: nothing, or the cluster is not one to ask.</returns>
+    public string? FindExcess()
+    {
+        SimulatedNode[] voters = [.. world.Nodes.ToArray().Where(node => world.Members.IsVoter(node.Id))];
+        bool isQuick = (Hop * 3) + (DiskJob * 2) < plan.Node.Raft.ElectionTimeoutMin / 2 && plan.Network.BytesPerSecond == 0 && plan.TimeoutsOfFirst == 1;
+        bool isHealthy = voters.Length >= 3 && voters.All(node => world.TakesPart(node) && node is { IsIncomplete: false, IsWitness: false });
+        if (!isQuick || !isHealthy || Array.Find(voters, node => node.IsLeader) is not { } leader) return null;
+        SimulatedNode follower = voters.First(node => node != leader);
+        return FindSlowRequest(leader) ?? FindSlowRequest(follower) ?? FindDearAbsence(leader, follower) ?? FindDearTransfer(leader, follower)
+            ?? FindDearElection(follower);
+    }
+
+    /// <summary>Nothing waits for a timer: a read takes four hops, a write four and the jobs of two disks, each of which may be busy.</summary>
+    private string? FindSlowRequest(SimulatedNode node)
+    {
+        foreach (ReadConsistency consistency in Enum.GetValues<ReadConsistency>())
+        {
+            int served = node.OwnReadsServed;
+            node.AskForRead(consistency);
+            if (!IsWithin(Hop * 6, () => node.OwnReadsServed > served)) return $"a {consistency} read at {node.Id} takes more than {Hop * 6}";
+        }
+
+        long committed = world.Checker.CommittedCount;
+        TimeSpan bound = (Hop * 6) + (DiskJob * 4);
+        node.Propose(1);
+        if (!IsWithin(bound, () => node.Node!.AppliedIndex > committed)) return $"a write at {node.Id} takes more than {bound}";
+        return Rest();
+    }
+
+    /// <summary>A follower that was cut off costs no term, and gets what it lacks once, or a snapshot and the one that replaces it meanwhile.</summary>
+    private string? FindDearAbsence(SimulatedNode leader, SimulatedNode follower)
+    {
+        long term = world.HighestTerm();
+        int cut = world.Network.Cut(Shapes.Isolate(world.Nodes.Length, follower.Position));
+        leader.Propose(MissedEntries);
+        world.RunUntil(world.Queue.Now + (Timeout * 3));
+        (long bytes, int snapshots) = (follower.BulkBytesReceived, follower.SnapshotsReceived);
+        world.Network.Heal(cut);
+        if (Rest() is { } restless) return restless;
+        if (world.HighestTerm() != term || !leader.IsLeader) return $"{leader.Id} was heard by a quorum, and has lost term {term} because {follower.Id} was cut off";
+        (bytes, snapshots) = (follower.BulkBytesReceived - bytes, follower.SnapshotsReceived - snapshots);
+        long snapshot = leader.Node!.Raft.Snapshot.Bytes;
+        long needed = (MissedEntries * FrameBytesMax) + (snapshots * (snapshot + ((2 + (snapshot / plan.Node.Snapshots.ChunkBytes)) * FrameBytesMax)));
+
+        // A frame that overtakes another is refused and sent again, which no connection of production brings about.
+        bool isDear = snapshots > 2 || (plan.Network.KeepsOrder && bytes > 2 * needed);
+        return isDear ? $"{follower.Id} has lacked {MissedEntries} entries, and got {snapshots} snapshots and {bytes} bytes" : null;
+    }
+
+    private string? FindDearTransfer(SimulatedNode leader, SimulatedNode follower)
+    {
+        long term = world.HighestTerm();
+        leader.TransferLeadership(follower.Id);
+        return IsWithin(Timeout, () => follower.IsLeader) && world.HighestTerm() == term + 1 ? Rest() : $"a transfer to {follower.Id} takes more than one term";
+    }
+
+    /// <summary>A leader that is cut off is replaced, steps down, and costs nothing when it is back.</summary>
+    private string? FindDearElection(SimulatedNode leader)
+    {
+        long term = world.HighestTerm();
+        long committed = world.Checker.CommittedCount;
+        int cut = world.Network.Cut(Shapes.Isolate(world.Nodes.Length, leader.Position));
+        if (!IsWithin(Timeout * 3, () => !leader.IsLeader)) return $"{leader.Id} is cut off, and goes on leading";
+        if (!IsWithin(Timeout * TermsMax * 2, () => world.Checker.CommittedCount > committed) || world.HighestTerm() > term + TermsMax)
+            return $"the loss of {leader.Id} in term {term} takes more than {TermsMax} elections";
+        world.RunUntil(world.Queue.Now + Timeout);
+        term = world.HighestTerm();
+        world.Network.Heal(cut);
+        return Rest() ?? (world.HighestTerm() == term ? null : $"{leader.Id} is back, and has ended term {term}");
+    }
+
+    private string? Rest() => IsWithin(patience, () => Phases.AtRest(world)) ? null : "one fault or request leaves the cluster without rest";
+
+    private bool IsWithin(TimeSpan time, Func<bool> isSo) => world.RunUntil(world.Queue.Now + time, isSo);
+}

@@ -1,0 +1,53 @@
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Oracle;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.World.Disks;
+
+/// <summary>Finds and damages the place that a <see cref="DamageStep"/> means.</summary>
+internal static class AimedDamage
+{
+    /// <summary>A record only if a durable one behind it says that it was synced: else damage looks like a torn write (docs/wal-format.md).</summary>
+    public static DiskPlace? Find(SimulatedDisk disk, DamageStep step, int mendBytesMax)
+    {
+        using SimulatedDisk synced = disk.Copy();
+        DeterministicRandom unused = DeterministicRandom.For(0, 0);
+        synced.PowerLoss(ref unused, PowerLossPolicy.LoseEverything);
+        var durable = new DiskTruth(synced, mendBytesMax);
+        var truth = new DiskTruth(disk, mendBytesMax);
+        IEnumerable<DiskPlace> meant = step.Role is { } role
+            ? truth.Places.Where(place => place.Role == role)
+            : truth.Log.Where((place, at) => place.Role != PlaceRole.Header && truth.Log[at - 1].Role == PlaceRole.Header);
+        DiskPlace[] places = [.. meant.Where(place => place.Length > 0 && (place.Address + place.Length <= durable.WitnessedBefore || IsNoTear(place)))];
+        return places.Length == 0 ? null : places[^(1 + (step.Back % places.Length))];
+
+        // A sector is written whole, so one wrong bit within it is damage even at the very end.
+        bool IsNoTear(DiskPlace place) => step.Harm == Harm.Bit && place.Length <= Math.Min(mendBytesMax, 512 - (place.Offset % 512))
+            && durable.Log.Contains(place) && durable.Log.TrueForAll(any => any.WrongBits == 0);
+    }
+
+    public static void Apply(SimulatedDisk disk, DiskPlace place, Harm harm, ref DeterministicRandom random)
+    {
+        byte[] content = disk.Peek(place.File);
+
+        // Half of the time among the fields in front.
+        int from = harm is Harm.Bit or Harm.Garbage ? (int)random.Next(random.Chance(0.5) ? Math.Min(place.Length, 56) : place.Length) : 0;
+        int count = harm switch { Harm.Bit => 1, Harm.Garbage => (int)random.Between(1, 40), _ => place.Length };
+        int shift = place.Offset >= place.Length ? -place.Length : place.Length;
+        for (int at = place.Offset + from; at < place.Offset + Math.Min(place.Length, from + count); at++)
+        {
+            long flips = harm switch
+            {
+                Harm.Bit => 1 << (int)random.Next(8),
+                Harm.Garbage => random.Between(1, 255),
+                Harm.Zeros => content[at],
+                _ => content[at] ^ content[(at + shift) % content.Length],
+            };
+            for (int bit = 0; bit < 8; bit++)
+            {
+                if ((flips >> bit & 1) != 0) disk.FlipBit(place.File, at, bit);
+            }
+        }
+    }
+}
