@@ -13,7 +13,7 @@ namespace DEngine.Simulation.Invariants;
 /// Judges what nodes say of their recoveries against what they have really lost: a node that has lost what it acknowledged says so, no other node does, and a
 /// loss is accepted only when a majority is hit (Y1, Y3).
 /// </summary>
-internal sealed class RecoveryChecker(SafetyChecker checker, int nodeCount)
+internal sealed class RecoveryChecker(SafetyChecker checker, int nodeCount, Predicate<int> isGone)
 {
     /// <summary>What the log says of a record at its end that may be torn, or damaged by one bit: it does not try to tell (docs/wal-format.md).</summary>
     private const string InDoubt = "but for one bit the record is whole";
@@ -106,11 +106,11 @@ internal sealed class RecoveryChecker(SafetyChecker checker, int nodeCount)
         }
 
         // The voters would not have given that up by themselves (Y3).
-        Membership? members = checker.MembershipIn(log)?.Membership ?? checker.Formed ?? checker.CommittedMembership;
+        Membership? members = checker.CommittedMembership;
         bool isHeldByVoter = members is null
-            || Enumerable.Range(0, nodeCount).Any(i => IsKeptBy(checker.DiskOf(i), last) && IsServer(members, new NodeId((uint)i + 1)));
+            || Enumerable.Range(0, nodeCount).Any(i => IsKeptBy(checker.DiskOf(i), last) && !isGone(i) && IsServer(members, new NodeId((uint)i + 1)));
         if (happened.Stage == RecoveryStage.LossOrdered && !isHeldByVoter)
-            throw new UnrecoverableException($"a majority has lost entries, and an operator has given up what only n{holder + 1} holds, which has no vote or no data");
+            throw new UnrecoverableException($"a majority has lost entries, and an operator has given up what only n{holder + 1} holds, which is gone or no server");
 
         // What has been committed without this node since the others answered is none of its loss (seed 21854).
         if (happened.Stage == RecoveryStage.LossAccepted && LastLost(position) is var lost && lost > happened.Required)

@@ -13,6 +13,7 @@ internal sealed class DiskTruth
     private const int SectorBytes = 512, RecordHeaderBytes = 48, SnapshotHeaderBytes = 36, ChunkHeaderBytes = 12, EndSection = 3, ShortChunkBytes = 4096;
 
     private readonly int _mendBytesMax;
+    private readonly bool _hasBytesBehindEnd;
 
     public DiskTruth(SimulatedDisk disk, int mendBytesMax)
     {
@@ -23,6 +24,7 @@ internal sealed class DiskTruth
             {
                 case ["wal", var number, "log" or "again"]:
                     ReadSegment(new WrittenFile(disk, name), Convert.ToInt64(number, 16) << 32);
+                    _hasBytesBehindEnd = Log is [.., var last] && disk.Peek(name).AsSpan().LastIndexOfAnyExcept((byte)0) >= last.Offset + last.Length;
                     break;
                 case ["snapshot", var index, var term, "snap"]:
                     ReadSnapshot(new WrittenFile(disk, name), new LogPosition(Convert.ToInt64(term, 16), Convert.ToInt64(index, 16)));
@@ -54,7 +56,8 @@ internal sealed class DiskTruth
     /// <summary>Where the newest snapshot ends that a start must be able to read; the origin: there is none.</summary>
     public LogPosition ReadableSnapshot => Snapshots.FindLast(IsReadable)?[0].Position ?? default;
 
-    public bool IsLogHurt => Log.Exists(IsBeyondRepair);
+    /// <summary>Without the copy, which says how far the log was durable, a torn end cannot be told from a damaged one.</summary>
+    public bool IsLogHurt => Log.Exists(IsBeyondRepair) || (_hasBytesBehindEnd && IsCopyHurt);
 
     public bool IsSnapshotHurt => Snapshots.Count > 0 && !IsReadable(Snapshots[^1]);
 

@@ -7,7 +7,6 @@ using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 using DEngine.Storage.Wal;
-using DEngine.Storage.Wal.Format;
 using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Runs;
@@ -90,22 +89,15 @@ internal static class LeftoverJudge
         if (node.DiskWorker.DroppedBefore != first) return "";
         var highest = new Dictionary<string, long>();
         string lastMending = "";
-        int damaged = 0;
-        long foundAt = 0;
+        bool hasHadDamage = node.IsRotten;
         using SimulatedDisk copy = node.Disk.Copy();
         LogInspection log = LogInspection.Read(copy, (in LoggedRecord record) =>
         {
             if (record.IsEntry) highest[record.File] = Math.Max(highest.GetValueOrDefault(record.File), record.Position.Index);
 
-            // Each damaged place may have had a recovery of its own (seed 45021).
-            if (record.IsLost) foundAt = Math.Max(foundAt, record.Position.Index);
-            bool isMended = damaged > 0 && record.Recovery == RecoveryReason.None
-                && SegmentName.TryParse(record.File, out long sequence) && LogAddress.At(sequence, record.Offset).Packed >= foundAt;
-            if (record.IsFill || isMended) lastMending = record.File;
-            damaged += record.IsLost ? 1 : isMended ? -1 : 0;
-
-            // An end that was lost leaves no mark but this.
-            if (record.Recovery == RecoveryReason.Damaged) damaged = Math.Max(1, damaged);
+            // A lost end or header leaves no record that says where its recovery began.
+            hasHadDamage |= record.IsLost;
+            if (record.IsFill || (hasHadDamage && record.Recovery == RecoveryReason.None)) lastMending = record.File;
         });
         if (log.Damage.Length > 0 || log.FirstIndex != first) return "";
         string[] old = [.. log.Segments.SkipLast(1).TakeWhile(segment => highest.GetValueOrDefault(segment) < first)];

@@ -52,6 +52,7 @@ internal sealed class PriceJudge(SimulatedWorld world, RunPlan plan, TimeSpan pa
         long committed = world.Checker.CommittedCount;
         TimeSpan bound = (Hop * 6) + (DiskJob * 4);
         node.Propose(1);
+        world.Watcher?.OnNode(world.Queue.Now, node, EventKind.Fault);
         if (!IsWithin(bound, () => node.Node!.AppliedIndex > committed)) return $"a write at {node.Id} takes more than {bound}";
         return Rest();
     }

@@ -18,6 +18,7 @@ internal sealed partial class SimulatedWorld
 {
     private readonly Aftermath[] _left;
     private long _faults;
+    private long? _faultsWhenSettled;
 
     /// <summary>The safety phase is over: nothing goes wrong any more in a quorum.</summary>
     public bool IsSettled { get; private set; }
@@ -239,6 +240,7 @@ internal sealed partial class SimulatedWorld
     public void Settle()
     {
         IsSettled = true;
+        _faultsWhenSettled = FaultCount;
         Contents.OnSettled(this);
         Network.Settle();
         Operator.GiveUp();

@@ -77,7 +77,7 @@ internal sealed partial class SimulatedWorld
         Operator = new SimulatedOperator(this, plan.Node.Raft.HeartbeatInterval / 2);
         Reads = new ReadPromises(states, plan.NodeCount);
         Divergence = new DivergenceChecker(this, plan.NodeCount);
-        Recoveries = new RecoveryChecker(Checker, plan.NodeCount);
+        Recoveries = new RecoveryChecker(Checker, plan.NodeCount, position => Nodes[position].Aftermath == Aftermath.Down);
         _nodes = new SimulatedNode[plan.NodeCount];
         for (int i = 0; i < _nodes.Length; i++) _nodes[i] = new SimulatedNode(this, plan, i);
         _clients = new SimulatedClient[plan.Workload.ClientCount];
@@ -159,7 +159,8 @@ internal sealed partial class SimulatedWorld
 
     public long Events => _events;
 
-    public long FaultCount => _faults + Network.FaultCount;
+    /// <summary>Of the safety phase.</summary>
+    public long FaultCount => _faultsWhenSettled ?? _faults + Network.FaultCount;
 
     /// <summary>Of every event, frame and answer so far, and of the state that each node is in now.</summary>
     public ulong TraceHash

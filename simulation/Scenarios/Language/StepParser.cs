@@ -166,7 +166,7 @@ internal sealed class StepParser(RunPlan plan)
             return new BitRotStep(node, where, words.Skip("over") ? (int)words.Number("number of bytes", 1, 1 << 20) : 0);
         }
 
-        if (words.Skip("spoils")) return ReadDamage(node, words);
+        if (words.Skip("spoils")) return ReadSpoiling(node, words);
         if (words.Skip("loses")) return ReadLoss(node, words);
         if (words.Skip("garbles")) return ReadGarbage(node, words);
 
@@ -384,7 +384,7 @@ internal sealed class StepParser(RunPlan plan)
         return isKind ? words.Kind() : null;
     }
 
-    private static DamageStep ReadDamage(int node, Words words)
+    private static DamageStep ReadSpoiling(int node, Words words)
     {
         PlaceRole? role = words.Skip("First") ? null : ReadName<PlaceRole>(words);
         int back = words.Skip("back") ? (int)words.Number("number of places", 0, int.MaxValue) : 0;

@@ -37,7 +37,7 @@ internal static class SimplerWorlds
     /// <summary>Worlds that begin with what disks held in the middle of a run: a short time will do.</summary>
     public static List<RunPlan> From(RunPlan plan)
     {
-        RunPlan calm = Calm(plan, 10) with { NodeCount = plan.NodeCount, Aftermath = new Aftermath[plan.NodeCount] };
+        RunPlan calm = Calm(plan, 10) with { NodeCount = plan.NodeCount, Spares = plan.Spares, Aftermath = new Aftermath[plan.NodeCount] };
         return
         [
             calm with { Faults = WithOnly(plan.Faults, null, 0.9) },
@@ -48,6 +48,7 @@ internal static class SimplerWorlds
     private static RunPlan Calm(RunPlan plan, int part) => plan with
     {
         NodeCount = Math.Min(3, plan.NodeCount),
+        Spares = Math.Min(2, plan.Spares),
         Aftermath = new Aftermath[Math.Min(3, plan.NodeCount)],
         SafetyPhase = plan.SafetyPhase / part,
         Workload = plan.Workload with { ClientCount = Math.Min(2, plan.Workload.ClientCount) },
