@@ -27,6 +27,9 @@ internal sealed record Mutant
     /// <summary>At least one.</summary>
     public required IReadOnlyList<Edit> Edits { get; init; }
 
+    /// <summary>One that a program has made, and that has no file.</summary>
+    public static Mutant Unnamed(string id, IReadOnlyList<Edit> edits) => new() { Id = id, Name = "", Bug = "", Notices = "", Seen = "", Survives = "", Edits = edits };
+
     /// <summary>Whether a row such as <c>E1</c> or <c>E1a</c> means this one.</summary>
     public bool IsMeantBy(string row) =>
         Id == row || (Id.Length == row.Length + 1 && Id.StartsWith(row, StringComparison.Ordinal) && char.IsAsciiLetterLower(Id[^1]));

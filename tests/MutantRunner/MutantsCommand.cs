@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Globalization;
+using DEngine.Mutants.Blind;
 
 namespace DEngine.Mutants;
 
@@ -20,9 +21,12 @@ internal static class MutantsCommand
         var copy = new Option<string?>("--copy") { Description = "Where the copy of the tree is made, and kept for the next time.", HelpName = "DIR" };
         var shrink = new Option<string?>("--shrink") { Description = "Shrink the first seed of each mutant found to a scenario in this directory.", HelpName = "DIR" };
         var check = new Option<bool>("--check") { Description = "Only check that every mutant applies." };
+        var blind = new Option<int>("--blind") { Description = "Instead of the bank, try so many changes that a script makes.", HelpName = "N" };
+        var set = new Option<int>("--set") { Description = "Which blind changes; each release takes the next number.", DefaultValueFactory = _ => 1 };
+        var branches = new Option<bool>("--branches") { Description = "Instead of the bank, find the branches that no seed executes." };
         var command = new RootCommand("Puts known bugs into a copy of the tree, one at a time, and counts how many a sweep finds.")
         {
-            only, seeds, jobs, limit, copy, shrink, check,
+            only, seeds, jobs, limit, copy, shrink, check, blind, set, branches,
         };
         command.SetAction(parsed =>
         {
@@ -33,7 +37,12 @@ internal static class MutantsCommand
             try
             {
                 string root = FindRoot();
-                return parsed.GetValue(check) ? Check(root) : Run(root, parsed.GetValue(only), options, parsed.GetValue(copy));
+                if (parsed.GetValue(check)) return Check(root);
+                if (parsed.GetValue(blind) <= 0 && !parsed.GetValue(branches)) return Run(root, parsed.GetValue(only), options, parsed.GetValue(copy));
+                using var working = new WorkingCopy(root, parsed.GetValue(copy));
+                if (parsed.GetValue(branches)) BranchProbes.Run(working, options);
+                if (parsed.GetValue(blind) > 0) BlindSet.Run(working, options, parsed.GetValue(set), parsed.GetValue(blind));
+                return Done;
             }
             catch (MutantException e)
             {
@@ -78,11 +87,11 @@ internal static class MutantsCommand
         Console.WriteLine("Building a copy of the tree ...");
         using var copy = new WorkingCopy(root, copyDirectory);
         var trial = new Trial(copy, options, mutants);
-        foreach (MutantTest test in mutants.Select(mutant => mutant.Test).OfType<MutantTest>().Distinct()) RequirePass(trial.TestUnchanged(test), test.Filter);
+        foreach (MutantTest test in mutants.Select(mutant => mutant.Test).OfType<MutantTest>().Distinct()) trial.TestUnchanged(test).RequirePass(test.Filter);
         if (only is null)
         {
             Console.WriteLine($"The unchanged tree, seeds 1-{options.Seeds} ...");
-            RequirePass(trial.SweepUnchanged(1, options.Seeds, options.Jobs), "a seed");
+            trial.SweepUnchanged(1, options.Seeds, options.Jobs).RequirePass("a seed");
         }
 
         var outcomes = new Outcome[mutants.Length];
@@ -104,19 +113,13 @@ internal static class MutantsCommand
         if (only is not null)
         {
             foreach (long seed in outcomes.Where(outcome => outcome.IsFound && outcome.Seed > 0).Select(outcome => outcome.Seed).Distinct().Order())
-                RequirePass(trial.SweepUnchanged(seed, seed, 1), $"seed {seed}");
+                trial.SweepUnchanged(seed, seed, 1).RequirePass($"seed {seed}");
         }
 
         // A mutant that cannot be tried says nothing of the simulator: no score then.
         (Mutant Mutant, Outcome Outcome)[] broken = [.. mutants.Zip(outcomes).Where(result => result.Second.Checker == Outcome.NotTried)];
         foreach ((Mutant mutant, Outcome outcome) in broken) Console.Error.WriteLine($"{mutant.Id} {mutant.Name} cannot be tried: {outcome.Reason}");
         return broken.Length > 0 ? Broken : Report(root, new Score([.. mutants.Zip(outcomes)]), options, isWhole: only is null);
-    }
-
-    private static void RequirePass(Outcome unchanged, string what)
-    {
-        if (unchanged.IsFound || unchanged.Checker.Length > 0)
-            throw new MutantException($"the unchanged tree does not pass {what}: {unchanged.Checker} {unchanged.Reason}");
     }
 
     private static int Report(string root, Score score, TrialOptions options, bool isWhole)

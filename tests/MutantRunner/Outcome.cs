@@ -13,4 +13,13 @@ internal sealed record Outcome(bool IsFound, string Checker, long Seed, string R
 
     /// <summary>What <see cref="Checker"/> says of a mutant that a test of its own has found.</summary>
     public const string FailedTest = "TEST";
+
+    /// <summary>Everything that a sweep has printed.</summary>
+    public string Output { get; init; } = "";
+
+    /// <exception cref="MutantException">This outcome, which is of the unchanged tree, is no pass.</exception>
+    public void RequirePass(string what)
+    {
+        if (IsFound || Checker.Length > 0) throw new MutantException($"the unchanged tree does not pass {what}: {(Seed > 0 ? $"seed {Seed}" : Checker)} {Reason}");
+    }
 }

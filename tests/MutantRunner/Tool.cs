@@ -17,6 +17,9 @@ internal static class Tool
         };
         start.Environment["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1";
         start.Environment["DOTNET_NOLOGO"] = "1";
+
+        // A mutant may fill memory without end.
+        if (start.ArgumentList.Contains("sweep")) start.Environment["DOTNET_GCHeapHardLimit"] = "0x100000000";
         using Process process = Process.Start(start) ?? throw new MutantException($"{program} does not start");
         process.StandardInput.Close();
         var output = new OutputLines();

@@ -75,7 +75,7 @@ internal sealed class Trial
         string[] arguments = ["exec", Path.Combine(program, Simulator), "sweep", "--seeds", $"{from}-{to}", "--jobs", $"{jobs}", "--stop-at-first"];
         long started = Stopwatch.GetTimestamp();
         (int? code, string output) = Tool.Run("dotnet", arguments, _copy.Root, _options.Limit);
-        return SweepOutput.Read(code, output, Stopwatch.GetElapsedTime(started).TotalSeconds);
+        return SweepOutput.Read(code, output, Stopwatch.GetElapsedTime(started).TotalSeconds) with { Output = output };
     }
 
     private Outcome RunTest(string program, MutantTest test)

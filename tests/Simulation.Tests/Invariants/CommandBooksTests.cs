@@ -1,3 +1,5 @@
+using System.Buffers;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
@@ -50,6 +52,38 @@ public sealed class CommandBooksTests
     {
         _books.OnFailed("client 0", One);
         Commit(One, session: 77);
+    }
+
+    [Fact]
+    public void A_reply_that_is_not_the_models_is_noticed()
+    {
+        Commit(One);
+        _books.JudgeReply("client 0", [1, 1, .. BitConverter.GetBytes(1L)], 1);
+        Assert.Throws<ViolationException>(() => _books.JudgeReply("client 0", [1, 0, .. BitConverter.GetBytes(1L)], 1));
+    }
+
+    [Fact]
+    public void A_store_with_the_right_value_and_another_version_is_noticed_however_it_is_read()
+    {
+        Commit(One);
+        Commit(Other);
+        var store = new KeyValueStore();
+        store.Apply(new(2), Other, new ArrayBufferWriter<byte>());
+        store.Publish(2);
+        var reads = new ReadPromises(_states, nodeCount: 1);
+        var node = new NodeId(1);
+        reads.JudgeCounts(node, sessions: 0, store.View());
+        Assert.Throws<ViolationException>(() => reads.JudgeCounts(node, sessions: 1, store.View()));
+        Assert.Throws<ViolationException>(() => reads.JudgeValue(node, "k", store.View()));
+        Assert.Throws<ViolationException>(() => reads.OnRestored(node, store.View()));
+        Assert.Throws<ViolationException>(() => reads.JudgeScan("client 0", "k", 2, []));
+    }
+
+    [Fact]
+    public void A_command_of_a_session_that_is_gone_may_have_been_applied_until_now_if_no_other_is_left()
+    {
+        Commit(One, session: 77);
+        Assert.Equal(BitConverter.GetBytes(1L), _states.At(1).Outcome.Reply);
     }
 
     private static byte[] Put(string value)

@@ -19,7 +19,7 @@ public sealed class BitFlipRunTests
             files.Add(Path.GetExtension(result.File) is { Length: > 0 } extension ? extension : result.File);
         }
 
-        Assert.Superset(new HashSet<BitFlipOutcome> { BitFlipOutcome.Harmless, BitFlipOutcome.PutRight }, outcomes);
+        Assert.Equal([BitFlipOutcome.Harmless, BitFlipOutcome.PutRight], outcomes.Order());
         Assert.Superset(new HashSet<string> { ".log", ".snap", "hard-state", "identity" }, files);
     }
 

@@ -1,0 +1,111 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Core.Recovery;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Oracle;
+using DEngine.Storage.Snapshots;
+using DEngine.Storage.Wal;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+/// <summary>The judges of a start get a real log of a vote and five entries, and accounts of it that are false.</summary>
+public sealed class StartJudgeTests : IDisposable
+{
+    private static readonly NodeId Node = new(1);
+    private static readonly WriteAheadLogOptions Options = new() { SegmentBytes = 8192, ZeroAheadBytes = 4096 };
+    private static readonly LogPosition[] Owed = [.. Enumerable.Range(1, 5).Select(index => new LogPosition(1, index))];
+
+    private readonly SimulatedDisk _disk = new();
+
+    public StartJudgeTests()
+    {
+        using var log = new WriteAheadLog(_disk, Options);
+        log.Open(_ => { });
+        var batch = new PersistBatch { Ticket = 1, HardState = new HardState(1, Node) };
+        foreach (LogPosition position in Owed) batch.Add(new Entry(position, EntryKind.Noop, default));
+        log.Write(batch);
+        log.Finish();
+    }
+
+    private DiskTruth Truth => new(_disk, Options.MendBytesMax);
+
+    private StartJudge Judge => new(Node, Truth, PastHarm.None);
+
+    private DiskPlace Third => Truth.Log.Single(place => place.HoldsEntry && place.Position.Index == 3);
+
+    public void Dispose() => _disk.Dispose();
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public void Only_more_than_one_bit_is_a_loss(int bits, bool isLoss)
+    {
+        Flip(Third, bits);
+        Assert.Equal(Owed, Truth.Log.Where(place => place.HoldsEntry).Select(place => place.Position));
+        Assert.Equal((bits, isLoss), (Third.WrongBits, Judge.MayClaimDamage(Owed)));
+    }
+
+    [Fact]
+    public void Damage_excuses_its_own_record_and_no_other_and_does_not_stay()
+    {
+        Flip(Third, 2);
+        (StartJudge judge, DiskTruth before, NodeRecovery found) = (Judge, Truth, Start());
+        judge.OnStarted(found, Owed, Truth);
+        Noticed("entry 1:1", () => judge.OnStarted(found with { Log = new RaftLog() }, Owed, Truth));
+        Noticed("entry 1:4", () => judge.OnStarted(found with { Storage = found.Storage with { Pieces = [] } }, Owed, Truth));
+        Noticed("neither repaired nor marked", () => judge.OnStarted(found, Owed, before));
+    }
+
+    [Fact]
+    public void A_start_is_refused_only_without_both_the_log_and_its_copy()
+    {
+        Flip(Third, 2);
+        Noticed("does not start", () => Judge.OnRefused(""));
+        Flip(Truth.Copies[0], 2);
+        Judge.OnRefused("");
+    }
+
+    [Fact]
+    public void The_shadow_misses_an_entry_and_a_vote()
+    {
+        NodeRecovery found = Start();
+        var shadow = new DurableShadow([]);
+        shadow.OnRecovered(Node, found);
+        Noticed("lost entry 1:1", () => shadow.OnRecovered(Node, found with { Log = new RaftLog() }));
+        Noticed("forgot its hard state", () => shadow.OnRecovered(Node, found with { HardState = new HardState(1, NodeId.None) }));
+    }
+
+    [Theory]
+    [InlineData(RecoveryReason.Damaged)]
+    [InlineData(RecoveryReason.UnsyncedLost)]
+    public void A_loss_that_nothing_explains_is_noticed(RecoveryReason claim)
+    {
+        NodeRecovery found = Start();
+        found = found with { Storage = found.Storage with { Recovery = claim } };
+        RecoveryChecker checker = new Simulation.World.SimulatedWorld(Plans.PlainPlan.Create()).Recoveries;
+        bool isDamage = claim == RecoveryReason.Damaged;
+        checker.JudgeClaim(0, Node, found, hasLostPower: !isDamage, isHurt: isDamage);
+        Noticed("REC", () => checker.JudgeClaim(0, Node, found, hasLostPower: isDamage, isHurt: !isDamage));
+    }
+
+    private static void Noticed(string words, Action act) => Assert.Contains(words, Assert.Throws<ViolationException>(act).Message, StringComparison.Ordinal);
+
+    private NodeRecovery Start()
+    {
+        using var log = new WriteAheadLog(_disk, Options);
+        using var snapshots = new SnapshotFiles(_disk);
+        return NodeRecovery.Read(log, snapshots, new KeyValueStore(), new SessionOptions());
+    }
+
+    private void Flip(DiskPlace place, int bits)
+    {
+        for (int bit = 0; bit < bits; bit++) _disk.FlipBit(place.File, place.Offset + 20, bit);
+    }
+}
