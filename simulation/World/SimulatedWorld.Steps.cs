@@ -2,7 +2,6 @@ using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios;
 using DEngine.Simulation.Scenarios.Steps;

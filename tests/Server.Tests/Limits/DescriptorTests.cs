@@ -76,7 +76,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
     }
 
     private void Start(int node, int files = 1024) =>
-        _cluster.Start(node, "env", $"DENGINE__MONITORING__PROMETHEUS_PORT={_metrics[node - 1]}", "prlimit", $"--nofile={files}");
+        _cluster.Start(node, "env", "LOG_LEVEL=info", $"DENGINE__MONITORING__PROMETHEUS_PORT={_metrics[node - 1]}", "prlimit", $"--nofile={files}");
 
     /// <summary>The flooded node leads, so the member that starts again and the clients of the third one all need it.</summary>
     private async Task FloodAsync(NodeEyes eyes, int node, (string Name, Func<int, byte[]> Opening) kind)
