@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// What snapshots were like before they were damaged on some disk. Nodes that have applied the same entries write the same bytes, so a node that sends
+/// What snapshots were like before they were damaged on a disk. A node writes the same bytes for the same entries, so one that sends
 /// others under that name sends what is damaged (Y4). What had been looked at before it was damaged may still leave; a node that begins from the front looks
 /// again.
 /// </summary>
@@ -14,14 +14,14 @@ internal sealed class RottenSnapshots
     /// <summary>Before a sender must have begun anew: what it had read of the front for others may be under way.</summary>
     private const int BeginningsMax = 3;
 
-    private readonly Dictionary<string, byte[]> _sound = [];
+    private readonly Dictionary<(NodeId Node, string File), byte[]> _sound = [];
     private readonly Dictionary<(NodeId Node, string File), int> _begun = [];
 
     /// <summary>A file is about to be damaged.</summary>
     public void OnRot(NodeId node, string file, byte[] content)
     {
         if (!file.EndsWith(".snap", StringComparison.Ordinal)) return;
-        _sound.TryAdd(file, content);
+        _sound.TryAdd((node, file), content);
         _begun[(node, file)] = 0;
     }
 
@@ -29,7 +29,7 @@ internal sealed class RottenSnapshots
     public void JudgeChunk(NodeId node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes)
     {
         string file = string.Create(CultureInfo.InvariantCulture, $"snapshot-{chunk.Snapshot.Last.Index:x16}-{chunk.Snapshot.Last.Term:x16}.snap");
-        if (!_sound.TryGetValue(file, out byte[]? sound) || sound.Length != chunk.Snapshot.Bytes) return;
+        if (!_sound.TryGetValue((node, file), out byte[]? sound) || sound.Length != chunk.Snapshot.Bytes) return;
         int begun = _begun.GetValueOrDefault((node, file));
         if (chunk.Offset == 0) _begun[(node, file)] = ++begun;
         if (begun > BeginningsMax && !bytes.SequenceEqual(sound.AsSpan((int)chunk.Offset, bytes.Length)))

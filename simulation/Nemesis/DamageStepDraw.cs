@@ -28,6 +28,14 @@ internal sealed class DamageStepDraw(RunPlan plan, SimulatedWorld world)
             return;
         }
 
+        if (plan.Disk.Flush is null && random.Chance(0.1))
+        {
+            // With the power goes the copy's word that the last entry was durable.
+            world.Perform(new DamageStep(node, PlaceRole.Entry, 0, Harm.Bit));
+            world.Perform(new CrashStep(node, Unsynced.Lost, down));
+            return;
+        }
+
         PlaceRole?[] roles = [null, .. world.Nodes[node].ReadTruth(world.Nodes[node].Disk).Places.Select(place => place.Role).Distinct()];
         do
         {
@@ -36,7 +44,7 @@ internal sealed class DamageStepDraw(RunPlan plan, SimulatedWorld world)
         }
         while (random.Chance(0.3));
         if (random.Chance(plan.Disk.Scrub is null ? 0.1 : 0.5)) return;
-        world.Perform(new CrashStep(node, Unsynced.Stays, down));
+        world.Perform(new CrashStep(node, random.Chance(0.2) ? Unsynced.Shuffled : Unsynced.Stays, down));
         if (random.Chance(0.3)) world.Perform(new DiskFaultStep(node, DiskFaultKind.CrashBefore, null, (int)random.Between(1, 40), 0, down));
     }
 }

@@ -1,3 +1,4 @@
+using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
@@ -14,9 +15,9 @@ internal static class ScrubJudge
     {
         if (plan.Disk.Scrub is not { } limits) return "";
         SimulatedNode[] rotten = [.. world.Nodes.ToArray().Where(node => node.IsRotten && node.Aftermath == Aftermath.Whole && node.Node is { Raft.IsRecovering: false })];
-        if (rotten.Length == 0) return "";
-        double pass = 2.0 * rotten.Max(node => node.Disk.UsedBytes) / limits.BytesPerSecond;
+        double pass = 2.0 * world.Nodes.ToArray().Max(node => node.Disk.UsedBytes) / limits.BytesPerSecond;
         TimeSpan bound = (limits.Interval + TimeSpan.FromSeconds(pass)) * 5;
+        if (rotten.Length == 0) return FindSkipped(world, bound);
         if (!world.RunUntil(world.Queue.Now + bound, () => Array.TrueForAll(rotten, node => node.HasScrubbed)))
             return $"LIVE the scrub has not been over everything within {bound.TotalSeconds:F3} s";
 
@@ -31,5 +32,21 @@ internal static class ScrubJudge
         }
 
         return "";
+    }
+
+    /// <summary>Where nothing is damaged, one bit is turned over at the end of each closed segment of one node: a scrub that skips a part leaves it.</summary>
+    private static string FindSkipped(SimulatedWorld world, TimeSpan bound)
+    {
+        if (Array.Find(world.Nodes.ToArray(), node => world.TakesPart(node) && node is { IsRotten: false, Faults.HasFailedRead: false }) is not { } sound) return "";
+        DiskTruth truth = sound.ReadTruth(sound.Disk);
+        DiskPlace[] ends =
+        [
+            .. truth.Log.Where(place => !truth.IsBeyondRepair(place with { WrongBits = 1 }))
+                .GroupBy(place => place.File).SkipLast(1).Select(segment => segment.Last()),
+        ];
+        foreach (DiskPlace end in ends) sound.FlipBit(end.File, end.Offset + end.Length - 1, 0);
+        DiskPlace? Left() => Array.Find(ends, end => sound.Disk.Exists(end.File) && sound.Disk.FlipsOf(end.File).Count > 0);
+        if (ends.Length == 0 || world.RunUntil(world.Queue.Now + bound, () => Left() is null)) return "";
+        return $"SCRUB {sound.Id} does not find a flipped bit in {Left()!.File} within {bound.TotalSeconds:F3} s";
     }
 }
