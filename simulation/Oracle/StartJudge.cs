@@ -60,14 +60,15 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
         if (used.FirstOrDefault(place => place.WrongBits > 0) is { } left) throw Wrong($"has started, and has neither repaired nor marked {left}");
     }
 
-    /// <summary>Those whose last record can be read, and that no later note has dropped.</summary>
+    /// <summary>Those whose last record can be read, and that no later record has dropped or replaced.</summary>
     private IEnumerable<LogPosition> Readable(IReadOnlyList<LogPosition> owed)
     {
         var records = new Dictionary<long, DiskPlace>();
-        long first = 0;
+        (long first, long last) = (0, 0);
         foreach (DiskPlace place in before.Log)
         {
-            if (place.HoldsEntry) records[place.Position.Index] = place;
+            while (place.Role is PlaceRole.Entry or PlaceRole.Restart or PlaceRole.Cut && last >= place.Position.Index) records.Remove(last--);
+            if (place.HoldsEntry) (records[place.Position.Index], last) = (place, Math.Max(last, place.Position.Index));
             if (place.Role is PlaceRole.Drop or PlaceRole.Restart) first = Math.Max(first, place.Position.Index);
         }
 

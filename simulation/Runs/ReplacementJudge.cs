@@ -24,8 +24,7 @@ internal static class ReplacementJudge
         {
             int leader = world.LeaderOr(-1);
             if (leader < 0 || !world.TakesPart(world.Nodes[leader])) return "";
-            if (node is not { Node: not null, Aftermath: Aftermath.Whole, HasGoneWrong: false }) continue;
-            if (node.Position == leader || world.Network.IsCut(leader, node.Position)) continue;
+            if (node.Node is null || node.Aftermath != Aftermath.Whole || node.Position == leader || world.Network.IsCut(leader, node.Position)) continue;
             bool hasVote = world.Members.IsVoter(node.Id) && world.TakesPart(node);
             if (!hasVote && !node.WasWiped && node.HasOwnDirectory) continue;
 
@@ -35,6 +34,9 @@ internal static class ReplacementJudge
             if (!node.HasOwnDirectory) world.Empty(node);
             Membership before = world.Members;
             ReplacementStep outcome = Ask(world, node, patience);
+
+            // A wrong effect has waited for its first command, and the node has stopped for it, as it should (seed 1849).
+            if (node.Aftermath == Aftermath.Down) continue;
 
             // Replaced by a leader that had to go before it could say so, and has been elected since: the next answer is that there is nothing to replace.
             bool isThere = hasVote || (world.Members.IsVoter(node.Id) && world.TakesPart(node));
