@@ -42,7 +42,8 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         {
             await HandleAsync(context).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is ConnectionResetException or SocketException || context.RequestAborted.IsCancellationRequested)
+        catch (Exception e) when (e is ConnectionResetException or SocketException { SocketErrorCode: SocketError.TimedOut }
+            || context.RequestAborted.IsCancellationRequested)
         {
             // The client is gone.
             context.Abort();

@@ -21,7 +21,7 @@ internal sealed class HttpServer : IAsyncDisposable
     private static readonly MinDataRate SlowestClient = new(bytesPerSecond: 32 << 10, gracePeriod: TimeSpan.FromSeconds(10));
 
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LastAnswersTime = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LastAnswersTime = TimeSpan.FromSeconds(1);
 
     private readonly KestrelServer _kestrel;
     private readonly CancellationTokenSource _cut = new();

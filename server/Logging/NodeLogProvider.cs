@@ -39,7 +39,7 @@ internal sealed class NodeLogProvider(LineWriter lines, LogLevel minimum) : ILog
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             // Kestrel warns of itself whenever a client hangs up in the middle of a body, or is cut off because it reads nothing.
-            if (exception is InvalidOperationException { Message: "Reading is already in progress." } or SocketException
+            if (exception is InvalidOperationException { Message: "Reading is already in progress." } or SocketException { SocketErrorCode: SocketError.TimedOut }
                 && category.Contains("Kestrel", StringComparison.Ordinal))
                 logLevel = LogLevel.Trace;
             if (!IsEnabled(logLevel))

@@ -1,3 +1,4 @@
+using DEngine.Simulation.Excuses;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 
@@ -17,9 +18,14 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     /// nothing can be judged, and no node need be right.
     /// </summary>
     public bool HasSpread => WrongCount > 0 && cluster.Checker.CommittedMemberships.Concat(cluster.Checker.PossibleMemberships)
-        .Any(members => !Majorities.Agree(members, voter => !_wasWrong[voter.Id.Value - 1] && cluster.Nodes[(int)voter.Id.Value - 1] is { WasWiped: false, IsBroken: false }));
+        .Any(members => !Majorities.Agree(members, voter => IsSound((int)voter.Id.Value - 1)));
 
     public int WrongCount => _wasWrong.Count(wasWrong => wasWrong);
+
+    /// <summary>Asked when a check of the comparison has failed.</summary>
+    public bool IsExcused() => cluster.Checker.Excuses.Take(Excuse.WrongStateSpread, HasSpread);
+
+    private bool IsSound(int position) => !_wasWrong[position] && cluster.Nodes[position] is { WasWiped: false, IsBroken: false };
 
     /// <summary>A command is to have another effect somewhere.</summary>
     public void OnGoingWrong() => _isToGoWrong = true;
@@ -47,7 +53,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     /// <summary>A node stops because its state is wrong.</summary>
     public void OnStopped(SimulatedNode node, string reason)
     {
-        if (!HasSpread && !node.HasGoneWrong) throw new ViolationException($"DIG {node.Id} stops although its state is right: {reason}");
+        if (!node.HasGoneWrong && !IsExcused()) throw new ViolationException($"DIG {node.Id} stops although its state is right: {reason}");
     }
 
     /// <summary>
@@ -55,10 +61,11 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     /// </summary>
     public void JudgeEnd(SimulatedWorld world)
     {
-        if (HasSpread || !world.CanCompareDigests) return;
+        if (!world.CanCompareDigests) return;
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!world.TakesPart(node) || node.Node is not { } running) continue;
+            if ((node.HasGoneWrong || running.DoubtIndex > 0) && IsExcused()) continue;
             if (node.HasGoneWrong) throw new ViolationException($"DIG {node.Id} goes on with a state that is wrong, at entry {running.AppliedIndex}");
             if (running.DoubtIndex > 0) throw new ViolationException($"DIG {node.Id} still doubts its state at entry {running.DoubtIndex} although a majority is right");
         }

@@ -15,7 +15,8 @@ internal sealed class DamageStepDraw(RunPlan plan, SimulatedWorld world)
 
     /// <summary>The process ends between two operations on the names of its directory.</summary>
     public static DiskFaultStep CrashAtName(int node, TimeSpan down, ref DeterministicRandom random) => new(
-        node, random.Chance(0.5) ? DiskFaultKind.CrashBefore : DiskFaultKind.CrashAfter, OfNames[random.Next(OfNames.Length)], (int)random.Between(1, 3), 0, down);
+        node, random.Chance(0.5) ? DiskFaultKind.CrashBefore : DiskFaultKind.CrashAfter, OfNames[random.Next(OfNames.Length)],
+        (int)random.Between(1, 3), 0, down);
 
     /// <summary>One place or several; then the scrub finds it, or a start, which may end half-way.</summary>
     public void Perform(int node, ref DeterministicRandom random)

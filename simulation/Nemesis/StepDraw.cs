@@ -141,7 +141,8 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 world.Perform(new CrashStep(node, DrawUnsynced(ref random), DrawDown(ref random)));
                 return;
             case Moment.Saved:
-                DrawOfDisk(plan.Faults.WeightOf(FaultKind.Damage) > 0 && random.Chance(0.5) ? FaultKind.Damage : FaultKind.CrashAtName, node, duration, ref random);
+                bool damages = plan.Faults.WeightOf(FaultKind.Damage) > 0 && random.Chance(0.5);
+                DrawOfDisk(damages ? FaultKind.Damage : FaultKind.CrashAtName, node, duration, ref random);
                 return;
             case Moment.ReadIndex when random.Chance(0.5):
                 // Leader and asker stay together, and the others go on without them.

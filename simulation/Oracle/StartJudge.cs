@@ -1,5 +1,4 @@
 using DEngine.Core.Recovery;
-using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 
@@ -45,7 +44,8 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
     {
         // A snapshot that the log contradicts was never acknowledged (K4).
         LogPosition readable = before.ReadableSnapshot;
-        bool isContradicted = found.Storage.Recovery == RecoveryReason.None && !found.Log.Contains(readable);
+        bool isContradicted = before.Log.Exists(place => place.HoldsEntry && place.Position != readable
+            && (place.Position.Index == readable.Index || (place.Position.Index < readable.Index && place.Position.Term > readable.Term)));
         if (found.Snapshot.Last.Index < readable.Index && !isContradicted) throw Wrong($"starts from {found.Snapshot}, and has one up to {readable}");
 
         HashSet<LogPosition> given = [.. (found.Storage.Pieces ?? []).SelectMany(piece => piece).Select(entry => entry.Position)];
@@ -55,6 +55,10 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
             if (entry.Index > found.Snapshot.Last.Index && !found.Log.Contains(entry) && !given.Contains(entry))
                 throw Wrong($"does not give back entry {entry}, whose record can be read; its log ends at {found.Log.Last}");
         }
+
+        // The other way round, so that a mistake of the oracle's own parser does not go unnoticed.
+        if (found.Log.LastIndex > found.Log.Base.Index && !before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last))
+            throw Wrong($"gives back entry {found.Log.Last}, of which there is no record");
 
         IEnumerable<DiskPlace> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);
         if (used.FirstOrDefault(place => place.WrongBits > 0) is { } left) throw Wrong($"has started, and has neither repaired nor marked {left}");

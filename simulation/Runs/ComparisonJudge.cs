@@ -15,7 +15,7 @@ internal static class ComparisonJudge
     /// <returns>A node whose state has not been compared; empty: that of every node has.</returns>
     public static string FindUncompared(SimulatedWorld world, TimeSpan bound)
     {
-        if (world.Divergence.HasSpread || IsCompared(world) || world.RunUntil(world.Queue.Now + bound, () => IsCompared(world))) return "";
+        if (IsCompared(world) || world.RunUntil(world.Queue.Now + bound, () => IsCompared(world))) return "";
         if (FirstUncompared(world) is not { } node) return "DIG no node leads for long enough to compare digests";
         return $"DIG {node.Id} has applied {node.AppliedIndex} entries, and at peace no majority has confirmed more of them than {node.ConfirmedDigestIndex}";
     }

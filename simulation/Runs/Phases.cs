@@ -27,11 +27,14 @@ internal static class Phases
     {
         world.Settle();
         string stuck = Recover(world, plan);
-        if (stuck.Length > 0 && !world.HasQuorumOfDisks) return EndUnrecoverable(world, Excuse.NoQuorumOfDisks, "the nodes that can start are no quorum");
-        if (stuck.Length > 0 && world.Divergence.HasSpread) return EndUnrecoverable(world, Excuse.WrongStateSpread, "a wrong state has spread by snapshots");
+
+        // What is gone can keep a cluster from getting on. It explains no price, no leftover and no damage that stays.
+        if (!stuck.StartsWith("LIVE", StringComparison.Ordinal)) return Ending.StuckIf(stuck);
+        if (!world.HasQuorumOfDisks) return EndUnrecoverable(world, Excuse.NoQuorumOfDisks, "the nodes that can start are no quorum");
+        if (world.Divergence.HasSpread) return EndUnrecoverable(world, Excuse.WrongStateSpread, "a wrong state has spread by snapshots");
         if (stuck.StartsWith("LIVE no progress", StringComparison.Ordinal) && WitnessJudge.IsOnlyCopyGone(world))
             return EndUnrecoverable(world, Excuse.OnlyWitnessLeft, "the servers that have what a witness has seen are gone");
-        if (stuck.Length > 0 && !world.IsQuorumLeft)
+        if (!world.IsQuorumLeft)
             return EndUnrecoverable(world, Excuse.WipedAtPromotion, "disks were wiped just when their nodes became voters");
         return Ending.StuckIf(stuck);
     }
@@ -65,7 +68,8 @@ internal static class Phases
         if (!isDone && world.LeaderOr(-1) < 0) world.AcceptLosses();
 
         // No node can lead as things are: there is no backlog to wait for.
-        if (!isDone && (!world.HasQuorumOfDisks || (WitnessJudge.IsOnlyCopyGone(world) && !world.HasAcceptedLoss))) bound = plan.Node.Raft.ElectionTimeoutMax * 60;
+        if (!isDone && (!world.HasQuorumOfDisks || (WitnessJudge.IsOnlyCopyGone(world) && !world.HasAcceptedLoss)))
+            bound = plan.Node.Raft.ElectionTimeoutMax * 60;
         if (!isDone && !world.RunUntil(world.Queue.Now + bound, () => AllDone(world)))
             return $"LIVE no progress within {bound.TotalSeconds:F3} s after healing: {Describe(world)}";
         world.EmptyAbandoned();
@@ -105,7 +109,7 @@ internal static class Phases
         world.CheckAnswers();
         world.Divergence.JudgeEnd(world);
         string uncompared = ComparisonJudge.FindUncompared(world, quiet);
-        if (uncompared.Length > 0) return uncompared;
+        if (uncompared.Length > 0 && !world.Divergence.IsExcused()) return uncompared;
         string rotten = ScrubJudge.FindRot(world, plan);
         if (rotten.Length > 0) return rotten;
         return Operate(world, plan, bound, quiet);

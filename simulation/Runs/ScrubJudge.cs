@@ -14,7 +14,8 @@ internal static class ScrubJudge
     public static string FindRot(SimulatedWorld world, RunPlan plan)
     {
         if (plan.Disk.Scrub is not { } limits) return "";
-        SimulatedNode[] rotten = [.. world.Nodes.ToArray().Where(node => node.IsRotten && node.Aftermath == Aftermath.Whole && node.Node is { Raft.IsRecovering: false })];
+        SimulatedNode[] rotten =
+            [.. world.Nodes.ToArray().Where(node => node is { IsRotten: true, Aftermath: Aftermath.Whole, Node: not null } && !WaitsOutside(node))];
         double pass = 2.0 * world.Nodes.ToArray().Max(node => node.Disk.UsedBytes) / limits.BytesPerSecond;
         TimeSpan bound = (limits.Interval + TimeSpan.FromSeconds(pass)) * 5;
         if (rotten.Length == 0) return FindSkipped(world, bound);
@@ -32,12 +33,17 @@ internal static class ScrubJudge
         }
 
         return "";
+
+        // No leader gives such a node back what it has lost.
+        bool WaitsOutside(SimulatedNode node) =>
+            node.IsIncomplete && (!world.TakesPart(node) || world.Network.IsCut(world.LeaderOr(node.Position), node.Position));
     }
 
     /// <summary>Where nothing is damaged, one bit is turned over at the end of each closed segment of one node: a scrub that skips a part leaves it.</summary>
     private static string FindSkipped(SimulatedWorld world, TimeSpan bound)
     {
-        if (Array.Find(world.Nodes.ToArray(), node => world.TakesPart(node) && node is { IsRotten: false, Faults.HasFailedRead: false }) is not { } sound) return "";
+        if (Array.Find(world.Nodes.ToArray(), node => world.TakesPart(node) && node is { IsRotten: false, Faults.HasFailedRead: false }) is not { } sound)
+            return "";
         DiskTruth truth = sound.ReadTruth(sound.Disk);
         DiskPlace[] ends =
         [

@@ -23,7 +23,8 @@ internal sealed partial class SimulatedWorld
     /// </summary>
     public void AcceptLosses()
     {
-        bool Counts(Member member) => _nodes[member.Id.Value - 1] is { IsIncomplete: false, Aftermath: not Aftermath.Down } node && node.Identity == member.Identity;
+        bool Counts(Member member) =>
+            _nodes[member.Id.Value - 1] is { IsIncomplete: false, Aftermath: not Aftermath.Down } node && node.Identity == member.Identity;
 
         // So too where a server says that a witness is ahead of it: the one that has the entries may be recovering (seed 36729).
         bool isWitnessAhead = _nodes.Any(node => node.SaysWitnessIsAhead);
@@ -108,8 +109,8 @@ internal sealed partial class SimulatedWorld
         Checker.CommittedMembership is not null && _nodes[position].HasOwnDirectory && IsQuorumOfAll(node => node.Position != position && !node.IsHurt);
 
     /// <summary>In whatever configuration may yet be in effect.</summary>
-    private bool IsQuorumOfAll(Func<SimulatedNode, bool> isSound) => Checker.PossibleMemberships.All(members => Majorities.Agree(
-        members, voter => IsIntact(voter.Id, members) && _nodes[voter.Id.Value - 1] is { HasGoneWrong: false, Aftermath: not Aftermath.Down } node && isSound(node)));
+    private bool IsQuorumOfAll(Func<SimulatedNode, bool> isSound) => Checker.PossibleMemberships.All(members => Majorities.Agree(members, voter =>
+        IsIntact(voter.Id, members) && _nodes[voter.Id.Value - 1] is { HasGoneWrong: false, Aftermath: not Aftermath.Down } node && isSound(node)));
 
     /// <summary>
     /// Whether any node can still be elected: among the members that it knows, a quorum has its directories and no longer a log. A leader may make a voter of a

@@ -24,7 +24,12 @@ internal static class CombinedRegimes
     private static RunPlan SmallSegments(RunPlan plan, ref DeterministicRandom random) => plan with
     {
         Disk = plan.Disk with { SegmentBytes = 4096 },
-        Workload = plan.Workload.With(ClientFunction.Write, 10) with { LongValues = 0.8, ValueLengthMax = 1000, KeyCount = Math.Min(3, plan.Workload.KeyCount) },
+        Workload = plan.Workload.With(ClientFunction.Write, 10) with
+        {
+            LongValues = 0.8,
+            ValueLengthMax = 1000,
+            KeyCount = Math.Min(3, plan.Workload.KeyCount),
+        },
         Node = plan.Node with
         {
             Snapshots = plan.Node.Snapshots with { IsEnabled = true, EntriesMax = random.Between(2, 20), RetainedEntries = random.Between(0, 30) },

@@ -28,7 +28,9 @@ internal sealed class DiskFaults : IDiskFaults
     public HashSet<DiskFaultStep> Struck { get; } = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>A read has failed in this life of the process, which may take that for damage.</summary>
-    public bool HasFailedRead { get; set; }
+    public bool HasFailedRead => FailedReads > 0;
+
+    public int FailedReads { get; set; }
 
     public void Arm(DiskFaultStep step) => _armed.Add(new Armed(step, step.Count));
 
@@ -78,7 +80,7 @@ internal sealed class DiskFaults : IDiskFaults
 
             _armed.RemoveAt(i);
             Struck.Add(step);
-            HasFailedRead |= step is { Fault: DiskFaultKind.IoError, Operation: DiskOperationKind.Read };
+            if (step is { Fault: DiskFaultKind.IoError, Operation: DiskOperationKind.Read }) FailedReads++;
             if (step.Fault != DiskFaultKind.Full) Fired = step;
             if (step.Fault == DiskFaultKind.IoError) _failure = step;
             _hasRefused |= step.Fault == DiskFaultKind.Full;

@@ -27,6 +27,7 @@ internal sealed partial class SimulatedNode
     /// <summary>Damage beyond repair has been in its log at some time of this life.</summary>
     private bool _wasLogHurt;
     private bool _hasNewDamage;
+    private int _readsReported;
 
     /// <summary>What a start would find on the disk, as of <see cref="LookAtDisk"/>.</summary>
     public DiskFinding Finding { get; private set; }
@@ -143,9 +144,11 @@ internal sealed partial class SimulatedNode
     {
         if (step.EndsPass) _passes[isLog ? 0 : 1]++;
         if (step.Repaired.Length == 0 && step.Damage.Length == 0) return;
-        if (step.Damage.Length > 0 && isLog && !Faults.HasFailedRead && !_wasLogHurt)
-            throw new ViolationException($"SCRUB {Id} gives up what it could repair: {step.Damage}");
-        if (!IsRotten && !Faults.HasFailedRead) throw new ViolationException($"SCRUB {Id} reports damage where there is none: {step.Repaired}{step.Damage}");
+
+        // A read that has failed is damage as far as the node can know, and explains one report.
+        bool isTrue = IsRotten && (step.Damage.Length == 0 || !isLog || _wasLogHurt);
+        if (!isTrue && ++_readsReported > Faults.FailedReads)
+            throw new ViolationException($"SCRUB {Id} reports damage where there is none, or none that it could not repair: {step.Repaired}{step.Damage}");
         _world.FaultWatcher?.OnScrubFound(_world.Queue.Now, this);
     }
 }

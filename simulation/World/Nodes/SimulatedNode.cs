@@ -165,7 +165,7 @@ internal sealed partial class SimulatedNode
         _wakeAt = TimeSpan.MaxValue;
         _effectsUntilCrash = long.MaxValue;
         _passes.AsSpan().Clear();
-        _wasLogHurt = Faults.HasFailedRead = false;
+        (_wasLogHurt, _readsReported, Faults.FailedReads) = (false, 0, 0);
         _store = new OnceOnlyStore(Id);
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();

@@ -190,7 +190,8 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     internal IReadOnlyDictionary<long, byte> FlipsOf(string file) => Find(file).Flips;
 
     /// <summary>Whether the last file whose name ends so has been changed since its last sync.</summary>
-    internal bool IsLastUnsynced(string suffix) => _directory.Shown.LastOrDefault(file => file.Key.EndsWith(suffix, StringComparison.Ordinal)).Value is { HasPending: true };
+    internal bool IsLastUnsynced(string suffix) =>
+        _directory.Shown.LastOrDefault(file => file.Key.EndsWith(suffix, StringComparison.Ordinal)).Value is { HasPending: true };
 
     /// <summary>A file is gone, from the platter and the cache: no process has asked for it.</summary>
     internal void Lose(string file)

@@ -46,7 +46,8 @@ internal sealed record BlindChange(SourceFile File, string Kind, TextSpan Span, 
         _ => [],
     };
 
-    private static bool IsCall(StatementSyntax statement) => statement is ExpressionStatementSyntax { Expression: InvocationExpressionSyntax } && !IsAssertion(statement);
+    private static bool IsCall(StatementSyntax statement) =>
+        statement is ExpressionStatementSyntax { Expression: InvocationExpressionSyntax } && !IsAssertion(statement);
 
     private static bool IsAssertion(SyntaxNode node) =>
         node is ExpressionStatementSyntax && Assertions.Any(name => node.ToString().StartsWith(name, StringComparison.Ordinal));

@@ -113,9 +113,11 @@ public sealed class RefusalTests
         await cluster.UntilLoggedAsync(1, "listens on");
         using HttpClient http = new() { BaseAddress = new Uri($"http://{cluster.Addresses[0]}") };
         using StringContent body = new("""{"key":"a","value":"1"}""");
-        Task<HttpResponseMessage> put = http.PostAsync(new Uri("/put", UriKind.Relative), body);
+
+        // Two whole requests on another connection later, the put has arrived.
         (await http.GetAsync(new Uri("/metrics", UriKind.Relative))).EnsureSuccessStatusCode();
-        await Task.Delay(500);
+        Task<HttpResponseMessage> put = http.PostAsync(new Uri("/put", UriKind.Relative), body);
+        for (int i = 0; i < 2; i++) await Task.WhenAll(http.GetAsync(new Uri("/readyz", UriKind.Relative)), Task.Delay(200));
         await cluster[1].TerminateAsync();
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await put).StatusCode);
     }
