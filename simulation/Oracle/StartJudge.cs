@@ -56,8 +56,9 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
                 throw Wrong($"does not give back entry {entry}, whose record can be read; its log ends at {found.Log.Last}");
         }
 
-        // The other way round, so that a mistake of the oracle's own parser does not go unnoticed.
-        if (found.Log.LastIndex > found.Log.Base.Index && !before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last))
+        // The other way round, so that a mistake of the oracle's own parser does not go unnoticed. A write torn at its last bit is repaired (seed 506).
+        bool isAsWritten = found.Storage.Repairs == 0 && found.Log.LastIndex > found.Log.Base.Index;
+        if (isAsWritten && !before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last))
             throw Wrong($"gives back entry {found.Log.Last}, of which there is no record");
 
         IEnumerable<DiskPlace> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);
