@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using DEngine.Connection;
 
 namespace DEngine.Network;
 
@@ -8,16 +9,29 @@ namespace DEngine.Network;
 /// </summary>
 internal static class FirstBytes
 {
-    /// <returns>Bytes in the buffer; 0: the connection has ended, in whatever way. The deadline closes it.</returns>
+    /// <returns>Bytes in the buffer; 0: the connection has ended, in whatever way. The deadline ends it.</returns>
     public static async ValueTask<int> ReceiveAsync(Socket socket, Memory<byte> buffer, SocketFlags flags, CancellationToken deadline)
     {
-        using CancellationTokenRegistration closing = deadline.Register(socket.Dispose);
-        if (socket.SafeHandle.IsClosed) return 0;
+        using CancellationTokenRegistration closing = deadline.Register(() => End(socket));
+        if (socket.SafeHandle.IsClosed || deadline.IsCancellationRequested) return 0;
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var receive = new SocketAsyncEventArgs { SocketFlags = flags };
         receive.SetBuffer(buffer);
         receive.Completed += (_, _) => done.SetResult();
         if (socket.ReceiveAsync(receive)) await done.Task.ConfigureAwait(false);
         return receive.SocketError == SocketError.Success ? receive.BytesTransferred : 0;
+    }
+
+    /// <summary>Disposing of a socket with a receive under way would reset it.</summary>
+    private static void End(Socket socket)
+    {
+        try
+        {
+            socket.Shutdown(SocketShutdown.Both);
+        }
+        catch (Exception error) when (TcpSockets.IsConnectionGone(error))
+        {
+            // It has ended already.
+        }
     }
 }

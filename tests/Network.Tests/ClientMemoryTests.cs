@@ -29,7 +29,8 @@ public sealed class ClientMemoryTests : IAsyncLifetime
         _pair.Right.SendBufferSize = 4096;
         await Alone.PutAsync("k", new string('a', MiB));
         var services = new ClientServices(Alone.Loop, Alone.Store, (_, _) => true, asked => asked);
-        _serving = new ClientConnection(_pair.Right, services, new TransportOptions(), _memory, _reads, FrameFormat.ClientFrameBytesMax).RunAsync(default);
+        var options = new TransportOptions { LongFrameTimeout = Timeout.InfiniteTimeSpan };
+        _serving = new ClientConnection(_pair.Right, services, options, _memory, _reads, FrameFormat.ClientFrameBytesMax).RunAsync(default);
     }
 
     public async Task DisposeAsync()
