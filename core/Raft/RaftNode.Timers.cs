@@ -45,8 +45,12 @@ public sealed partial class RaftNode
         if (now < _election.Deadline) return;
         ResetElectionTimer();
         if ((IsWitness || Membership.WasRemoved(Id)) && !Leader.IsNone) BecomeFollower(Term, NodeId.None);
-        if (_election.IsBound(now) || (!MayCampaign && !IsNeeded)) return;
-        if (IsRecovering) AskAround();
+        if (_election.IsBound(now)) return;
+
+        // A witness does not campaign, nor does a learner that has not heard of its vote. It may be needed, and an order goes by the answers there too (Y3).
+        bool campaigns = MayCampaign || IsNeeded;
+        if (IsRecovering && (campaigns || (IsMember && Membership.IsMember(Id)))) AskAround();
+        if (!campaigns) return;
 
         // A node whose disk hangs would only raise the term, again and again, and disturb a slower candidate.
         if (DiskBusySince is { } since && now - since >= _options.ElectionTimeoutMax * 2) return;

@@ -39,4 +39,7 @@ internal enum Quantity : byte
 
     /// <summary>Jobs that had to wait for a disk that hangs.</summary>
     DiskWaits,
+
+    /// <summary>Times that a node has found itself with entries that were given up.</summary>
+    Abandonments,
 }

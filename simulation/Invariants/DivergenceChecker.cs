@@ -1,4 +1,3 @@
-using DEngine.Simulation.Excuses;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 
@@ -13,19 +12,9 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     private readonly bool[] _wasWrong = new bool[nodeCount];
     private bool _isToGoWrong;
 
-    /// <summary>
-    /// Those that were ever wrong are so many that they may have been a majority: a leader gives its state away in snapshots before any node knows. Then
-    /// nothing can be judged, and no node need be right.
-    /// </summary>
-    public bool HasSpread => WrongCount > 0 && cluster.Checker.CommittedMemberships.Concat(cluster.Checker.PossibleMemberships)
-        .Any(members => !Majorities.Agree(members, voter => IsSound((int)voter.Id.Value - 1)));
-
     public int WrongCount => _wasWrong.Count(wasWrong => wasWrong);
 
-    /// <summary>Asked when a check of the comparison has failed.</summary>
-    public bool IsExcused() => cluster.Checker.Excuses.Take(Excuse.WrongStateSpread, HasSpread);
-
-    private bool IsSound(int position) => !_wasWrong[position] && cluster.Nodes[position] is { WasWiped: false, IsBroken: false };
+    public bool WasWrong(SimulatedNode node) => _wasWrong[node.Position];
 
     /// <summary>A command is to have another effect somewhere.</summary>
     public void OnGoingWrong() => _isToGoWrong = true;
@@ -53,7 +42,9 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     /// <summary>A node stops because its state is wrong.</summary>
     public void OnStopped(SimulatedNode node, string reason)
     {
-        if (!node.HasGoneWrong && !IsExcused()) throw new ViolationException($"DIG {node.Id} stops although its state is right: {reason}");
+        _wasWrong[node.Position] |= node.HasGoneWrong;
+        if (!node.HasGoneWrong && !cluster.Excuses.WrongStates.ExcusesStop(node))
+            throw new ViolationException($"DIG {node.Id} stops although its state is right: {reason}");
     }
 
     /// <summary>
@@ -65,7 +56,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!world.TakesPart(node) || node.Node is not { } running) continue;
-            if ((node.HasGoneWrong || running.DoubtIndex > 0) && IsExcused()) continue;
+            if ((node.HasGoneWrong || running.DoubtIndex > 0) && cluster.Excuses.WrongStates.ExcusesUndecided()) continue;
             if (node.HasGoneWrong) throw new ViolationException($"DIG {node.Id} goes on with a state that is wrong, at entry {running.AppliedIndex}");
             if (running.DoubtIndex > 0) throw new ViolationException($"DIG {node.Id} still doubts its state at entry {running.DoubtIndex} although a majority is right");
         }

@@ -10,8 +10,8 @@ namespace DEngine.Simulation.Invariants;
 /// What a node's disk must hold, by the node's own account: every batch whose completion was reported, and every snapshot. Compared with what is recovered
 /// after each crash: less is a broken promise.
 /// </summary>
-/// <param name="committed">All entries that are, from index 1 on: what a snapshot holds.</param>
-internal sealed class DurableShadow(List<LogPosition> committed)
+/// <param name="committedWith">The committed entries from index 1 on, of the branch that has an entry: what a snapshot holds that ends there.</param>
+internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committedWith)
 {
     private readonly List<LogPosition> _log = [];
     private readonly Queue<Submitted> _underWay = new();
@@ -19,7 +19,7 @@ internal sealed class DurableShadow(List<LogPosition> committed)
     private readonly HashSet<LogPosition> _owed = [];
     private readonly HashSet<LogPosition> _regained = [];
     private long _first = 1;
-    private long _snapshotIndex;
+    private LogPosition _snapshot;
 
     /// <summary>Up to here the node's word rests on a snapshot.</summary>
     private long _vouchedIndex;
@@ -44,7 +44,7 @@ internal sealed class DurableShadow(List<LogPosition> committed)
     public bool IsWriting => _underWay.Count > 0;
 
     /// <summary>Everything that it holds, from index 1 on: what is in the snapshot, and in the log behind it.</summary>
-    public IReadOnlyList<LogPosition> Log => _log.Count == 0 ? committed[..(int)_snapshotIndex] : [.. committed[..(int)(_first - 1)], .. _log];
+    public IReadOnlyList<LogPosition> Log => _log.Count == 0 ? Committed[..(int)_snapshot.Index] : [.. Committed[..(int)(_first - 1)], .. _log];
 
     /// <summary>Entries of its log that nothing under way is about to replace.</summary>
     public IReadOnlyList<LogPosition> Settled
@@ -56,12 +56,14 @@ internal sealed class DurableShadow(List<LogPosition> committed)
         }
     }
 
-    public long LastIndex => Math.Max(_snapshotIndex, LogEnd);
+    public long LastIndex => Math.Max(_snapshot.Index, LogEnd);
+
+    private List<LogPosition> Committed => committedWith(_snapshot);
 
     private long LogEnd => _first - 1 + _log.Count;
 
     public bool Holds(LogPosition position) =>
-        HoldsInLog(position) || (position.Index >= 1 && position.Index <= _snapshotIndex && committed[(int)position.Index - 1] == position);
+        HoldsInLog(position) || (position.Index >= 1 && position.Index <= _snapshot.Index && Committed[(int)position.Index - 1] == position);
 
     /// <summary>It held the entry once, and it may have been counted for it before any node knew that it does not any more.</summary>
     public bool HasLost(LogPosition position) => _lost.Contains(position);
@@ -72,7 +74,7 @@ internal sealed class DurableShadow(List<LogPosition> committed)
     /// <summary>What must be there at this instant, for a copy of the directory.</summary>
     public DurableShadow Copy()
     {
-        var copy = new DurableShadow(committed);
+        var copy = new DurableShadow(committedWith);
         copy.Take(this);
         return copy;
     }
@@ -94,7 +96,7 @@ internal sealed class DurableShadow(List<LogPosition> committed)
         _regained.Clear();
         _regained.UnionWith(other._regained);
         _first = other._first;
-        (_snapshotIndex, _vouchedIndex, _contradicted) = (other._snapshotIndex, other._vouchedIndex, other._contradicted);
+        (_snapshot, _vouchedIndex, _contradicted) = (other._snapshot, other._vouchedIndex, other._contradicted);
         _hasStarted = other._hasStarted;
         HardState = other.HardState;
         IsIncomplete = other.IsIncomplete;
@@ -110,7 +112,7 @@ internal sealed class DurableShadow(List<LogPosition> committed)
         _underWay.Clear();
         _log.Clear();
         _first = 1;
-        (_snapshotIndex, _vouchedIndex, _contradicted) = (0, 0, default);
+        (_snapshot, _vouchedIndex, _contradicted) = (default, 0, default);
         HardState = default;
         IsIncomplete = false;
         SaysRecovering = false;
@@ -197,7 +199,7 @@ internal sealed class DurableShadow(List<LogPosition> committed)
             return;
         }
 
-        _snapshotIndex = Math.Max(_snapshotIndex, last.Index);
+        if (last.Index > _snapshot.Index) _snapshot = last;
         if (!isOwn || last.Index <= LogEnd) _vouchedIndex = Math.Max(_vouchedIndex, last.Index);
     }
 
@@ -239,8 +241,8 @@ internal sealed class DurableShadow(List<LogPosition> committed)
         RaftLog log = recovery.Log;
         _first = log.FirstIndex;
         for (long index = log.FirstIndex; index <= log.LastIndex; index++) _log.Add(log[index].Position);
-        (_snapshotIndex, _contradicted) = (recovery.Snapshot.Last.Index, default);
-        _vouchedIndex = _snapshotIndex;
+        (_snapshot, _contradicted) = (recovery.Snapshot.Last, default);
+        _vouchedIndex = _snapshot.Index;
         HardState = recovery.HardState;
     }
 

@@ -6,6 +6,7 @@ using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Excuses;
+using DEngine.Simulation.Oracle;
 
 namespace DEngine.Simulation.Invariants;
 
@@ -13,11 +14,8 @@ namespace DEngine.Simulation.Invariants;
 /// Judges what nodes say of their recoveries against what they have really lost: a node that has lost what it acknowledged says so, no other node does, and a
 /// loss is accepted only when a majority is hit (Y1, Y3).
 /// </summary>
-internal sealed class RecoveryChecker(SafetyChecker checker, int nodeCount, Predicate<int> isGone)
+internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses, int nodeCount)
 {
-    /// <summary>What the log says of a record at its end that may be torn, or damaged by one bit: it does not try to tell (docs/wal-format.md).</summary>
-    private const string InDoubt = "but for one bit the record is whole";
-
     private readonly long[] _acceptedBefore = new long[nodeCount];
     private readonly bool[] _hasLostMajority = new bool[nodeCount];
     private readonly bool[] _hasChanged = new bool[nodeCount];
@@ -29,23 +27,23 @@ internal sealed class RecoveryChecker(SafetyChecker checker, int nodeCount, Pred
     /// <param name="recovery">What it has found.</param>
     /// <param name="hasLostPower">Its machine has lost power since it was last whole, and not only while it was stopped in order.</param>
     /// <param name="isHurt">Damage has taken something that cannot be repaired.</param>
-    public void OnStarted(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt)
+    /// <param name="harm">What the oracle has found in its directory.</param>
+    public void OnStarted(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt, PastHarm harm)
     {
         _acceptedBefore[position] = _accepted;
         _hasLostMajority[position] = false;
         _hasChanged[position] = false;
-        JudgeClaim(position, node, recovery, hasLostPower, isHurt);
+        JudgeClaim(position, node, recovery, hasLostPower, isHurt, harm);
     }
 
     /// <summary>What a start says that it has lost, it may have lost.</summary>
-    public void JudgeClaim(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt)
+    public void JudgeClaim(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt, PastHarm harm)
     {
         RecoveryReason claimed = recovery.Storage.Recovery;
         bool isDue = checker.DiskOf(position).SaysRecovering;
         if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue)
             throw new ViolationException($"REC {node} takes itself to have lost entries, and its machine has not lost power");
-        bool mayBeTorn = (hasLostPower || checker.DiskOf(position).IsWriting) && recovery.Storage.Damage.Contains(InDoubt, StringComparison.Ordinal);
-        if (claimed == RecoveryReason.Damaged && !isHurt && !isDue && !checker.Excuses.Take(Excuse.TornLikeDamage, mayBeTorn))
+        if (claimed == RecoveryReason.Damaged && !isHurt && !isDue && !excuses.ExcusesClaim(harm))
             throw new ViolationException($"REC {node} takes its log to be damaged, and has lost nothing that it cannot repair: {recovery.Storage.Damage}");
     }
 
@@ -67,6 +65,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, int nodeCount, Pred
             case RecoveryStage.LossAccepted or RecoveryStage.LossOrdered:
                 disk.IsLossAccepted = true;
                 JudgeLoss(position, node, log, happened);
+                excuses.Losses.OnAccepted(log, isOrdered: happened.Stage == RecoveryStage.LossOrdered);
                 break;
             case RecoveryStage.Filled:
                 if (happened.Last == log.Last && disk.FindMissing(log) is { } missing)
@@ -99,18 +98,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, int nodeCount, Pred
         if (checker.CommittedCount == 0) return;
         LogPosition last = checker.CommittedAt(checker.CommittedCount);
         int holder = Enumerable.Range(0, nodeCount).FirstOrDefault(i => IsKeptBy(checker.DiskOf(i), last), defaultValue: -1);
-        if (holder < 0)
-        {
-            throw new UnrecoverableException(
-                $"a majority has lost entries, and {node} has said so: of {checker.CommittedCount} committed entries the longest log left ends at {happened.Required}");
-        }
-
-        // The voters would not have given that up by themselves (Y3).
-        Membership? members = checker.CommittedMembership;
-        bool isHeldByVoter = members is null
-            || Enumerable.Range(0, nodeCount).Any(i => IsKeptBy(checker.DiskOf(i), last) && !isGone(i) && IsServer(members, new NodeId((uint)i + 1)));
-        if (happened.Stage == RecoveryStage.LossOrdered && !isHeldByVoter)
-            throw new UnrecoverableException($"a majority has lost entries, and an operator has given up what only n{holder + 1} holds, which is gone or no server");
+        if (holder < 0) return;
 
         // What has been committed without this node since the others answered is none of its loss (seed 21854).
         if (happened.Stage == RecoveryStage.LossAccepted && LastLost(position) is var lost && lost > happened.Required)
@@ -127,8 +115,6 @@ internal sealed class RecoveryChecker(SafetyChecker checker, int nodeCount, Pred
                 throw new ViolationException($"REC {node} takes its recovery to be over, and lacks {committed}, which is committed and its disk had");
         }
     }
-
-    private static bool IsServer(Membership members, NodeId node) => members.IsVoter(node) && !members.IsWitness(node);
 
     private static bool IsKeptBy(DurableShadow disk, LogPosition position) => disk.Holds(position) && !disk.HasRegained(position);
 

@@ -17,17 +17,21 @@ namespace DEngine.Simulation.Invariants;
 /// Looks at every node after every event and throws a <see cref="ViolationException"/> at the first broken invariant. Knows what no node can know:
 /// all of them at once, and the past.
 /// </summary>
-internal sealed class SafetyChecker(int nodeCount, CommittedStates states, CommandBooks commands, Membership? formed = null)
+internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, CommandBooks commands, ExcuseBook excuses, Membership? formed)
 {
     private readonly Dictionary<long, NodeId> _leaders = [];
     private readonly Dictionary<LogPosition, EntryIdentity> _entries = [];
-    private readonly List<LogPosition> _committed = [];
-    private readonly List<long> _committedInTerm = [];
+    private readonly Dictionary<LogPosition, long> _committedInTerm = [];
+
+    /// <summary>Committed entries that a leader has lacked, and was excused for.</summary>
+    private readonly HashSet<LogPosition> _givenUp = [];
     private readonly Seen[] _seen = new Seen[nodeCount];
     private readonly List<(LogPosition Position, Membership Membership)> _memberships = formed is null ? [] : [(LogPosition.Origin, formed)];
     private DurableShadow[]? _shadows;
 
-    private DurableShadow[] Disks => _shadows ??= NewShadows(nodeCount, _committed);
+    private DurableShadow[] Disks => _shadows ??= [.. Enumerable.Range(0, nodeCount).Select(_ => new DurableShadow(last => branches.Of(last).Positions))];
+
+    private List<LogPosition> Committed => branches.Current.Positions;
 
     /// <summary>Whether the first node has been told that the second one has lost what its disk held.</summary>
     public Func<NodeId, NodeId, bool>? HasBeenTold { get; set; }
@@ -35,16 +39,14 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
     /// <summary>Whether a node's disk has been empty for so long that a leader which hears of it knows.</summary>
     public Func<NodeId, bool>? HasLongBeenEmpty { get; set; }
 
-    public ExcuseBook Excuses { get; } = new();
-
     /// <summary>How many terms have had a leader.</summary>
     public int Elections => _leaders.Count;
 
     /// <summary>How many entries are known to be committed.</summary>
-    public int CommittedCount => _committed.Count;
+    public int CommittedCount => Committed.Count;
 
     /// <summary>The committed entry at an index from 1 to <see cref="CommittedCount"/>.</summary>
-    public LogPosition CommittedAt(long index) => _committed[(int)index - 1];
+    public LogPosition CommittedAt(long index) => Committed[(int)index - 1];
 
     public DurableShadow DiskOf(int node) => Disks[node];
 
@@ -72,10 +74,10 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
         }
     }
 
-    /// <summary>The configurations that have been committed, in order.</summary>
-    public IEnumerable<Membership> CommittedMemberships => _memberships.Where(known => IsCommitted(known.Position)).Select(known => known.Membership);
+    /// <summary>The configurations that have been committed, in order; also those that were lost later.</summary>
+    public IEnumerable<Membership> CommittedMemberships => _memberships.Where(known => branches.Contains(known.Position)).Select(known => known.Membership);
 
-    private bool IsCommitted(LogPosition position) => position.Index == 0 || (position.Index <= _committed.Count && CommittedAt(position.Index) == position);
+    private bool IsCommitted(LogPosition position) => branches.Current.Contains(position);
 
     private int LastCommittedMembership() => _memberships.FindLastIndex(known => IsCommitted(known.Position));
 
@@ -87,7 +89,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
             if (i < 0) return found < 0 ? null : _memberships[found];
             LogPosition position = _memberships[i].Position;
             if (position.Index == 0 || (found >= 0 && position.Index <= _memberships[found].Position.Index)) continue;
-            if (position.Index <= log.Base.Index ? CommittedAt(position.Index) == position : log.Contains(position)) found = i;
+            if (position.Index <= log.Base.Index ? branches.Of(log.Base).Contains(position) : log.Contains(position)) found = i;
         }
     }
 
@@ -95,7 +97,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
     public Member? CommittedMemberOn(int holder, NodeId member)
     {
         int last = _memberships.FindLastIndex(known => known.Position.Index == 0
-            || (known.Position.Index <= _committed.Count && CommittedAt(known.Position.Index) == known.Position && Disks[holder].Holds(known.Position)));
+            || (IsCommitted(known.Position) && Disks[holder].Holds(known.Position)));
         return last < 0 ? null : _memberships[last].Membership.Find(member);
     }
 
@@ -172,7 +174,22 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
     {
         foreach (Entry fill in batch.Fills) JudgeEntry(node, fill);
         foreach (ref readonly Entry entry in batch.Entries) JudgeEntry(node, entry);
+        if (batch.TruncateFrom is { } from) JudgeTruncation(node, from);
     }
+
+    /// <summary>A node keeps committed entries that were given up while it was away: it may have the only copy (Y7).</summary>
+    private void JudgeTruncation(Node node, long from)
+    {
+        RaftLog log = node.Raft.Log;
+        DurableShadow disk = Disks[(int)node.Id.Value - 1];
+        foreach (LogPosition entry in _givenUp.Where(entry => entry.Index >= from && disk.Holds(entry) && !disk.HasRegained(entry)).Order())
+        {
+            if (!Has(log, entry)) throw new ViolationException($"REC {node.Id} replaces {entry}, which was committed, and given up while it was away");
+        }
+    }
+
+    private bool Has(RaftLog log, LogPosition committed) =>
+        committed.Index < log.Base.Index ? branches.Of(log.Base).Contains(committed) : log.Contains(committed);
 
     /// <summary>What a disk gives back is what was appended at that position, byte for byte.</summary>
     private void JudgeContent(NodeId node, RaftLog log)
@@ -192,7 +209,8 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
     private void JudgeEntry(Node node, in Entry entry)
     {
         // What precedes it may be in a snapshot by now; then its term is that of the committed entry there.
-        if (!node.Raft.Log.TryTermAt(entry.Index - 1, out long previousTerm) && entry.Index > 1) previousTerm = CommittedAt(entry.Index - 1).Term;
+        if (!node.Raft.Log.TryTermAt(entry.Index - 1, out long previousTerm) && entry.Index > 1)
+            previousTerm = branches.Of(node.Raft.Log.Base).PositionAt(entry.Index - 1).Term;
         EntryIdentity identity = IdentityOf(entry, previousTerm);
         if (!_entries.TryGetValue(entry.Position, out EntryIdentity known))
         {
@@ -214,16 +232,14 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
         if (!_leaders.TryAdd(change.Term, node.Id))
             throw new ViolationException($"ES term {change.Term} begins to be led twice: by {_leaders[change.Term]} and by {node.Id}");
 
-        for (int i = 0; i < _committed.Count; i++)
-        {
-            // Late votes may elect a leader of a past term: it owes only what was committed in terms before its own (paper §5.4.3).
-            LogPosition position = _committed[i];
-            bool isHeld = position.Index < node.Raft.Log.Base.Index || node.Raft.Log.Contains(position);
-            if (_committedInTerm[i] < change.Term && !isHeld)
-            {
-                throw new ViolationException($"LC {node.Id} leads term {change.Term} without committed entry {position}");
-            }
-        }
+        // Late votes may elect a leader of a past term: it owes only what was committed in terms before its own (paper §5.4.3).
+        RaftLog log = node.Raft.Log;
+        excuses.Losses.OnElected(change.Term);
+        List<LogPosition> missing = Committed.FindAll(position => !Has(log, position) && _committedInTerm[position] < change.Term);
+        if (missing.Count == 0) return;
+        LogPosition last = log.LastAtOrBelow(log.LastIndex, change.Term - 1);
+        if (!excuses.Losses.ExcusesLeader(log, last)) throw new ViolationException($"LC {node.Id} leads term {change.Term} without committed entry {missing[0]}");
+        _givenUp.UnionWith(missing.Where(position => position > last));
     }
 
     /// <summary>A node starts (again): what it may forget is forgotten here too, and what its disk gives back is judged.</summary>
@@ -246,9 +262,9 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
     /// <summary>What ends a snapshot, or comes before a log, is the entry that all nodes hold to be committed there.</summary>
     private void JudgeBase(NodeId node, LogPosition last)
     {
-        if (last.Index == 0) return;
-        if (last.Index > _committed.Count) throw new ViolationException($"SNAP {node} has dropped entries up to {last}; only {_committed.Count} are committed");
-        if (CommittedAt(last.Index) != last) throw new ViolationException($"SNAP {node} has a snapshot up to {last} where {CommittedAt(last.Index)} is committed");
+        if (branches.Contains(last)) return;
+        if (last.Index > Committed.Count) throw new ViolationException($"SNAP {node} has dropped entries up to {last}; only {Committed.Count} are committed");
+        throw new ViolationException($"SNAP {node} has a snapshot up to {last} where {CommittedAt(last.Index)} is committed");
     }
 
     /// <summary>Compares a node with its own past and with the others.</summary>
@@ -276,34 +292,40 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
     private void OnCommitted(Node node, in Entry entry)
     {
         LogPosition position = entry.Position;
-        if (position.Index <= _committed.Count)
-        {
-            LogPosition known = _committed[(int)position.Index - 1];
-            if (known != position) throw new ViolationException($"CI {node.Id} committed {position} where {known} was committed before");
-            return;
-        }
-
-        if (position.Index != _committed.Count + 1) throw new ViolationException($"CI {node.Id} committed {position} before its predecessor");
+        if (branches.Contains(position)) return;
+        node.Raft.Log.TryTermAt(position.Index - 1, out long term);
+        var previous = new LogPosition(term, position.Index - 1);
+        if (!branches.Contains(previous)) throw new ViolationException($"CI {node.Id} committed {position} before its predecessor");
+        CommittedStates branch = previous == branches.Current.Last ? branches.Current : BranchOff(node, previous, position);
         JudgeQuorum(node, entry);
-        _committed.Add(position);
-        states.OnCommitted(entry);
+        branches.Add(branch, entry);
+        _committedInTerm.Add(position, node.Raft.Term);
+        if (branch != branches.Current) return;
         commands.OnCommitted(entry);
-        _committedInTerm.Add(node.Raft.Term);
+        excuses.Losses.OnCommitted(position);
+    }
+
+    /// <summary>An entry is committed that does not follow the last one: only after an accepted loss, by the new leader or by one that was given up.</summary>
+    private CommittedStates BranchOff(Node node, LogPosition previous, LogPosition position)
+    {
+        RaftNode raft = node.Raft;
+        LogPosition last = branches.Current.Last;
+        bool isNewer = raft.Term > _committedInTerm[last];
+        if (!(isNewer ? excuses.Losses.ExcusesFork(raft.Term) : excuses.Losses.ExcusesCommit(node.Id)))
+            throw new ViolationException($"CI {node.Id} committed {position} where {CommittedAt(Math.Min(position.Index, last.Index))} was committed before");
+        if (!isNewer) return branches.Aside(branches.Of(previous), previous.Index);
+        branches.Fork(branches.Of(previous), previous.Index);
+        return branches.Current;
     }
 
     /// <summary>A node has committed an entry that a quorum holds durably.</summary>
-    private void JudgeQuorum(Node node, in Entry entry)
+    private void JudgeQuorum(Node node, Entry entry)
     {
         LogPosition position = entry.Position;
-        bool IsHeld(Member voter) =>
-            Disks[(int)voter.Id.Value - 1] is var disk && (disk.Holds(position) || (disk.HasLost(position) && !HasBeenTold!(node.Id, voter.Id)));
         if (IsDecided(node, entry, voter => Disks[(int)voter.Id.Value - 1].Holds(position))) return;
-        if (!Excuses.Take(Excuse.LossNotHeardOf, IsDecided(node, entry, IsHeld)))
-        {
-            IEnumerable<NodeId> holders =
-                Enumerable.Range(1, nodeCount).Select(id => new Member(new NodeId((uint)id), MembershipRole.Voter)).Where(IsHeld).Select(holder => holder.Id);
-            throw new ViolationException($"CQ {node.Id} committed {position}, which only {string.Join(' ', holders)} hold durably, of the members {node.Raft.Membership}");
-        }
+        if (excuses.ExcusesQuorum(node.Id, position, isHeld => IsDecided(node, entry, isHeld))) return;
+        IEnumerable<string> holders = Enumerable.Range(0, nodeCount).Where(holder => Disks[holder].Holds(position)).Select(holder => $"n{holder + 1}");
+        throw new ViolationException($"CQ {node.Id} committed {position}, which only {string.Join(' ', holders)} hold durably, of the members {node.Raft.Membership}");
     }
 
     /// <summary>A leader has appended which nodes are members from there on; by what right, <see cref="MembershipChecker"/> asks.</summary>
@@ -330,13 +352,6 @@ internal sealed class SafetyChecker(int nodeCount, CommittedStates states, Comma
 
     private bool IsDecidedLater(long index, Func<Member, bool> isHeld) =>
         _memberships.Exists(later => later.Position.Index > index && Majorities.Agree(later.Membership, isHeld));
-
-    private static DurableShadow[] NewShadows(int count, List<LogPosition> committed)
-    {
-        var shadows = new DurableShadow[count];
-        for (int i = 0; i < count; i++) shadows[i] = new DurableShadow(committed);
-        return shadows;
-    }
 
     private readonly record struct Seen(long Term, long Commit, long Applied);
 

@@ -29,6 +29,12 @@ internal sealed class DamageStepDraw(RunPlan plan, SimulatedWorld world)
             return;
         }
 
+        if (random.Chance(0.15))
+        {
+            world.Perform(new MisdirectStep(node, (int)random.Between(1, random.Chance(0.5) ? 2 : 16)));
+            return;
+        }
+
         if (plan.Disk.Flush is null && random.Chance(0.1))
         {
             // With the power goes the copy's word that the last entry was durable.

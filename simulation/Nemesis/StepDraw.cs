@@ -21,6 +21,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
     private readonly DirectoryStepDraw _directories = new(plan, world);
     private readonly ForgeryDraw _forgeries = new(plan, world);
     private readonly DamageStepDraw _damage = new(plan, world);
+    private readonly LossDraw _losses = new(plan, world);
     private int? _wrong;
     private int? _cutOff;
     private int? _unnamed;
@@ -44,13 +45,13 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
             case FaultKind.PowerLoss:
                 // A name that could not be synced may be seen, and go with the power.
                 if (_unnamed is { } unnamed && random.Chance(0.7)) (node, _unnamed) = (unnamed, null);
-                world.Perform(new CrashStep(node, DrawUnsynced(ref random), DrawDown(ref random)));
+                world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
                 break;
             case FaultKind.PowerLossOfAll:
                 // Power is back everywhere at the same time, or machines are switched on one after the other.
                 bool isTogether = random.Chance(0.3);
                 for (int i = 0; i < plan.NodeCount; i++)
-                    world.Perform(new CrashStep(i, DrawUnsynced(ref random), isTogether ? duration : DrawDown(ref random)));
+                    world.Perform(new CrashStep(i, DrawUnsynced(i, ref random), isTogether ? duration : DrawDown(ref random)));
                 break;
             case FaultKind.CrashInPass:
                 world.Perform(new CrashInPassStep(node, random.Between(1, 12), duration));
@@ -63,7 +64,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 break;
             case FaultKind.WrongEffect:
                 // A second node at fault might be as many as the rest.
-                world.Perform(new WrongEffectStep(_wrong ??= node));
+                if (world.CanDoWithout(_wrong ?? node)) world.Perform(new WrongEffectStep(_wrong ??= node));
                 break;
             case FaultKind.Membership:
                 if (_members.Draw(ref random) is { } change) world.Perform(change);
@@ -75,7 +76,11 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 _directories.Perform(DrawDown);
                 break;
             case FaultKind.PartLoss:
-                _parts.Perform(plan.Faults.RotsEverywhere ? node : plan.Faults.RottingNode, DrawDown);
+                if (!plan.Faults.RotsEverywhere) node = plan.Faults.RottingNode;
+                if (_losses.MayDamage(node)) _parts.Perform(node, DrawDown);
+                break;
+            case FaultKind.GiveUp:
+                _losses.GiveUp(node, ref random);
                 break;
             case FaultKind.Forge:
                 _forgeries.Perform();
@@ -125,7 +130,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 return;
             case Moment.Conflict when plan.Disk.Flush is not null && !plan.Faults.SparesProcesses && random.Chance(0.6):
                 // What it had before is synced, and what it has acknowledged since is not.
-                world.Perform(new CrashStep(node, DrawUnsynced(ref random), random.Between(Shortest, plan.Node.Raft.ElectionTimeoutMin / 3)));
+                world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), random.Between(Shortest, plan.Node.Raft.ElectionTimeoutMin / 3)));
                 return;
             case Moment.Sending when MayRot(node) && random.Chance(0.7):
                 world.Perform(DrawRot(node, inSnapshots: true, ref random));
@@ -138,7 +143,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 world.Perform(DrawPast(node, MessageKind.AppendRequest, ref random));
                 return;
             case Moment.Ended:
-                world.Perform(new CrashStep(node, DrawUnsynced(ref random), DrawDown(ref random)));
+                world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
                 return;
             case Moment.Saved:
                 bool damages = plan.Faults.WeightOf(FaultKind.Damage) > 0 && random.Chance(0.5);
@@ -170,7 +175,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 world.Perform(new CrashStep(node, Unsynced.Stays, DrawDown(ref random)));
                 break;
             case 1:
-                world.Perform(new CrashStep(node, DrawUnsynced(ref random), DrawDown(ref random)));
+                world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
                 break;
             case 2:
                 Draw(FaultKind.PowerLossOfAll, ref random);
@@ -314,6 +319,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 // A node that was cut off may have entries that no other node has.
                 int rotting = plan.Faults.RotsEverywhere ? node : plan.Faults.RottingNode;
                 if (plan.Faults.RotsAtEnd > 0 && _cutOff is { } alone && random.Chance(0.7)) rotting = alone;
+                if (!_losses.MayDamage(rotting)) break;
                 world.Perform(DrawRot(rotting, inSnapshots: false, ref random));
                 if (plan.Faults.RotsAgain) RotAgain(rotting, ref random);
                 break;
@@ -331,7 +337,8 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         }
     }
 
-    private bool MayRot(int node) => plan.Faults.WeightOf(FaultKind.BitRot) > 0 && (plan.Faults.RotsEverywhere || node == plan.Faults.RottingNode);
+    private bool MayRot(int node) =>
+        plan.Faults.WeightOf(FaultKind.BitRot) > 0 && (plan.Faults.RotsEverywhere || node == plan.Faults.RottingNode) && _losses.MayDamage(node);
 
     /// <summary>Snapshots come first among what is on a disk, and the end of the log last (<see cref="DiskFaults.Locate"/>).</summary>
     private BitRotStep DrawRot(int node, bool inSnapshots, ref DeterministicRandom random)
@@ -412,5 +419,6 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
     }
 
     /// <summary>As often torn as not: a log that survives that survives the rest.</summary>
-    private static Unsynced DrawUnsynced(ref DeterministicRandom random) => random.Chance(0.5) ? Unsynced.Shuffled : Unsynced.Lost + (byte)random.Next(2);
+    private Unsynced DrawUnsynced(int node, ref DeterministicRandom random) =>
+        _losses.Survivable(node, random.Chance(0.5) ? Unsynced.Shuffled : Unsynced.Lost + (byte)random.Next(2));
 }

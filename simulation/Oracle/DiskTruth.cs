@@ -23,7 +23,9 @@ internal sealed class DiskTruth
             switch (name.Split('-', '.'))
             {
                 case ["wal", var number, "log" or "again"]:
-                    ReadSegment(new WrittenFile(disk, name), Convert.ToInt64(number, 16) << 32);
+                    var segment = new WrittenFile(disk, name);
+                    ReadSegment(segment, Convert.ToInt64(number, 16) << 32);
+                    EndsInDoubt = IsInDoubt(segment, name);
                     _hasBytesBehindEnd = Log is [.., var last] && disk.Peek(name).AsSpan().LastIndexOfAnyExcept((byte)0) >= last.Offset + last.Length;
                     break;
                 case ["snapshot", var index, var term, "snap"]:
@@ -51,6 +53,12 @@ internal sealed class DiskTruth
     /// <summary>Some record says that everything before this address had been synced: damage there cannot be taken for a torn write.</summary>
     public long WitnessedBefore { get; private set; }
 
+    /// <summary>
+    /// The log ends, in a recycled segment, with a record of several sectors that is one bit away from whole and has no witness. A torn write leaves old bytes
+    /// there, so no reader can tell it from damage.
+    /// </summary>
+    public bool EndsInDoubt { get; private set; }
+
     public IEnumerable<DiskPlace> Places => Log.Concat(Copies).Concat(Snapshots.SelectMany(places => places));
 
     /// <summary>Where the newest snapshot ends that a start must be able to read; the origin: there is none.</summary>
@@ -76,6 +84,34 @@ internal sealed class DiskTruth
 
     private bool IsReadable(List<DiskPlace> snapshot) => snapshot[^1].Role == PlaceRole.SnapshotEnd && !snapshot.Exists(IsBeyondRepair);
 
+    private static long LengthOf(ReadOnlySpan<byte> record) => (RecordHeaderBytes + 7L + BitConverter.ToUInt32(record[8..])) & ~7;
+
+    private static bool HasChecksum(ReadOnlySpan<byte> record, long address) =>
+        BitConverter.ToUInt32(record) == Crc32C.Compute(record[4..], Crc32C.Compute(BitConverter.GetBytes(address)));
+
+    private static bool CrossesSectors(int offset, long length) => (offset % SectorBytes) + length > SectorBytes;
+
+    private bool IsInDoubt(WrittenFile file, string name)
+    {
+        if (Log is not [.., var last] || last.File != name || (file.U32(56) & 1) == 0) return false;
+        if (Log.Exists(place => place.File == name && place.WrongBits == 1 && place.Address >= WitnessedBefore && CrossesSectors(place.Offset, place.Length)))
+            return true;
+
+        // What lies behind the last whole record, with each of its bits turned over. Most is told from a record by the mark.
+        (int at, long address) = (last.Offset + last.Length, last.Address + last.Length);
+        if (at + RecordHeaderBytes > file.Bytes.Length || BitOperations.PopCount((file.U32(at + 12) >> 16) ^ 0x57A1 ^ (ushort)(address >> 32)) > 1) return false;
+        byte[] rest = file.Bytes[at..Math.Min(file.Bytes.Length, at + Math.Max(RecordHeaderBytes, _mendBytesMax))];
+        for (long bit = 8 * Math.Clamp(LengthOf(rest), RecordHeaderBytes, rest.Length); --bit >= 0;)
+        {
+            rest[bit / 8] ^= (byte)(1 << (int)(bit % 8));
+            long length = LengthOf(rest);
+            if (length <= rest.Length && CrossesSectors(at, length) && HasChecksum(rest.AsSpan(0, (int)length), address)) return true;
+            rest[bit / 8] ^= (byte)(1 << (int)(bit % 8));
+        }
+
+        return false;
+    }
+
     private void ReadSegment(WrittenFile file, long address)
     {
         if (file.Bytes.Length < SectorBytes) return;
@@ -86,9 +122,9 @@ internal sealed class DiskTruth
         uint chain = file.U32(44);
         for (int at = SectorBytes; at + RecordHeaderBytes <= file.Bytes.Length; at += Log[^1].Length)
         {
-            long length = (RecordHeaderBytes + 7L + file.U32(at + 8)) & ~7;
+            long length = LengthOf(file.Bytes.AsSpan(at));
             if (at + length > file.Bytes.Length || file.U32(at + 4) != chain) return;
-            if (file.U32(at) != Crc32C.Compute(file.Bytes.AsSpan(at + 4, (int)length - 4), Crc32C.Compute(BitConverter.GetBytes(address + at)))) return;
+            if (!HasChecksum(file.Bytes.AsSpan(at, (int)length), address + at)) return;
             var role = (PlaceRole)file.Bytes[at + 12];
             DiskPlace record = file.Place(at, (int)length, role, new LogPosition(file.I64(at + 24), file.I64(at + 16)));
             Log.Add(record with { Address = address + at, FollowsLoss = IsBeyondRepair(Log[^1]) });

@@ -15,6 +15,9 @@ internal enum PastHarm : byte
 
     /// <summary>Files without which a start is refused.</summary>
     Files = 8,
+
+    /// <summary>See <see cref="DiskTruth.EndsInDoubt"/>.</summary>
+    Doubt = 16,
 }
 
 /// <summary>What one start must give back, may claim, must repair, and when it may be refused: by the damage that there really is.</summary>
@@ -25,7 +28,8 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
 {
     /// <summary>What the next start is to know, should this one not come to its end.</summary>
     public PastHarm Harm { get; } =
-        past | (before.IsLogHurt ? PastHarm.Log : 0) | (before.IsSnapshotHurt ? PastHarm.Snapshot : 0) | (before.IsCopyHurt ? PastHarm.Copy : 0);
+        past | (before.IsLogHurt ? PastHarm.Log : 0) | (before.IsSnapshotHurt ? PastHarm.Snapshot : 0) | (before.IsCopyHurt ? PastHarm.Copy : 0)
+        | (before.EndsInDoubt ? PastHarm.Doubt : 0);
 
     /// <summary>The node may say that it has lost something to damage. Not for a snapshot, if an older one and the log have all of it.</summary>
     public bool MayClaimDamage(IReadOnlyList<LogPosition> owed) =>

@@ -149,4 +149,7 @@ internal enum Concern
 
     /// <summary>In which runs faults of storage, sizes and kinds are combined.</summary>
     Combination,
+
+    /// <summary>In which runs committed entries may be lost, and in which an operator gives up a node that is away.</summary>
+    Loss = 260,
 }

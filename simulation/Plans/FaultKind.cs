@@ -104,4 +104,7 @@ public enum FaultKind : byte
 
     /// <summary>The process ends between two operations on the names of its directory.</summary>
     CrashAtName,
+
+    /// <summary>A node is away, others lose power, and an operator orders them to go on without it.</summary>
+    GiveUp,
 }

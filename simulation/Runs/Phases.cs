@@ -28,32 +28,23 @@ internal static class Phases
         world.Settle();
         string stuck = Recover(world, plan);
 
+        if (stuck.Length == 0) return world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, DescribeLoss(world)) : Ending.Passed;
+
         // What is gone can keep a cluster from getting on. It explains no price, no leftover and no damage that stays.
         if (!stuck.StartsWith("LIVE", StringComparison.Ordinal)) return Ending.StuckIf(stuck);
-        if (!world.HasQuorumOfDisks) return EndUnrecoverable(world, Excuse.NoQuorumOfDisks, "the nodes that can start are no quorum");
-        if (world.Divergence.HasSpread) return EndUnrecoverable(world, Excuse.WrongStateSpread, "a wrong state has spread by snapshots");
-        if (stuck.StartsWith("LIVE no progress", StringComparison.Ordinal) && WitnessJudge.IsOnlyCopyGone(world))
-            return EndUnrecoverable(world, Excuse.OnlyWitnessLeft, "the servers that have what a witness has seen are gone");
-        if (!world.IsQuorumLeft)
-            return EndUnrecoverable(world, Excuse.WipedAtPromotion, "disks were wiped just when their nodes became voters");
-        return Ending.StuckIf(stuck);
+        if (world.Excuses.DeadEnds.Take(stuck.StartsWith("LIVE no progress", StringComparison.Ordinal)) is not { } reason) return Ending.StuckIf(stuck);
+
+        // No node can go on, by design; what has been answered until then is judged all the same.
+        CompareDigests(world);
+        world.Machine?.JudgeContexts();
+        string undecided = JudgeHistory(world);
+        return undecided.Length > 0 ? Ending.StuckIf(undecided) : new Ending(RunVerdict.Unrecoverable, reason);
     }
 
-    /// <summary>No node can go on, by design; what has been answered until then is judged all the same.</summary>
-    public static Ending EndUnrecoverable(SimulatedWorld world, Excuse excuse, string reason)
+    private static string DescribeLoss(SimulatedWorld world)
     {
-        world.Checker.Excuses.Take(excuse);
-        try
-        {
-            if (excuse != Excuse.CommittedEntriesLost) CompareDigests(world);
-            world.Machine?.JudgeContexts();
-            string undecided = JudgeHistory(world.History);
-            return undecided.Length > 0 ? Ending.StuckIf(undecided) : new Ending(RunVerdict.Unrecoverable, reason);
-        }
-        catch (ViolationException violation)
-        {
-            return new Ending(RunVerdict.Violation, violation.Message);
-        }
+        int lost = world.Branches.All.SelectMany(branch => branch.Positions).Distinct().Count(position => !world.States.Contains(position));
+        return $"an accepted loss has cost {lost} committed entries, and the cluster has gone on without them";
     }
 
     /// <summary>A quorum is whole: what the cluster fails to do, or nothing.</summary>
@@ -68,7 +59,7 @@ internal static class Phases
         if (!isDone && world.LeaderOr(-1) < 0) world.AcceptLosses();
 
         // No node can lead as things are: there is no backlog to wait for.
-        if (!isDone && (!world.HasQuorumOfDisks || (WitnessJudge.IsOnlyCopyGone(world) && !world.HasAcceptedLoss)))
+        if (!isDone && (world.Excuses.DeadEnds.LacksQuorumOfDisks || (world.Excuses.DeadEnds.IsOnlyWitnessLeft && !world.HasAcceptedLoss)))
             bound = plan.Node.Raft.ElectionTimeoutMax * 60;
         if (!isDone && !world.RunUntil(world.Queue.Now + bound, () => AllDone(world)))
             return $"LIVE no progress within {bound.TotalSeconds:F3} s after healing: {Describe(world)}";
@@ -76,7 +67,7 @@ internal static class Phases
 
         // A snapshot that is on its way may be overtaken by the log before it is there; then another one has to follow (seed 4375). Where leaders take their
         // disks for hanging, each election begins a transfer anew, and brings an entry that may call for the next snapshot (seed 1444).
-        TimeSpan quiet = ((plan.Node.Raft.ElectionTimeoutMax * 20) + BacklogTime(world, plan) + TransferTime(world, plan)) * (DisksMayHang(plan) ? 4 : 1);
+        TimeSpan quiet = ((plan.Node.Raft.ElectionTimeoutMax * 20) + BacklogTime(world, plan) + TransferTime(world, plan)) * (ExcuseBook.DisksMayHang(plan) ? 4 : 1);
         if (plan.HasAddresses && OrderJudge.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
             return $"LIVE not at rest within {quiet.TotalSeconds:F3} s of quiet: {Describe(world)}";
@@ -93,8 +84,7 @@ internal static class Phases
         var leases = new LeaseWatch(world, plan);
         world.RunUntil(world.Queue.Now + peace, leases.Look);
         string busy = world.Passes.FindBusy(peace);
-        bool isPeace = world.HighestTerm() == term
-            || world.Checker.Excuses.Take(Excuse.SlowDisk, DisksMayHang(plan)) || world.Checker.Excuses.Take(Excuse.SlowLink, LinksMaySeemCut(plan));
+        bool isPeace = world.HighestTerm() == term || world.Excuses.ExcusesElections(world.HighestTerm() - term);
         if (!isPeace || !world.RunUntil(world.Queue.Now + (isPeace ? quiet : TimeSpan.Zero), () => AtRest(world)))
             return $"LIVE no peace: term {term} has become {world.HighestTerm()} although nothing goes wrong in a quorum: {Describe(world)}";
 
@@ -109,7 +99,7 @@ internal static class Phases
         world.CheckAnswers();
         world.Divergence.JudgeEnd(world);
         string uncompared = ComparisonJudge.FindUncompared(world, quiet);
-        if (uncompared.Length > 0 && !world.Divergence.IsExcused()) return uncompared;
+        if (uncompared.Length > 0 && !world.Excuses.WrongStates.ExcusesUndecided()) return uncompared;
         string rotten = ScrubJudge.FindRot(world, plan);
         if (rotten.Length > 0) return rotten;
         return Operate(world, plan, bound, quiet);
@@ -129,23 +119,8 @@ internal static class Phases
         CompareDigests(world);
         JudgeCounters(world);
         world.Machine?.JudgeContexts();
-        return JudgeHistory(world.History);
+        return JudgeHistory(world);
     }
-
-    /// <summary>
-    /// Disks of this plan may take so long, all by themselves, that a leader takes its own for one that hangs and hands over (seed 1206). A job may have to
-    /// wait for the one before it.
-    /// </summary>
-    private static bool DisksMayHang(RunPlan plan) =>
-        plan.Disk.LatencyMax * (plan.Disk.Stall > 0 ? 20 : 2) >= plan.Node.Raft.ElectionTimeoutMax;
-
-    /// <summary>
-    /// Messages of this plan may take so long that a leader, by nothing but bad luck, does not hear from a quorum for an election timeout: one answer was
-    /// quick, and the next heartbeat and its answer are slow (seed 3556).
-    /// </summary>
-    private static bool LinksMaySeemCut(RunPlan plan) =>
-        (plan.Node.Raft.HeartbeatInterval * (1 + plan.Clocks.Drift)) + (plan.Network.DelayMax * 2)
-        >= plan.Node.Raft.ElectionTimeoutMax * (1 - plan.Clocks.Drift);
 
     /// <summary>In a cluster at peace an operator moves leadership, and no client writes: the new leader must take over at once and answer reads.</summary>
     private static string HandOver(SimulatedWorld world, RunPlan plan, TimeSpan bound)
@@ -154,7 +129,7 @@ internal static class Phases
         // timeout, and none of three nodes may be missing). Nor does the next election succeed at once there (seed 2382: two of three nodes are left, and each
         // promise takes a disk as long as an election timeout; seed 1444: two of five have been wiped, the other three are all needed, and disks stall: 57
         // terms in 15 s); and the node that wins it may be one that cannot reach the first target (seed 1723).
-        TimeSpan elections = plan.Node.Raft.ElectionTimeoutMax * (DisksMayHang(plan) ? 240 : 60);
+        TimeSpan elections = plan.Node.Raft.ElectionTimeoutMax * (ExcuseBook.DisksMayHang(plan) ? 240 : 60);
         string failed = "";
         SimulatedNode? target = null;
         for (int attempt = AttemptsAtHandOver(plan); attempt > 0; attempt--)
@@ -263,15 +238,16 @@ internal static class Phases
     /// <summary>Nodes that have applied as far are in the same state.</summary>
     private static void CompareDigests(SimulatedWorld world)
     {
-        var digests = new Dictionary<long, (NodeId Node, ulong Digest)>();
+        var digests = new Dictionary<LogPosition, (NodeId Node, ulong Digest)>();
         foreach (SimulatedNode node in world.Nodes)
         {
             if (node.Node is not { } running || node.HasGoneWrong || node.IsEstranged || node.LacksData) continue;
             ulong digest = running.ComputeDigest();
-            if (!digests.TryAdd(running.AppliedIndex, (node.Id, digest)) && digests[running.AppliedIndex].Digest != digest)
+            LogPosition applied = node.Branch.PositionAt(running.AppliedIndex);
+            if (!digests.TryAdd(applied, (node.Id, digest)) && digests[applied].Digest != digest)
             {
                 throw new ViolationException(
-                    $"SMS {node.Id} and {digests[running.AppliedIndex].Node} have applied {running.AppliedIndex} entries and differ");
+                    $"SMS {node.Id} and {digests[applied].Node} have applied {running.AppliedIndex} entries and differ");
             }
         }
     }
@@ -282,17 +258,23 @@ internal static class Phases
         SimulatedNode? best = null;
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (!node.IsEstranged && !node.LacksData && node.Node is { } running && running.AppliedIndex > (best?.Node?.AppliedIndex ?? -1)) best = node;
+            if (node.IsEstranged || node.LacksData || node.Node is not { } running || node.Branch != world.States) continue;
+            if (running.AppliedIndex > (best?.Node?.AppliedIndex ?? -1)) best = node;
         }
 
         world.Counters.JudgeEnd(key => long.TryParse(best?.ValueOf(key), CultureInfo.InvariantCulture, out long count) ? count : 0);
     }
 
-    public static string JudgeHistory(HistoryRecorder history)
+    public static string JudgeHistory(SimulatedWorld world)
     {
-        LinearizabilityResult result = LinearizabilityChecker.Check(history.ToHistory(), LinearizabilityModel.KeyValue);
-        if (result.Verdict == Verdict.NotLinearizable) throw new ViolationException($"LIN {result}");
-        return result.Verdict == Verdict.Undecided ? $"LIN undecided: {result}" : "";
+        foreach (History history in world.Histories.All)
+        {
+            LinearizabilityResult result = LinearizabilityChecker.Check(history, LinearizabilityModel.KeyValue);
+            if (result.Verdict == Verdict.NotLinearizable) throw new ViolationException($"LIN {result}");
+            if (result.Verdict == Verdict.Undecided) return $"LIN undecided: {result}";
+        }
+
+        return "";
     }
 
     /// <summary>The state of every node, for the reason why nothing goes on.</summary>
@@ -305,6 +287,7 @@ internal static class Phases
                 ? $"{node.Id} {running.Raft.Role} term {running.Raft.Term} last {running.Raft.Log.Last} durable {running.Raft.DurableIndex} commit {running.Raft.CommitIndex} applied {running.AppliedIndex} writes {running.PendingWrites} reads {running.PendingReads} members {running.Raft.Membership} by {running.Raft.MembershipIndex}"
                 : $"{node.Id} down");
             if (node.Node is { Raft: { IsRecovering: true } lossy }) parts[^1] += $" recovering ({lossy.Recovery}{(lossy.Counts ? ", loss accepted" : "")})";
+            if (node.Node is { Raft.IsAbandoned: true }) parts[^1] += " abandoned";
             if (node.Node is { Raft: { IsLeader: true } raft }) parts[^1] += DescribePeers(raft);
             if (node.Aftermath != Aftermath.Whole) parts[^1] += $" (left {node.Aftermath})";
         }

@@ -34,9 +34,9 @@ internal static class ScrubJudge
 
         return "";
 
-        // No leader gives such a node back what it has lost.
-        bool WaitsOutside(SimulatedNode node) =>
-            node.IsIncomplete && (!world.TakesPart(node) || world.Network.IsCut(world.LeaderOr(node.Position), node.Position));
+        // No leader gives such a node back what it has lost, or tells it that its entries are committed, without which no snapshot takes their place.
+        bool WaitsOutside(SimulatedNode node) => (node.IsIncomplete || node.Node!.AppliedIndex < node.Node.Raft.Log.LastIndex)
+            && (!world.TakesPart(node) || world.Network.IsCut(world.LeaderOr(node.Position), node.Position));
     }
 
     /// <summary>Where nothing is damaged, one bit is turned over at the end of each closed segment of one node: a scrub that skips a part leaves it.</summary>

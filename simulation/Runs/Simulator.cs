@@ -1,5 +1,4 @@
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios;
@@ -34,10 +33,6 @@ public static class Simulator
         {
             ending = run();
         }
-        catch (UnrecoverableException lost)
-        {
-            ending = Phases.EndUnrecoverable(world, Excuse.CommittedEntriesLost, lost.Message);
-        }
         catch (ViolationException violation)
         {
             ending = new Ending(RunVerdict.Violation, violation.Message);
@@ -57,7 +52,7 @@ public static class Simulator
             plan.Seed, ending.Verdict, ending.Reason, world.TraceHash, world.Queue.Now, world.Events, world.Operations, world.FaultCount, world.History)
         {
             NeededOperator = world.HasAcceptedLoss,
-            Excuses = world.Checker.Excuses.Taken,
+            Excuses = world.Excuses.Taken,
             Contents = world.Contents.Finish(world),
         };
     }

@@ -1,6 +1,5 @@
 using DEngine.Core.Raft;
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
@@ -44,10 +43,6 @@ public static class ScenarioRunner
         try
         {
             ending = run.Do();
-        }
-        catch (UnrecoverableException lost)
-        {
-            (ending, line) = (Phases.EndUnrecoverable(run.World, Excuse.CommittedEntriesLost, lost.Message), run.Line);
         }
         catch (ViolationException violation)
         {
@@ -142,7 +137,7 @@ internal sealed class ScenarioRun
             Carry(statement);
         }
 
-        return hasFinished ? Ending.Passed : Ending.StuckIf(Phases.JudgeHistory(World.History));
+        return hasFinished ? Ending.Passed : Ending.StuckIf(Phases.JudgeHistory(World));
     }
 
     private void Carry(Statement statement)

@@ -1,5 +1,7 @@
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 
@@ -45,8 +47,11 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
     /// <summary>Whether nothing older will do than what others have seen.</summary>
     public bool IsStrong => Step.Consistency != ReadConsistency.Eventual;
 
-    /// <summary>The highest index of the log that any client had been told of when it began.</summary>
-    public long Acknowledged { get; init; }
+    /// <summary>The newest entry that any client had been told of when it began.</summary>
+    public LogPosition Acknowledged { get; init; }
+
+    /// <summary>The branch of the committed log on which <see cref="CountMin"/> holds.</summary>
+    public CommittedStates? CountedOn { get; set; }
 
     /// <summary>The lowest count that it may be told.</summary>
     public long CountMin { get; set; }

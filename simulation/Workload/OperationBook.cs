@@ -2,8 +2,10 @@ using System.Globalization;
 using System.Text;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
@@ -26,33 +28,38 @@ internal sealed class OperationBook(SimulatedWorld world, int client)
     {
         if (!WorkloadCommand.TryReadReply(reply, out KeyValueReply parsed, out long count) || parsed.Status != KeyValueStatus.Ok)
             throw new ViolationException($"ANS {Client} got a reply that cannot be read for {operation.Function} {operation.Key}");
-        world.Commands.OnApplied(Client, operation.Command, parsed.Revision);
-        world.Reads.OnAcknowledged(parsed.Revision);
-        world.Commands.JudgeReply(Client, reply, parsed.Revision);
+        CommittedStates branch = world.Commands.OnApplied(Client, operation.Command, parsed.Revision);
+        LogPosition source = branch.PositionAt(parsed.Revision);
+        world.Reads.OnAcknowledged(source);
+        CommandBooks.JudgeReply(branch, Client, reply, parsed.Revision);
+        if (operation.Judge == Judge.History) world.Histories.BeforeAnswer(client, source);
         if (operation.Judge == Judge.History && (operation.Function == ClientFunction.Delete || !parsed.Succeeded))
         {
             // Both say something of the value before them, so the search must find an instant at which it was there.
-            world.History.OkHavingFound(client, now, HistoryValue.From(world.Commands.FoundBy(parsed.Revision, operation.Key)), hasDeleted: parsed.Succeeded);
+            string? found = CommandBooks.FoundBy(branch, parsed.Revision, operation.Key);
+            world.History.OkHavingFound(client, now, HistoryValue.From(found), hasDeleted: parsed.Succeeded);
             return operation.Function == ClientFunction.Cas ? nameof(HistoryEventType.Fail) : nameof(HistoryEventType.Ok);
         }
 
-        if (operation.Judge == Judge.Counter) world.Counters.OnAdded(Client, operation.Key, operation.CountMin, count);
-        else world.History.Ok(client, now);
+        if (operation.Judge != Judge.Counter) world.History.Ok(client, now);
+        else if (world.States.Contains(source)) world.Counters.OnAdded(Client, operation.Key, CountMin(operation), count, source);
         return nameof(HistoryEventType.Ok);
     }
 
     /// <summary>A read or scan has been answered.</summary>
     public string Answered(ClientOperation operation, Answer answer, TimeSpan now)
     {
+        LogPosition source = answer.Branch!.PositionAt(answer.View.AppliedIndex);
         switch (operation.Judge)
         {
             case Judge.History:
                 _lastRead[operation.Key] = answer.Value;
+                world.Histories.BeforeAnswer(client, source);
                 world.History.Ok(client, now, HistoryValue.From(answer.Value));
                 break;
             case Judge.Counter:
                 _ = long.TryParse(answer.Value, CultureInfo.InvariantCulture, out long count);
-                world.Counters.OnRead(Client, operation.Key, operation.CountMin, count);
+                if (world.States.Contains(source)) world.Counters.OnRead(Client, operation.Key, CountMin(operation), count, source);
                 break;
             default:
                 if (operation.Function == ClientFunction.Scan) JudgeScan(operation.Key, answer);
@@ -60,7 +67,7 @@ internal sealed class OperationBook(SimulatedWorld world, int client)
         }
 
         if (operation.IsStrong)
-            world.Reads.JudgeFreshness($"{operation.Function} {operation.Key} of {Client}", operation.Acknowledged, answer.View.AppliedIndex);
+            world.Reads.JudgeFreshness($"{operation.Function} {operation.Key} of {Client}", operation.Acknowledged, source);
         return nameof(HistoryEventType.Ok);
     }
 
@@ -87,11 +94,14 @@ internal sealed class OperationBook(SimulatedWorld world, int client)
         return nameof(HistoryEventType.Info);
     }
 
+    private long CountMin(ClientOperation operation) => operation.CountedOn == world.States ? operation.CountMin : 0;
+
     private byte[] Note(ClientOperation operation, TimeSpan now)
     {
         byte[] key = Encoding.UTF8.GetBytes(operation.Key);
         byte[] value = Encoding.UTF8.GetBytes(operation.Step.Value);
         HistoryRecorder history = world.History;
+        operation.CountedOn = world.States;
         if (operation.Judge == Judge.Counter) operation.CountMin = world.Counters.OnBegun(operation.Key, operation.Function == ClientFunction.Add);
         switch (operation.Function)
         {
@@ -129,7 +139,7 @@ internal sealed class OperationBook(SimulatedWorld world, int client)
         _scanned.Clear();
         _scanned.AddRange(answer.FirstPage);
         if (answer.HasMore) answer.View.Scan(Encoding.UTF8.GetBytes(prefix), _scanned[^1].Key.Span, int.MaxValue, _scanned);
-        world.Reads.JudgeScan(Client, prefix, answer.View.AppliedIndex, _scanned);
+        ReadPromises.JudgeScan(answer.Branch!, Client, prefix, answer.View.AppliedIndex, _scanned);
     }
 
     private static byte[] Encode(in KeyValueCommand command)

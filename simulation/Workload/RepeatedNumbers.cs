@@ -5,6 +5,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.World;
@@ -28,11 +29,19 @@ internal sealed class RepeatedNumbers(SimulatedWorld world, RunPlan plan, int cl
         if (!SessionEnvelope.TryRead(request.Payload.Span, out SessionEnvelope used) || used.Closes) return;
         ReadOnlySpan<byte> command = used.Command;
         byte[] key = Encoding.UTF8.GetBytes(WorkloadPlan.KeyOf(0));
-        if (random.Chance(0.7)) command = Write(KeyValueCommand.Put(key, Encoding.UTF8.GetBytes($"again {client}-{_answered}")));
+        if (!WorkloadCommand.TryReadReply(answer.Reply, out KeyValueReply first, out _)) return;
+        LogPosition entry = world.Commands.OnApplied($"client {client}", command.ToArray(), first.Revision).PositionAt(first.Revision);
+        if (random.Chance(0.7))
+        {
+            string value = $"again {client}-{_answered}";
+            command = Write(KeyValueCommand.Put(key, Encoding.UTF8.GetBytes(value)));
+            world.Histories.OnRepeated(WorkloadPlan.KeyOf(0), value, entry, world.Queue.Now);
+        }
+
         var envelope = new SessionEnvelope(used.SessionId, used.Sequence, used.AcknowledgedBelow, command);
         var payload = new byte[envelope.Size];
         envelope.Write(payload);
-        var again = new Request(client, RequestKind.Repetition) { EntryKind = EntryKind.Command, Payload = payload, FirstReply = answer.Reply };
+        var again = new Request(client, RequestKind.Repetition) { EntryKind = EntryKind.Command, Payload = payload, FirstReply = answer.Reply, FirstEntry = entry };
         world.SendRequest((int)random.Next(plan.NodeCount), again);
     }
 
@@ -42,8 +51,8 @@ internal sealed class RepeatedNumbers(SimulatedWorld world, RunPlan plan, int cl
         if (answer.Status != CommandStatus.Applied || !SessionEnvelope.TryRead(again.Payload.Span, out SessionEnvelope envelope)) return;
         if (!WorkloadCommand.TryReadReply(answer.Reply, out KeyValueReply reply, out _))
             throw new ViolationException($"ANS client {client} got a reply that cannot be read for a number used again");
-        world.Commands.OnApplied($"client {client}, using number {envelope.Sequence} again,", envelope.Command, reply.Revision);
-        if (!answer.Reply.AsSpan().SequenceEqual(again.FirstReply))
+        CommittedStates branch = world.Commands.OnApplied($"client {client}, using number {envelope.Sequence} again,", envelope.Command.ToArray(), reply.Revision);
+        if (branch.Contains(again.FirstEntry) && !answer.Reply.AsSpan().SequenceEqual(again.FirstReply))
             throw new ViolationException($"XO client {client} used number {envelope.Sequence} again for the same command, and got another answer than before");
     }
 

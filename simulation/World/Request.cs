@@ -3,6 +3,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants.Answers;
 
 namespace DEngine.Simulation.World;
 
@@ -46,6 +47,9 @@ internal sealed record Request(int Client, RequestKind Kind)
 
     /// <summary>Of a repetition: what the number was answered with the first time.</summary>
     public byte[] FirstReply { get; init; } = [];
+
+    /// <summary>Of a repetition: the entry that gave that answer.</summary>
+    public LogPosition FirstEntry { get; init; }
 }
 
 /// <summary>A node's answer.</summary>
@@ -66,6 +70,9 @@ internal sealed record Answer
 
     /// <summary>The state that a read or scan was answered from, and names by its index.</summary>
     public KeyValueView View { get; init; }
+
+    /// <summary>The branch of the committed log that gives that state.</summary>
+    public CommittedStates? Branch { get; init; }
 
     /// <summary>Of a scan: what it found first.</summary>
     public IReadOnlyList<KeyValueRecord> FirstPage { get; init; } = [];

@@ -3,6 +3,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Nemesis;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
@@ -81,7 +82,7 @@ internal sealed partial class SimulatedWorld
         home.Checker.Check(node.Position, running);
         home.Accounts.Check(node.Position, running);
         if (isPass) home.Memberships.OnPass(node.Position, running);
-        if (isPass && !node.IsWitness && !node.HasGoneWrong) home.Reads.JudgeCounts(node.Id, running.Sessions, node.View());
+        if (isPass && !node.IsWitness && !node.HasGoneWrong) ReadPromises.JudgeCounts(node.Branch, node.Id, running.Sessions, node.View());
         Orders.Look(node);
         Divergence.Look(node);
         Limits.Look(running);

@@ -14,44 +14,6 @@ namespace DEngine.Simulation.World;
 /// <summary>The members of the cluster, and what an operator does about them.</summary>
 internal sealed partial class SimulatedWorld
 {
-    /// <summary>An operator has given up what may be lost, so that the cluster could go on.</summary>
-    public bool HasAcceptedLoss { get; private set; }
-
-    /// <summary>
-    /// Where a majority of the voters, by the members as some log has them, committed or not, lacks what it has acknowledged, an operator orders the nodes that
-    /// are there to go on with what there is.
-    /// </summary>
-    public void AcceptLosses()
-    {
-        bool Counts(Member member) =>
-            _nodes[member.Id.Value - 1] is { IsIncomplete: false, Aftermath: not Aftermath.Down } node && node.Identity == member.Identity;
-
-        // So too where a server says that a witness is ahead of it: the one that has the entries may be recovering (seed 36729).
-        bool isWitnessAhead = _nodes.Any(node => node.SaysWitnessIsAhead);
-        if (!isWitnessAhead && Checker.PossibleMemberships.All(members => Majorities.Agree(members, Counts))) return;
-        foreach (SimulatedNode node in _nodes)
-        {
-            if (node.Node is { Raft.IsRecovering: true } && !node.HasLeftLoop) AcceptLoss(node);
-        }
-    }
-
-    private void AcceptLoss(SimulatedNode node)
-    {
-        node.AcceptLoss();
-        HasAcceptedLoss = true;
-    }
-
-    /// <summary>An operator empties the directories of nodes that hold what was given up, as docs/recovery.md says.</summary>
-    public void EmptyAbandoned()
-    {
-        foreach (SimulatedNode node in _nodes)
-        {
-            if (node.Node is not { Raft.IsAbandoned: true }) continue;
-            if (!HasAcceptedLoss) throw new ViolationException($"REC {node.Id} is abandoned, and no operator has accepted a loss");
-            Empty(node);
-        }
-    }
-
     /// <summary>
     /// What a node is started with: what every new directory is told; but where the cluster has been formed before the run, what its log would say.
     /// </summary>
@@ -101,26 +63,17 @@ internal sealed partial class SimulatedWorld
         int wiped = _nodes.Count(node => HasForgotten(node) || gone.Contains(node));
         if (!Checker.IsFormed && wiped > (_told.Voters.Length - 1) / 2) return false;
         if (!_nodes.Any(node => _told.IsVoter(node.Id) && !HasForgotten(node) && !gone.Contains(node))) return false;
-        return IsQuorumOfAll(node => !gone.Contains(node) && !(node.IsRotten && node.IsHurt));
+        return IsQuorumOfAll(node => !gone.Contains(node) && !node.IsGivenUp && !(node.IsRotten && node.IsHurt));
     }
 
     /// <summary>Whether the others lack nothing that a quorum needs, by the oracle.</summary>
     public bool CanDoWithout(int position) =>
-        Checker.CommittedMembership is not null && _nodes[position].HasOwnDirectory && IsQuorumOfAll(node => node.Position != position && !node.IsHurt);
+        Checker.CommittedMembership is not null && _nodes[position].HasOwnDirectory && IsKeptBy(node => node.Position != position)
+        && IsQuorumOfAll(node => node.Position != position && !node.IsHurt && !node.IsGivenUp);
 
     /// <summary>In whatever configuration may yet be in effect.</summary>
-    private bool IsQuorumOfAll(Func<SimulatedNode, bool> isSound) => Checker.PossibleMemberships.All(members => Majorities.Agree(members, voter =>
+    public bool IsQuorumOfAll(Func<SimulatedNode, bool> isSound) => Checker.PossibleMemberships.All(members => Majorities.Agree(members, voter =>
         IsIntact(voter.Id, members) && _nodes[voter.Id.Value - 1] is { HasGoneWrong: false, Aftermath: not Aftermath.Down } node && isSound(node)));
-
-    /// <summary>
-    /// Whether any node can still be elected: among the members that it knows, a quorum has its directories and no longer a log. A leader may make a voter of a
-    /// node whose disk is wiped in that instant; where others are gone too, the new members may be too few to go on.
-    /// </summary>
-    public bool IsQuorumLeft => Array.Exists(_nodes, node => node.Node is { Raft.Membership: var members } && !(members.IsInitial && HasForgotten(node))
-        && !node.LacksData && members.IsVoter(node.Id)
-        && members.IsQuorum(voter => IsIntact(voter, members) && MayVoteFor(voter, node.Node.Raft.Log.Last)));
-
-    private bool MayVoteFor(NodeId voter, LogPosition last) => _nodes[(int)voter.Value - 1].Node is not { Raft.Log.Last: var own } || own <= last;
 
     private bool HasLongBeenEmpty(NodeId id)
     {
@@ -143,11 +96,11 @@ internal sealed partial class SimulatedWorld
             else voters.Remove(_nodes[change.Node].Id);
         }
 
-        return voters.Count(voter => IsIntact(voter, members)) >= Membership.MajorityOf(voters.Count);
+        return voters.Count(voter => IsIntact(voter, members) && !_nodes[voter.Value - 1].IsGivenUp) >= Membership.MajorityOf(voters.Count);
     }
 
     /// <summary>A member of a configuration has the directory that the configuration knows, if it knows one.</summary>
-    private bool IsIntact(NodeId id, Membership members)
+    public bool IsIntact(NodeId id, Membership members)
     {
         NodeIdentity known = members.IdentityOf(id);
         SimulatedNode node = _nodes[(int)id.Value - 1];

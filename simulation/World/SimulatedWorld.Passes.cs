@@ -1,6 +1,7 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
@@ -62,13 +63,15 @@ internal sealed partial class SimulatedWorld
         if (node.HasGoneWrong) return;
         DivergenceChecker.OnServed(node, running);
         KeyValueView view = node.View();
-        home.Reads.OnShown(running, node.Position, promised: 0, view);
-        home.Reads.JudgeValue(node.Id, read.Key, view);
+        home.Reads.OnShown(node.Branch, running, node.Position, promised: 0, view);
+        ReadPromises.JudgeValue(node.Branch, node.Id, read.Key, view);
         if (read.Consistency == ReadConsistency.Eventual) return;
         Directories.OnServed(node);
-        Reads.JudgeFreshness($"a lease read of {read.Key} on a thread of {node.Id}", Reads.Acknowledged, view.AppliedIndex);
+        LogPosition source = node.Branch.PositionAt(view.AppliedIndex);
+        Reads.JudgeFreshness($"a lease read of {read.Key} on a thread of {node.Id}", Reads.Acknowledged, source);
         int process = OperationTrack.OfThreads - node.Position;
         History.InvokeRead(process, read.Key, Queue.Now);
+        Histories.BeforeAnswer(process, source);
         History.Ok(process, Queue.Now, HistoryValue.From(node.ValueOf(read.Key)));
     }
 

@@ -22,11 +22,6 @@ internal sealed partial class SimulatedWorld
     /// <summary>The safety phase is over: nothing goes wrong any more in a quorum.</summary>
     public bool IsSettled { get; private set; }
 
-    /// <summary>Whether the nodes that can start are a quorum. A cluster that has not been formed is formed by all, on sound disks.</summary>
-    public bool HasQuorumOfDisks => Checker.CommittedMembership is null
-        ? !_nodes.Any(node => node.HasOwnDirectory && node.Finding != DiskFinding.Whole)
-        : !_nodes.Any(node => node.HasOwnDirectory && node.Finding == DiskFinding.Unusable) || IsQuorumOfAll(node => node.Finding != DiskFinding.Unusable);
-
     /// <summary>The leader of the highest term, or <paramref name="other"/> when there is none; by position.</summary>
     public int LeaderOr(int other)
     {
@@ -186,6 +181,9 @@ internal sealed partial class SimulatedWorld
             case ProposeStep propose:
                 node.Propose(propose.Count);
                 return false;
+            case MisdirectStep misdirect:
+                node.Misdirect(misdirect);
+                return true;
             case WrongEffectStep:
                 Divergence.OnGoingWrong();
                 node.GoWrong();
@@ -249,7 +247,7 @@ internal sealed partial class SimulatedWorld
         {
             // A node that lacks what it acknowledged, or would if it started now, is not one of a quorum; one that could not even start counts as gone.
             node.LookAtDisk();
-            bool isLacking = node.IsIncomplete || node.Finding != DiskFinding.Whole;
+            bool isLacking = node.IsIncomplete || node.IsGivenUp || node.Finding != DiskFinding.Whole;
             if (node.Finding == DiskFinding.Unusable) node.Aftermath = Aftermath.Down;
 
             // So is the node that has stopped because its state is wrong.

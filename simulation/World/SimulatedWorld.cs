@@ -4,6 +4,7 @@ using DEngine.Core.Raft;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Contents;
+using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Machines;
@@ -52,9 +53,12 @@ internal sealed partial class SimulatedWorld
         Dials = new PeerDials(this, plan);
         Addresses = new SimulatedAddresses(plan);
         Orders = new OrderChecker(this, plan);
-        CommittedStates states = States = new CommittedStates(plan.Node.Sessions);
-        Commands = new CommandBooks(states);
-        Machine = plan.Machine is { } own ? new MachineBooks(own, states) : null;
+        Excuses = new ExcuseBook(this, plan);
+        Branches = new CommittedBranches(plan.Node.Sessions);
+        Branches.Forked += OnForked;
+        Histories = new BranchHistories(History, Branches);
+        Commands = new CommandBooks(Branches);
+        Machine = plan.Machine is { } own ? new MachineBooks(own, Branches) : null;
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
         Member[] members =
         [
@@ -63,7 +67,7 @@ internal sealed partial class SimulatedWorld
         ];
         _formed = new Membership(members, history: FormedHistory());
         _told = new Membership(members.Select(member => member with { Identity = default, Incarnation = default }), isInitial: true);
-        Checker = new SafetyChecker(plan.NodeCount, states, Commands, plan.IsForming ? null : _formed);
+        Checker = new SafetyChecker(plan.NodeCount, Branches, Commands, Excuses, plan.IsForming ? null : _formed);
         Accounts = new AccountChecker(Checker);
         Limits = new LimitsChecker(plan);
         Passes = new PassChecker(plan);
@@ -75,9 +79,9 @@ internal sealed partial class SimulatedWorld
         Memberships = new MembershipChecker(Checker, plan.NodeCount, plan.Node.Raft.LearnerLagMax);
         Replacements = new ReplacementChecker(Checker);
         Operator = new SimulatedOperator(this, plan.Node.Raft.HeartbeatInterval / 2);
-        Reads = new ReadPromises(states, plan.NodeCount);
+        Reads = new ReadPromises(plan.NodeCount);
         Divergence = new DivergenceChecker(this, plan.NodeCount);
-        Recoveries = new RecoveryChecker(Checker, plan.NodeCount, position => Nodes[position].Aftermath == Aftermath.Down);
+        Recoveries = new RecoveryChecker(Checker, Excuses, plan.NodeCount);
         _nodes = new SimulatedNode[plan.NodeCount];
         for (int i = 0; i < _nodes.Length; i++) _nodes[i] = new SimulatedNode(this, plan, i);
         _clients = new SimulatedClient[plan.Workload.ClientCount];
@@ -175,7 +179,13 @@ internal sealed partial class SimulatedWorld
 
     public RunContents Contents { get; } = new();
 
-    public CommittedStates States { get; }
+    public ExcuseBook Excuses { get; }
+
+    public CommittedBranches Branches { get; }
+
+    public CommittedStates States => Branches.Current;
+
+    public BranchHistories Histories { get; }
 
     public ReadOnlySpan<SimulatedNode> Nodes => _nodes;
 

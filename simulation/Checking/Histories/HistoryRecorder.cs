@@ -71,6 +71,9 @@ public sealed class HistoryRecorder
     /// <summary>What was recorded so far, to be checked or written; recording may go on.</summary>
     public History ToHistory() => History.From(_events);
 
+    /// <summary>The event with which the open operation of a process began.</summary>
+    internal HistoryEvent InvokeOf(long process) => Opened(process, HistoryEventType.Ok);
+
     /// <summary>The open operation turns out to have been a read of a value, or a swap of it for nothing.</summary>
     internal void OkHavingFound(long process, TimeSpan now, HistoryValue found, bool hasDeleted)
     {

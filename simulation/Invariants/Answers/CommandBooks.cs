@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// Compares what clients are told about their commands with the committed log: an answer names the entry that it is from, and that entry must be the command;
 /// what was told to have failed must never be applied. Notices at once what a history shows only when a client reads the key later.
 /// </summary>
-internal sealed class CommandBooks(CommittedStates states)
+internal sealed class CommandBooks(CommittedBranches branches)
 {
     private readonly Dictionary<uint, string> _failed = [];
     private readonly Dictionary<uint, long> _committed = [];
@@ -19,16 +19,20 @@ internal sealed class CommandBooks(CommittedStates states)
     /// <param name="client">Whose, for people.</param>
     /// <param name="command">The bytes.</param>
     /// <param name="index">Of the entry that the answer names.</param>
-    public void OnApplied(string client, ReadOnlySpan<byte> command, long index)
+    /// <returns>The branch that the answer is from.</returns>
+    public CommittedStates OnApplied(string client, ReadOnlyMemory<byte> command, long index)
     {
+        bool HasCommand(CommittedStates branch) =>
+            index >= 1 && index <= branch.LastIndex && TryReadCommand(branch.EntryAt(index), out ReadOnlySpan<byte> there) && there.SequenceEqual(command.Span);
+        if (branches.All.FirstOrDefault(HasCommand) is { } found) return found;
+        CommittedStates states = branches.Current;
         if (index < 1 || index > states.LastIndex)
             throw new ViolationException($"OWN {client} has an answer from entry {index}; only {states.LastIndex} are committed");
-        if (!TryReadCommand(states.EntryAt(index), out ReadOnlySpan<byte> committed) || !committed.SequenceEqual(command))
-            throw new ViolationException($"OWN {client} has an answer from entry {index}, which is not its command");
+        throw new ViolationException($"OWN {client} has an answer from entry {index}, which is not its command");
     }
 
     /// <summary>A client has the reply of an entry.</summary>
-    public void JudgeReply(string client, ReadOnlySpan<byte> reply, long index)
+    public static void JudgeReply(CommittedStates states, string client, ReadOnlySpan<byte> reply, long index)
     {
         ModelOutcome expected = states.At(index).Outcome;
         if (!reply.SequenceEqual(expected.Reply))
@@ -36,7 +40,7 @@ internal sealed class CommandBooks(CommittedStates states)
     }
 
     /// <summary>What the command at an index has found under a key; null: nothing.</summary>
-    public string? FoundBy(long index, string key) =>
+    public static string? FoundBy(CommittedStates states, long index, string key) =>
         states.At(index - 1).Records.TryGetValue(StoreModel.Text(Encoding.UTF8.GetBytes(key)), out ModelRecord? found)
             ? Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(found.Value))
             : null;
@@ -60,10 +64,17 @@ internal sealed class CommandBooks(CommittedStates states)
         if (_failed.TryGetValue(name, out string? client)) Judge(client, entry.Index);
     }
 
+    /// <summary>The cluster goes on on another branch: only what is committed there has been applied.</summary>
+    public void OnForked()
+    {
+        _committed.Clear();
+        for (long index = 1; index <= branches.Current.LastIndex; index++) OnCommitted(branches.Current.EntryAt(index));
+    }
+
     /// <summary>A committed command may have been refused by its session when its turn came: then it did fail.</summary>
     private void Judge(string client, long index)
     {
-        if (states.At(index).Outcome.Status == ModelOutcome.Applied)
+        if (branches.Current.At(index).Outcome.Status == ModelOutcome.Applied)
             throw new ViolationException($"OWN {client} was told that its command had failed, and it is applied as entry {index}");
     }
 

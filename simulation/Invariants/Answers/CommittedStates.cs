@@ -3,6 +3,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Model;
 using DEngine.Simulation.Workload;
 
@@ -55,6 +56,23 @@ internal sealed class CommittedStates
     /// <summary>The last entry that is known to be committed.</summary>
     public long LastIndex => _entries.Count;
 
+    /// <summary>Of its entries, from index 1 on.</summary>
+    public List<LogPosition> Positions { get; } = [];
+
+    public LogPosition Last => PositionAt(LastIndex);
+
+    public LogPosition PositionAt(long index) => index == 0 ? LogPosition.Origin : Positions[(int)index - 1];
+
+    public bool Contains(LogPosition position) => position.Index <= LastIndex && PositionAt(position.Index) == position;
+
+    /// <summary>Another one that has its first entries.</summary>
+    public CommittedStates Prefix(long count, SessionOptions sessions)
+    {
+        var prefix = new CommittedStates(sessions);
+        foreach (Entry entry in _entries.Take((int)count)) prefix.OnCommitted(entry);
+        return prefix;
+    }
+
     /// <summary>The next entry has been committed.</summary>
     public void OnCommitted(in Entry entry)
     {
@@ -66,6 +84,7 @@ internal sealed class CommittedStates
             _ => _states[0].Outcome,
         };
         _entries.Add(entry);
+        Positions.Add(entry.Position);
         _states.Add(new CommittedState(outcome, _records.Records, _sessions.Count));
         if (status.ToString() != outcome.Status || !reply.SequenceEqual(outcome.Reply))
             throw new ViolationException($"STORE entry {entry.Index} comes to {status} {Convert.ToHexString(reply)}; the model says {outcome}");

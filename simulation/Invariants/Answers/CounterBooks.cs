@@ -1,3 +1,5 @@
+using DEngine.Protocol.Primitives;
+
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
@@ -24,22 +26,34 @@ internal sealed class CounterBooks
     /// <param name="key">The counter.</param>
     /// <param name="floor">What <see cref="OnBegun"/> gave.</param>
     /// <param name="count">The answer.</param>
-    public void OnAdded(string client, string key, long floor, long count)
+    /// <param name="source">The entry that gave it.</param>
+    public void OnAdded(string client, string key, long floor, long count, LogPosition source = default)
     {
         Book book = BookOf(key);
-        book.Acknowledged++;
         if (count <= floor) throw new ViolationException($"COUNT {client} added to {key} and was told {count}; it was {floor} before that");
-        if (!book.Given.Add(count)) throw new ViolationException($"COUNT {client} added to {key} and was told {count}, as somebody was before");
-        OnRead(client, key, floor, count);
+        if (!book.Given.TryAdd(count, source)) throw new ViolationException($"COUNT {client} added to {key} and was told {count}, as somebody was before");
+        OnRead(client, key, floor, count, source);
     }
 
     /// <summary>A linearizable or lease read of a counter was answered.</summary>
-    public void OnRead(string client, string key, long floor, long count)
+    public void OnRead(string client, string key, long floor, long count, LogPosition source = default)
     {
         Book book = BookOf(key);
         if (count < floor) throw new ViolationException($"COUNT {client} read {count} from {key}; it was {floor} before that");
         if (count > book.CountMax) throw new ViolationException($"COUNT {client} was told {count} by {key}; only {book.CountMax} additions can have happened");
         book.Known = Math.Max(book.Known, count);
+        book.Told.Add((count, source));
+    }
+
+    /// <summary>The cluster goes on on another branch: what clients were told from entries that it lacks binds no more.</summary>
+    public void OnForked(CommittedStates current)
+    {
+        foreach (Book book in _books.Values)
+        {
+            book.Told.RemoveAll(told => !current.Contains(told.Source));
+            book.Known = book.Told.Select(told => told.Count).DefaultIfEmpty().Max();
+            foreach (long count in book.Given.Keys.Where(count => !current.Contains(book.Given[count])).ToArray()) book.Given.Remove(count);
+        }
     }
 
     /// <summary>The end: what is left in the store.</summary>
@@ -63,13 +77,15 @@ internal sealed class CounterBooks
 
     private sealed class Book
     {
-        public HashSet<long> Given { get; } = [];
+        public Dictionary<long, LogPosition> Given { get; } = [];
+
+        public List<(long Count, LogPosition Source)> Told { get; } = [];
 
         public long Begun { get; set; }
 
         public long Failed { get; set; }
 
-        public long Acknowledged { get; set; }
+        public long Acknowledged => Given.Count;
 
         /// <summary>The highest count that any client was told.</summary>
         public long Known { get; set; }

@@ -11,12 +11,12 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// that the node names, and no node shows less than it has shown before in this life, or in one that ended in order. Of linearizable and lease reads also:
 /// nothing older than what any client had been told when the read was asked for.
 /// </summary>
-internal sealed class ReadPromises(CommittedStates states, int nodeCount)
+internal sealed class ReadPromises(int nodeCount)
 {
     private readonly long[] _shown = new long[nodeCount];
 
-    /// <summary>The highest index that any client has had an answer from.</summary>
-    public long Acknowledged { get; private set; }
+    /// <summary>The newest entry that any client has had an answer from. A branch that goes on after a loss does so in a later term.</summary>
+    public LogPosition Acknowledged { get; private set; }
 
     /// <summary>A node starts (again).</summary>
     /// <param name="position">Of the node.</param>
@@ -27,7 +27,7 @@ internal sealed class ReadPromises(CommittedStates states, int nodeCount)
     }
 
     /// <summary>A node has taken its state from a snapshot: it is what the committed log gives there.</summary>
-    public void OnRestored(NodeId node, in KeyValueView view)
+    public static void OnRestored(CommittedStates states, NodeId node, in KeyValueView view)
     {
         if (view.AppliedIndex > states.LastIndex)
             throw new ViolationException($"SNAP {node} restores a state at index {view.AppliedIndex}; only {states.LastIndex} entries are committed");
@@ -38,7 +38,7 @@ internal sealed class ReadPromises(CommittedStates states, int nodeCount)
     }
 
     /// <summary>A node has as many sessions and keys as the model.</summary>
-    public void JudgeCounts(NodeId node, int sessions, in KeyValueView view)
+    public static void JudgeCounts(CommittedStates states, NodeId node, int sessions, in KeyValueView view)
     {
         CommittedState state = states.At(view.AppliedIndex);
         if (sessions != state.Sessions || view.Count != state.Records.Count)
@@ -46,15 +46,16 @@ internal sealed class ReadPromises(CommittedStates states, int nodeCount)
     }
 
     /// <summary>A client has been answered.</summary>
-    /// <param name="index">Of the state that the answer is from.</param>
-    public void OnAcknowledged(long index) => Acknowledged = Math.Max(Acknowledged, index);
+    /// <param name="source">The last entry of the state that the answer is from.</param>
+    public void OnAcknowledged(LogPosition source) => Acknowledged = source > Acknowledged ? source : Acknowledged;
 
     /// <summary>A node is about to show its state to a reader that wants no more than the eventual promise, or more than one key.</summary>
+    /// <param name="states">The branch that it is on.</param>
     /// <param name="node">Whose commits are known up to now.</param>
     /// <param name="position">Of the node.</param>
     /// <param name="promised">The index that it says it has applied.</param>
     /// <param name="view">What it shows.</param>
-    public void OnShown(Node node, int position, long promised, in KeyValueView view)
+    public void OnShown(CommittedStates states, Node node, int position, long promised, in KeyValueView view)
     {
         if (view.AppliedIndex < promised)
             throw new ViolationException($"READ {node.Id} promises its state at index {promised} and shows the one at {view.AppliedIndex}");
@@ -66,7 +67,7 @@ internal sealed class ReadPromises(CommittedStates states, int nodeCount)
     }
 
     /// <summary>One key's value in a state that was shown.</summary>
-    public void JudgeValue(NodeId node, string key, in KeyValueView view)
+    public static void JudgeValue(CommittedStates states, NodeId node, string key, in KeyValueView view)
     {
         byte[] name = Encoding.UTF8.GetBytes(key);
         view.TryGet(name, out KeyValueRecord? shown);
@@ -76,7 +77,7 @@ internal sealed class ReadPromises(CommittedStates states, int nodeCount)
     }
 
     /// <summary>All keys with a prefix, in a state that was shown.</summary>
-    public void JudgeScan(string client, string prefix, long index, List<KeyValueRecord> found)
+    public static void JudgeScan(CommittedStates states, string client, string prefix, long index, List<KeyValueRecord> found)
     {
         if (states.At(index).FindDifference(StoreModel.Text(Encoding.UTF8.GetBytes(prefix)), found) is { } difference)
             throw new ViolationException($"SCAN {client} got in '{prefix}' at index {index} {difference}");
@@ -85,11 +86,11 @@ internal sealed class ReadPromises(CommittedStates states, int nodeCount)
     /// <summary>A linearizable or lease read, or such a scan, is over.</summary>
     /// <param name="what">For people: which node read what.</param>
     /// <param name="acknowledged"><see cref="Acknowledged"/> when it was asked for.</param>
-    /// <param name="index">Of the state that it is from.</param>
-    public void JudgeFreshness(string what, long acknowledged, long index)
+    /// <param name="source">The last entry of the state that it is from.</param>
+    public void JudgeFreshness(string what, LogPosition acknowledged, LogPosition source)
     {
-        if (index < acknowledged)
-            throw new ViolationException($"FRESH {what} is from index {index}; before it began, somebody had an answer from index {acknowledged}");
-        OnAcknowledged(index);
+        if (source < acknowledged)
+            throw new ViolationException($"FRESH {what} is from entry {source}; before it began, somebody had an answer from entry {acknowledged}");
+        OnAcknowledged(source);
     }
 }

@@ -14,7 +14,7 @@ internal static class DirectoriesDraw
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Directories);
         int changes = plan.Faults.WeightOf(FaultKind.Membership) + plan.Faults.WeightOf(FaultKind.Wipe);
-        if (plan.NodeCount < 3 || plan.Disk.Flush is not null || plan.Faults.SparesProcesses || changes == 0 || !random.Chance(Share)) return plan;
+        if (plan.NodeCount < 3 || plan.Faults.SparesProcesses || changes == 0 || !random.Chance(Share)) return plan;
         return plan with { Faults = plan.Faults.With(FaultKind.Directory, 2 + (int)random.Next(2 + (plan.Faults.TotalWeight / 3))) };
     }
 }

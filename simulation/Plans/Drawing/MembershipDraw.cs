@@ -30,7 +30,6 @@ internal static class MembershipDraw
         plan = plan with { IsForming = random.Chance(0.25) };
         bool changes = random.Chance(0.3);
         bool wipes = random.Chance(changes ? 0.6 : 0.1);
-        if (plan.Faults.WeightOf(FaultKind.WrongEffect) > 0) return plan;
         if (plan.NodeCount < 3) return more.Chance(Growing) ? Harder(Grow(plan, ref more), ref more) : plan;
         if (plan.Faults.SparesProcesses) return plan;
         if (changes || wipes)
@@ -45,9 +44,8 @@ internal static class MembershipDraw
 
     private static RunPlan Change(RunPlan plan, bool changes, bool wipes, ref DeterministicRandom random)
     {
-        // A node that is gone for good, by a wipe or because it was removed, is enough to be missing at a time.
         int share = 2 + (plan.Faults.TotalWeight / 3);
-        FaultPlan faults = plan.Faults.With(FaultKind.BitRot, 0);
+        FaultPlan faults = plan.Faults;
         if (changes) faults = faults.With(FaultKind.Membership, 1 + (int)random.Next(share * 3));
         if (wipes) faults = faults.With(FaultKind.Wipe, 1 + (int)random.Next(share));
         return WithSpares(plan, changes ? (int)random.Next(3) : 0) with

@@ -13,8 +13,7 @@ internal static class PartsDraw
     public static RunPlan Draw(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Parts);
-        bool isMissed = plan.Faults.WeightOf(FaultKind.Membership) + plan.Faults.WeightOf(FaultKind.Wipe) + plan.Faults.WeightOf(FaultKind.WrongEffect) > 0;
-        if (plan.NodeCount < 3 || plan.Faults.SparesProcesses || isMissed || !random.Chance(Share)) return plan;
+        if (plan.NodeCount < 3 || plan.Faults.SparesProcesses || !random.Chance(Share)) return plan;
         int mendBytes = random.Chance(0.5) ? plan.Disk.MendBytesMax : (int)random.Between(0, 120);
         int segmentBytes = random.Chance(0.5) ? plan.Disk.SegmentBytes : Math.Min(plan.Disk.SegmentBytes, 1 << (int)random.Between(12, 13));
         int weight = 1 + (int)random.Next(1 + (plan.Faults.TotalWeight / 4));

@@ -16,7 +16,7 @@ internal static class CombinedRegimes
         if (plan.Faults.SparesProcesses) return plan;
         if (hasRoom && random.Chance(0.15)) plan = SmallSegments(plan, ref random);
         if (plan.NodeCount < 3) return plan;
-        if (plan.Faults.WeightOf(FaultKind.Directory) == 0 && random.Chance(0.08)) return Everything(plan, ref random);
+        if (random.Chance(0.08)) return Everything(plan, ref random);
         return random.Chance(0.3) ? plan with { Faults = plan.Faults.With(FaultKind.Damage, 2 + (plan.Faults.TotalWeight / 2)) } : plan;
     }
 
@@ -40,7 +40,7 @@ internal static class CombinedRegimes
 
     private static RunPlan Everything(RunPlan plan, ref DeterministicRandom random)
     {
-        FaultPlan faults = plan.Faults.Quieter(ref random).With(FaultKind.BitRot, 0).With(FaultKind.PartLoss, 0).With(FaultKind.Forge, 0);
+        FaultPlan faults = plan.Faults.Quieter(ref random).With(FaultKind.Forge, 0);
         foreach (FaultKind kind in (FaultKind[])[FaultKind.Membership, FaultKind.Damage, FaultKind.Stop, FaultKind.DiskFull, FaultKind.DiskHang])
             faults = faults.With(kind, 10);
         int nodes = plan.Spares > 0 ? plan.NodeCount : random.Chance(0.3) ? 7 : 5;

@@ -7,8 +7,8 @@ namespace DEngine.Simulation.Plans.Regimes;
 internal static class DamageRegimes
 {
     /// <summary>
-    /// Long logs without snapshots, leaders that are cut off with entries that no other node has, and damage just there, on several disks, found by a start at
-    /// once. Gaps are filled by peers, with a leader and without one, and not by a peer that has other entries there (Y5).
+    /// Long logs, mostly without snapshots, leaders that are cut off with entries that no other node has, and damage just there, on several disks, found by a
+    /// start at once. Gaps are filled by peers, with a leader and without one, and not by a peer that has other entries there (Y5).
     /// </summary>
     public static RunPlan LeaveGaps(RunPlan plan, long scale, ref DeterministicRandom random)
     {
@@ -34,7 +34,7 @@ internal static class DamageRegimes
                 ThinkTimeMax = TimeSpan.FromMilliseconds(scale * random.Between(1, 4)),
             },
             Network = plan.Network with { Harried = random.Chance(0.5) ? MessageKind.FillAnswer : plan.Network.Harried },
-            Node = plan.Node with { Snapshots = plan.Node.Snapshots with { IsEnabled = false } },
+            Node = plan.Node with { Snapshots = plan.Node.Snapshots with { IsEnabled = plan.Node.Snapshots.IsEnabled && random.Chance(0.3) } },
         };
     }
 }

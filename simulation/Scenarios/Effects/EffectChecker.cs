@@ -97,6 +97,9 @@ internal sealed class EffectChecker
             case DiskFaultStep fault:
                 Await(line, () => NodeOf(fault).Faults.Struck.Contains(fault), "the disk never came to that operation");
                 break;
+            case MisdirectStep write:
+                Await(line, () => NodeOf(write).Faults.Struck.Contains(write), "no write came, or no later one that says that it was synced");
+                break;
             case CrashInPassStep crash:
                 int life = NodeOf(crash).Life;
                 Await(line, () => NodeOf(crash).LivesEndedInPass.Contains(life), "the process never came to that effect");

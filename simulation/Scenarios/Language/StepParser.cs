@@ -170,6 +170,12 @@ internal sealed class StepParser(RunPlan plan)
         if (words.Skip("loses")) return ReadLoss(node, words);
         if (words.Skip("garbles")) return ReadGarbage(node, words);
 
+        if (words.Skip("misdirects"))
+        {
+            words.Expect("by");
+            return new MisdirectStep(node, (int)words.Number("sectors", 1, 1 << 20));
+        }
+
         int kept = 0;
         DiskFaultKind fault;
         if (words.Skip("fails"))

@@ -30,6 +30,7 @@ internal static class StepWriter
         DiskHangStep hang => $"disk n{hang.Node + 1} hangs{In(hang.Part)}{For(hang.Duration)}",
         DiskFullStep full => $"disk n{full.Node + 1} full but {full.Room}{For(full.Duration)}",
         DamageStep damage => $"disk n{damage.Node + 1} spoils {damage.Role?.ToString() ?? "First"} back {damage.Back} with {damage.Harm}",
+        MisdirectStep write => $"disk n{write.Node + 1} misdirects by {write.Sectors}",
         BitRotStep { Bytes: 0 } rot => $"disk n{rot.Node + 1} rots at {rot.Where}",
         BitRotStep rot => $"disk n{rot.Node + 1} rots at {rot.Where} over {rot.Bytes}",
         PartLossStep loss => $"disk n{loss.Node + 1} {WriteLoss(loss)}{For(loss.Down)}",

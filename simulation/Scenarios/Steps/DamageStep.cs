@@ -24,3 +24,6 @@ internal enum Harm : byte
 /// <param name="Back">0: the newest of that role, 1: the one before it, and so on round.</param>
 /// <param name="Harm">What becomes of it.</param>
 internal sealed record DamageStep(int Node, PlaceRole? Role, int Back, Harm Harm) : NodeStep(Node);
+
+/// <summary>The next write of records to the log is missing at its place, and lands so many sectors before it, or at the beginning of the segment.</summary>
+internal sealed record MisdirectStep(int Node, int Sectors) : NodeStep(Node);

@@ -11,10 +11,7 @@ internal static class AimedDamage
     /// <summary>A record only if a durable one behind it says that it was synced: else damage looks like a torn write (docs/wal-format.md).</summary>
     public static DiskPlace? Find(SimulatedDisk disk, DamageStep step, int mendBytesMax)
     {
-        using SimulatedDisk synced = disk.Copy();
-        DeterministicRandom unused = DeterministicRandom.For(0, 0);
-        synced.PowerLoss(ref unused, PowerLossPolicy.LoseEverything);
-        var durable = new DiskTruth(synced, mendBytesMax);
+        DiskTruth durable = ReadDurable(disk, mendBytesMax);
         var truth = new DiskTruth(disk, mendBytesMax);
         IEnumerable<DiskPlace> meant = step.Role is { } role
             ? truth.Places.Where(place => place.Role == role)
@@ -25,6 +22,15 @@ internal static class AimedDamage
         // A sector is written whole, so one wrong bit within it is damage even at the very end.
         bool IsNoTear(DiskPlace place) => step.Harm == Harm.Bit && place.Length <= Math.Min(mendBytesMax, 512 - (place.Offset % 512))
             && durable.Log.Contains(place) && durable.Log.TrueForAll(any => any.WrongBits == 0);
+    }
+
+    /// <summary>What any loss of power leaves.</summary>
+    public static DiskTruth ReadDurable(SimulatedDisk disk, int mendBytesMax)
+    {
+        using SimulatedDisk synced = disk.Copy();
+        DeterministicRandom unused = DeterministicRandom.For(0, 0);
+        synced.PowerLoss(ref unused, PowerLossPolicy.LoseEverything);
+        return new DiskTruth(synced, mendBytesMax);
     }
 
     public static void Apply(SimulatedDisk disk, DiskPlace place, Harm harm, ref DeterministicRandom random)

@@ -39,6 +39,9 @@ internal sealed record DirectoryTruth
     /// <summary>It has been found damaged, and is not started any more.</summary>
     public bool IsBroken { get; init; }
 
+    /// <summary>An order to accept a loss has named its node.</summary>
+    public bool IsGivenUp { get; init; }
+
     /// <summary>Its latest life; null: it has had none.</summary>
     public DirectoryPast? Past { get; init; }
 }

@@ -25,12 +25,15 @@ internal sealed class DiskFaults : IDiskFaults
     public DiskFaultStep? Fired { get; private set; }
 
     /// <summary>The steps whose faults have come true.</summary>
-    public HashSet<DiskFaultStep> Struck { get; } = new(ReferenceEqualityComparer.Instance);
+    public HashSet<Step> Struck { get; } = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>A read has failed in this life of the process, which may take that for damage.</summary>
     public bool HasFailedRead => FailedReads > 0;
 
     public int FailedReads { get; set; }
+
+    /// <summary>Null: none is to come. It is forgotten when the process ends.</summary>
+    public MisdirectedWrite? Misdirected { get; set; }
 
     public void Arm(DiskFaultStep step) => _armed.Add(new Armed(step, step.Count));
 
@@ -38,6 +41,7 @@ internal sealed class DiskFaults : IDiskFaults
     public void Disarm()
     {
         _armed.Clear();
+        Misdirected = null;
         Fired = null;
     }
 
@@ -67,6 +71,7 @@ internal sealed class DiskFaults : IDiskFaults
     public DiskFault Before(in DiskOperation operation)
     {
         Note(operation);
+        Misdirected?.Before(operation);
         for (int i = 0; i < _armed.Count; i++)
         {
             Armed armed = _armed[i];

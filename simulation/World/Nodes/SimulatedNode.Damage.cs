@@ -77,12 +77,27 @@ internal sealed partial class SimulatedNode
         return true;
     }
 
+    public void Misdirect(MisdirectStep step) => Faults.Misdirected = new MisdirectedWrite(Disk, step, _plan.Disk.MendBytesMax);
+
     /// <summary>By the oracle it lacks something that it has acknowledged, or would if it started now.</summary>
-    public bool IsHurt => IsIncomplete || IsBroken || (IsRotten && JudgeOfStart().Harm != PastHarm.None);
+    public bool IsHurt => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsRotten && JudgeOfStart().Harm != PastHarm.None);
+
+    /// <summary>Its next start may give back less than <see cref="Durable"/> holds.</summary>
+    public bool MayHaveLostMore =>
+        _mayHaveDropped || IsBroken || Faults.Misdirected is not null || (IsRotten && JudgeOfStart().Harm != PastHarm.None);
 
     public DiskTruth ReadTruth(SimulatedDisk disk) => new(disk, _plan.Disk.MendBytesMax);
 
     public StartJudge JudgeOfStart() => new(Id, ReadTruth(Disk), _truth.Harm);
+
+    private void ShowMisdirectedWrite()
+    {
+        if (Faults.Misdirected is not { } write || !write.IsDue()) return;
+        OnRotten(write.File!);
+        write.Show();
+        Faults.Struck.Add(write.Step);
+        Faults.Misdirected = null;
+    }
 
     private void OnRotten(string file)
     {
@@ -121,7 +136,7 @@ internal sealed partial class SimulatedNode
                 new WriteAheadLog(copy, LogOptions()), new SnapshotFiles(copy), MachineOver(new OnceOnlyStore(Id)), _plan.Node.Sessions);
             found.Restore?.Dispose();
             judge.OnStarted(found, Durable.Settled, ReadTruth(copy));
-            Home.Recoveries.JudgeClaim(Position, Id, found, _mayLackUnsynced, judge.MayClaimDamage(Durable.Settled));
+            Home.Recoveries.JudgeClaim(Position, Id, found, _mayLackUnsynced, judge.MayClaimDamage(Durable.Settled), judge.Harm);
             string damage = found.Storage.Damage;
             int repairs = found.Storage.Repairs + (isRepaired ? 1 : 0);
             if (repairs > 0) damage = $"{repairs} places to put right; {damage}";

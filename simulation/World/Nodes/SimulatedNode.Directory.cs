@@ -51,6 +51,9 @@ internal sealed partial class SimulatedNode
     /// <summary>The directory on its disk has been another one, or an older image, at some time.</summary>
     public bool HasChangedDirectory => _left.Count > 0;
 
+    /// <summary>An operator has given up the log in its directory, so it may be abandoned.</summary>
+    public bool IsGivenUp => _truth.IsGivenUp;
+
     /// <summary>When its directory was copied last; null: never.</summary>
     public DirectoryImage? Image => _image;
 
@@ -63,6 +66,9 @@ internal sealed partial class SimulatedNode
         Crash(Unsynced.Lost);
         BecomeEmpty();
     }
+
+    /// <summary>An operator has given up its log.</summary>
+    public void OnGivenUp() => _truth = _truth with { IsGivenUp = true };
 
     /// <summary>Keeps an image of the directory.</summary>
     public void TakeImage() => _image = Copy();

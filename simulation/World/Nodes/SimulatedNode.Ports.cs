@@ -19,6 +19,7 @@ using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Network;
@@ -123,11 +124,12 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         return step;
     }
 
-    /// <summary>An operator orders it to go on with what there is, and gives up the log of every node that is silent.</summary>
-    public void AcceptLoss()
+    /// <summary>An operator orders it to go on with what there is, and gives up the logs of these nodes; false: it refuses.</summary>
+    public bool AcceptLoss(NodeId[] givenUp)
     {
-        Running.AcceptLoss(Now, [.. _world.Nodes.ToArray().Select(node => node.Id)]);
+        LossAnswer answer = Running.AcceptLoss(Now, givenUp);
         OnInput();
+        return answer.Outcome == LossOutcome.Accepted;
     }
 
     public void AskForRead(ReadConsistency consistency)
@@ -153,6 +155,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public void OnDiskDone()
     {
         long ticket = _worker.FinishStep();
+        ShowMisdirectedWrite();
         if (ticket > 0)
         {
             Home.Checker.DiskOf(Position).OnDurable(ticket);
@@ -186,7 +189,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         // What it does not take over it has not promised anything about.
         if (result is SnapshotResult.Received received && Running.Raft.Snapshot == received.Snapshot)
             Home.Checker.OnSnapshot(Position, Id, received.Snapshot, isOwn: false);
-        if (Running.AppliedIndex != applied && !HasGoneWrong && !LacksData) Home.Reads.OnRestored(Id, View());
+        if (Running.AppliedIndex != applied && !HasGoneWrong && !LacksData) ReadPromises.OnRestored(Branch, Id, View());
         if (Running.AppliedIndex != applied) _world.OnMoment(this, Moment.Restored);
         OnInput();
     }
@@ -313,6 +316,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 break;
             case RecoveryEvent recovery:
                 if (recovery.Stage is RecoveryStage.LossAccepted or RecoveryStage.LossOrdered) _world.Contents.Add(Quantity.AcceptedLosses);
+                if (recovery.Stage == RecoveryStage.Abandoned) _world.Contents.Add(Quantity.Abandonments);
                 Home.Recoveries.OnRecovery(Position, Id, Running.Raft.Identity, Running.Raft.Log, recovery);
                 break;
             case MembershipEvent { Stage: MembershipStage.InEffect } when IsLeader:
@@ -351,16 +355,16 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
         // What this very pass has committed must be known before it is judged.
         Home.Checker.Check(Position, Running);
-        Home.Reads.OnShown(Running, Position, appliedIndex, view);
+        Home.Reads.OnShown(Branch, Running, Position, appliedIndex, view);
         if (request.Kind == RequestKind.Scan)
         {
             var page = new List<KeyValueRecord>();
             bool hasMore = view.Scan(Encoding.UTF8.GetBytes(request.Key), default, FirstPageMax, page);
-            return new Answer { ReadStatus = ReadStatus.Ready, View = view, FirstPage = page, HasMore = hasMore };
+            return new Answer { ReadStatus = ReadStatus.Ready, View = view, Branch = Branch, FirstPage = page, HasMore = hasMore };
         }
 
-        Home.Reads.JudgeValue(Id, request.Key, view);
-        return new Answer { ReadStatus = ReadStatus.Ready, View = view, Value = ValueOf(request.Key) };
+        ReadPromises.JudgeValue(Branch, Id, request.Key, view);
+        return new Answer { ReadStatus = ReadStatus.Ready, View = view, Branch = Branch, Value = ValueOf(request.Key) };
     }
 
     private static Moment? MomentOf(MessageKind sent) => sent switch

@@ -60,6 +60,8 @@ internal sealed partial class SimulatedNode
     private bool _hasBeenTight;
     private bool _hasLostPower;
     private bool _mayLackUnsynced;
+    private bool _mayBeTorn;
+    private bool _mayHaveDropped;
     private readonly MachineNote _machineNote = new();
 
     public SimulatedNode(SimulatedWorld world, RunPlan plan, int position)
@@ -142,6 +144,9 @@ internal sealed partial class SimulatedNode
 
     public ulong StateDigest => _store?.StateDigest ?? 0;
 
+    /// <summary>The branch of the committed log that its state is from.</summary>
+    public CommittedStates Branch => Home.Branches.Of(Running.Raft);
+
     public KeyValueView View() => _store!.Inner.View();
 
     /// <summary>A command has had another effect on its state than elsewhere.</summary>
@@ -169,7 +174,7 @@ internal sealed partial class SimulatedNode
         _store = new OnceOnlyStore(Id);
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();
-        StartJudge? judge = IsRotten || _mayLackUnsynced || Durable.SaysRecovering ? JudgeOfStart() : null;
+        StartJudge? judge = IsRotten || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? JudgeOfStart() : null;
         _truth = _truth with { Harm = judge?.Harm ?? default };
         _truth = _truth with { Identity = life.Directory };
         var log = new WriteAheadLog(Disk, LogOptions() with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
@@ -177,15 +182,14 @@ internal sealed partial class SimulatedNode
         IStateMachine machine = MachineOver(_store);
         NodeRecovery recovery = NodeRecovery.Read(log, files, machine, _plan.Node.Sessions);
         DirectoryIdentity.OnLogOpened(Disk);
-        Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, judge?.MayClaimDamage(Durable.Settled) ?? false);
+        Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, judge?.MayClaimDamage(Durable.Settled) ?? false, _truth.Harm);
         judge?.OnStarted(recovery, Durable.Settled, ReadTruth(Disk));
         JudgeStart(recovery, wasAsStopped);
         _truth = _truth with { Harm = default };
         _world.Contents.Add(Quantity.Starts);
         Home.Checker.OnRecovered(Position, Id, recovery);
         _truth = _truth with { Past = _world.Directories.OnStarted(Position, _truth, life.Incarnation, Durable.Losses) };
-        _hasLostPower = false;
-        _mayLackUnsynced = false;
+        _hasLostPower = _mayLackUnsynced = _mayBeTorn = _mayHaveDropped = false;
         Home.Reads.OnStarted(Position, mayForget: Faults.TakeRefusal() || !wasAsStopped || recovery.Storage.Recovery != RecoveryReason.None);
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
@@ -196,7 +200,7 @@ internal sealed partial class SimulatedNode
         _hasRun = true;
         _snapshots.Start(new SnapshotWork(files, SnapshotWork.RetainCount, Node.BeginRestore, _plan.Disk.Scrub, _world.Queue.Now));
         Home.Checker.Check(Position, Node);
-        if (Node.AppliedIndex > 0 && !HasGoneWrong && !LacksData) Home.Reads.OnRestored(Id, View());
+        if (Node.AppliedIndex > 0 && !HasGoneWrong && !LacksData) ReadPromises.OnRestored(Branch, Id, View());
         ScheduleWake();
     }
 
@@ -206,6 +210,8 @@ internal sealed partial class SimulatedNode
     public void Crash(Unsynced unsynced)
     {
         DiskFaultStep? failure = Faults.TakeFailure();
+        Faults.Misdirected = null;
+        _mayBeTorn |= unsynced == Unsynced.Shuffled || Durable.IsWriting;
         if (Node is not null) _worker.Crash(Life);
         _snapshots.Crash();
         if (Node is not null) _world.Wires.OnProcessEnded(this, unsynced == Unsynced.Stays);
@@ -218,6 +224,7 @@ internal sealed partial class SimulatedNode
             Disk.ProcessCrash();
             if (failure is null) return;
             if (failure.IsDropped) Disk.DropUnwritten();
+            _mayHaveDropped |= _plan.Disk.Flush is not null;
 
             // Whether the system has dropped anything the node cannot know.
             _hasLostPower |= _plan.Disk.Flush is not null;
@@ -237,6 +244,7 @@ internal sealed partial class SimulatedNode
             _ => PowerLossPolicy.Shuffle,
         });
         _mayLackUnsynced |= _hasLostPower && !IsAsStopped;
+        _mayHaveDropped |= _mayLackUnsynced && unsynced != Unsynced.Kept;
     }
 
     /// <summary>The process is to end between two effects; down for <paramref name="down"/> then.</summary>

@@ -13,10 +13,14 @@ namespace DEngine.Simulation.Tests.Invariants;
 public sealed class CommandBooksTests
 {
     private static readonly byte[] One = Put("a"), Other = Put("b");
-    private readonly CommittedStates _states = new(new SessionOptions());
+    private readonly CommittedStates _states;
     private readonly CommandBooks _books;
 
-    public CommandBooksTests() => _books = new CommandBooks(_states);
+    public CommandBooksTests()
+    {
+        var branches = new CommittedBranches(new SessionOptions());
+        (_states, _books) = (branches.Current, new CommandBooks(branches));
+    }
 
     [Fact]
     public void An_answer_is_from_the_entry_that_is_the_command()
@@ -58,8 +62,8 @@ public sealed class CommandBooksTests
     public void A_reply_that_is_not_the_models_is_noticed()
     {
         Commit(One);
-        _books.JudgeReply("client 0", [1, 1, .. BitConverter.GetBytes(1L)], 1);
-        Assert.Throws<ViolationException>(() => _books.JudgeReply("client 0", [1, 0, .. BitConverter.GetBytes(1L)], 1));
+        CommandBooks.JudgeReply(_states, "client 0", [1, 1, .. BitConverter.GetBytes(1L)], 1);
+        Assert.Throws<ViolationException>(() => CommandBooks.JudgeReply(_states, "client 0", [1, 0, .. BitConverter.GetBytes(1L)], 1));
     }
 
     [Fact]
@@ -70,13 +74,12 @@ public sealed class CommandBooksTests
         var store = new KeyValueStore();
         store.Apply(new(2), Other, new ArrayBufferWriter<byte>());
         store.Publish(2);
-        var reads = new ReadPromises(_states, nodeCount: 1);
         var node = new NodeId(1);
-        reads.JudgeCounts(node, sessions: 0, store.View());
-        Assert.Throws<ViolationException>(() => reads.JudgeCounts(node, sessions: 1, store.View()));
-        Assert.Throws<ViolationException>(() => reads.JudgeValue(node, "k", store.View()));
-        Assert.Throws<ViolationException>(() => reads.OnRestored(node, store.View()));
-        Assert.Throws<ViolationException>(() => reads.JudgeScan("client 0", "k", 2, []));
+        ReadPromises.JudgeCounts(_states, node, sessions: 0, store.View());
+        Assert.Throws<ViolationException>(() => ReadPromises.JudgeCounts(_states, node, sessions: 1, store.View()));
+        Assert.Throws<ViolationException>(() => ReadPromises.JudgeValue(_states, node, "k", store.View()));
+        Assert.Throws<ViolationException>(() => ReadPromises.OnRestored(_states, node, store.View()));
+        Assert.Throws<ViolationException>(() => ReadPromises.JudgeScan(_states, "client 0", "k", 2, []));
     }
 
     [Fact]

@@ -76,7 +76,7 @@ public sealed class StartJudgeTests : IDisposable
     public void The_shadow_misses_an_entry_and_a_vote()
     {
         NodeRecovery found = Start();
-        var shadow = new DurableShadow([]);
+        var shadow = new DurableShadow(_ => []);
         shadow.OnRecovered(Node, found);
         Noticed("lost entry 1:1", () => shadow.OnRecovered(Node, found with { Log = new RaftLog() }));
         Noticed("forgot its hard state", () => shadow.OnRecovered(Node, found with { HardState = new HardState(1, NodeId.None) }));
@@ -91,8 +91,8 @@ public sealed class StartJudgeTests : IDisposable
         found = found with { Storage = found.Storage with { Recovery = claim } };
         RecoveryChecker checker = new Simulation.World.SimulatedWorld(Plans.PlainPlan.Create()).Recoveries;
         bool isDamage = claim == RecoveryReason.Damaged;
-        checker.JudgeClaim(0, Node, found, hasLostPower: !isDamage, isHurt: isDamage);
-        Noticed("REC", () => checker.JudgeClaim(0, Node, found, hasLostPower: isDamage, isHurt: !isDamage));
+        checker.JudgeClaim(0, Node, found, hasLostPower: !isDamage, isHurt: isDamage, PastHarm.None);
+        Noticed("REC", () => checker.JudgeClaim(0, Node, found, hasLostPower: isDamage, isHurt: !isDamage, PastHarm.None));
     }
 
     private static void Noticed(string words, Action act) => Assert.Contains(words, Assert.Throws<ViolationException>(act).Message, StringComparison.Ordinal);

@@ -33,6 +33,7 @@ public sealed class RoundTripTests
         new DiskFaultStep(0, DiskFaultKind.CrashAfter, DiskOperationKind.Rename, 1, 0, Lasting.Forever),
         new DiskFaultStep(0, DiskFaultKind.IoError, DiskOperationKind.SyncDirectory, 2, 0, Time),
         new DiskFaultStep(0, DiskFaultKind.IoError, DiskOperationKind.Sync, 1, 0, Time, IsDropped: true),
+        new MisdirectStep(1, 3),
         new DiskFaultStep(1, DiskFaultKind.Full, DiskOperationKind.Write, 2, 77, Time),
         new DiskHangStep(0, Time),
         new DiskHangStep(1, Time, DiskPart.Log),

@@ -1,0 +1,60 @@
+using DEngine.Core.Members;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Disks;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Excuses;
+
+/// <summary>Why a cluster cannot go on, by design. Asked once, when a run has ended as LIVE.</summary>
+internal sealed class DeadEndExcuses(SimulatedWorld world)
+{
+    /// <summary>
+    /// The nodes that can start are no quorum; the oracle has agreed with each refusal. A cluster that has not been formed is formed by all, on sound disks.
+    /// </summary>
+    public bool LacksQuorumOfDisks => world.Checker.CommittedMembership is null
+        ? Nodes.Any(node => node.HasOwnDirectory && node.Finding != DiskFinding.Whole)
+        : Nodes.Any(node => node.HasOwnDirectory && node.Finding == DiskFinding.Unusable) && !world.IsQuorumOfAll(node => node.Finding != DiskFinding.Unusable);
+
+    /// <summary>A witness is ahead of every server that is left, none of these can be elected without it, and one has said so lately.</summary>
+    public bool IsOnlyWitnessLeft
+    {
+        get
+        {
+            SimulatedNode[] left = [.. Nodes.Where(node => node.Node is not null && world.TakesPart(node))];
+            SimulatedNode[] servers = [.. left.Where(node => !node.LacksData && world.Members.IsVoter(node.Id))];
+            bool CanWin(SimulatedNode server) => server.Node!.Raft.Membership.IsQuorum(
+                voter => left.Any(node => node.Id == voter && node.Node!.Raft.Counts && LastOf(node) <= LastOf(server)));
+
+            return left.Any(node => node.LacksData && servers.All(server => LastOf(server) < LastOf(node))) && !servers.Any(CanWin)
+                && servers.Any(server => server.SaysWitnessIsAhead);
+        }
+    }
+
+    /// <summary>
+    /// A leader may make a voter of a node whose disk is wiped in that instant; where others are gone too, the new members are too few. Then no node can be
+    /// elected: none knows a quorum that has its directories and no longer a log.
+    /// </summary>
+    private bool IsWipedAtPromotion =>
+        world.Checker.PossibleMemberships.Any(members => members.Voters.ToArray().Any(voter => !world.IsIntact(voter, members))) && !Nodes.Any(CanBeElected);
+
+    private SimulatedNode[] Nodes => world.Nodes.ToArray();
+
+    /// <summary>Takes the first that applies.</summary>
+    /// <param name="makesNoProgress">Clients have not been served.</param>
+    /// <returns>Its words; null: none does.</returns>
+    public string? Take(bool makesNoProgress) =>
+        world.Excuses.Take(Excuse.NoQuorumOfDisks, LacksQuorumOfDisks) ? "the nodes that can start are no quorum"
+        : world.Excuses.WrongStates.ExcusesUndecided() ? "a wrong state has spread, and the others are no quorum"
+        : world.Excuses.Take(Excuse.OnlyWitnessLeft, makesNoProgress && IsOnlyWitnessLeft) ? "the servers that have what a witness has seen are gone"
+        : world.Excuses.Take(Excuse.WipedAtPromotion, IsWipedAtPromotion) ? "disks were wiped just when their nodes became voters"
+        : null;
+
+    private bool CanBeElected(SimulatedNode node) => node.Node is { Raft.Membership: Membership members }
+        && !(members.IsInitial && (node.WasWiped || !node.HasOwnDirectory)) && !node.LacksData && members.IsVoter(node.Id)
+        && members.IsQuorum(voter => world.IsIntact(voter, members) && MayVoteFor(world.Nodes[(int)voter.Value - 1], LastOf(node)));
+
+    private static bool MayVoteFor(SimulatedNode voter, LogPosition last) => voter.Node is null || LastOf(voter) <= last;
+
+    private static LogPosition LastOf(SimulatedNode node) => node.Node!.Raft.Log.Last;
+}

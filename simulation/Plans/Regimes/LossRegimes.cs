@@ -1,0 +1,18 @@
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans.Drawing;
+
+namespace DEngine.Simulation.Plans.Regimes;
+
+/// <summary>Regimes in which an operator does not wait for a node that is away (Y6, Y7).</summary>
+internal static class LossRegimes
+{
+    /// <summary>Of the runs with three nodes or more that acknowledge before they sync.</summary>
+    private const double Share = 0.12;
+
+    public static RunPlan Draw(RunPlan plan)
+    {
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Loss, 1);
+        if (plan.Disk.Flush is null || plan.NodeCount < 3 || plan.Faults.SparesProcesses || !random.Chance(Share)) return plan;
+        return plan with { Faults = plan.Faults.With(FaultKind.GiveUp, 2 + plan.Faults.TotalWeight) };
+    }
+}

@@ -1,0 +1,62 @@
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.World.Disks;
+
+/// <summary>
+/// A write of records that the device puts in another place of the file: what was there before stays, and older records are overwritten. The cache hides that
+/// until a later record says that the write was synced. Before that it would look like a torn write, for which nothing is promised (docs/wal-format.md).
+/// </summary>
+internal sealed class MisdirectedWrite(SimulatedDisk disk, MisdirectStep step, int mendBytesMax)
+{
+    private const int SectorBytes = 512;
+
+    private byte[] _before = [];
+    private byte[]? _written;
+    private int _offset;
+
+    public MisdirectStep Step => step;
+
+    /// <summary>The segment; null: the write is yet to come.</summary>
+    public string? File { get; private set; }
+
+    /// <summary>Takes the next write to the log that is more than the zeros ahead of use.</summary>
+    public void Before(in DiskOperation operation)
+    {
+        if (File is not null) _written ??= Read(_before.Length);
+        if (_written is not null && !_written.AsSpan().ContainsAnyExcept((byte)0)) (File, _written) = (null, null);
+        if (File is not null || operation.Kind != DiskOperationKind.Write || !operation.File.EndsWith(".log", StringComparison.Ordinal)) return;
+        (File, _offset) = (operation.File, (int)operation.Offset);
+        _before = Read(operation.Length);
+    }
+
+    /// <summary>Whether the write has its witness, and is still there.</summary>
+    public bool IsDue() => _written is not null && disk.Exists(File!) && Read(_written.Length).AsSpan().SequenceEqual(_written)
+        && AimedDamage.ReadDurable(disk, mendBytesMax) is var durable
+        && durable.Log.Exists(place => place.File == File && place.Offset + place.Length == _offset + _written.Length
+            && place.Address + place.Length <= durable.WitnessedBefore);
+
+    /// <summary>From now on reads show what the device has. As flipped bits, so that the oracle knows.</summary>
+    public void Show()
+    {
+        Spoil(_offset, _before);
+        Spoil(Math.Max(0, _offset - (step.Sectors * SectorBytes)), _written!);
+    }
+
+    private byte[] Read(int length)
+    {
+        byte[] content = disk.Exists(File!) ? disk.Peek(File!) : [];
+        var bytes = new byte[length];
+        if (_offset < content.Length) content.AsSpan(_offset, Math.Min(length, content.Length - _offset)).CopyTo(bytes);
+        return bytes;
+    }
+
+    private void Spoil(int offset, byte[] bytes)
+    {
+        byte[] content = disk.Peek(File!);
+        for (int bit = 0; bit < 8 * bytes.Length; bit++)
+        {
+            if (((content[offset + (bit / 8)] ^ bytes[bit / 8]) >> (bit % 8) & 1) != 0) disk.FlipBit(File!, offset + (bit / 8), bit % 8);
+        }
+    }
+}
