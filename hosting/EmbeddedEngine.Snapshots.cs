@@ -1,4 +1,3 @@
-using System.Buffers;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
@@ -6,6 +5,7 @@ using DEngine.Core.StateMachine.Named;
 using DEngine.Engine;
 using DEngine.Protocol.Messages;
 using DEngine.StateMachines;
+using DEngine.Storage.Backups;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine;
@@ -58,19 +58,8 @@ public sealed partial class EmbeddedEngine
                 + "stop this one and save its directory (dengine snapshot save FILE --data-dir DIR).");
         }
 
-        var encoder = new SnapshotEncoder(capture.Last, capture.Level);
-        var output = new ArrayBufferWriter<byte>(128 << 10);
-        var piece = new ArrayBufferWriter<byte>(128 << 10);
-        encoder.Begin(output);
-        while (WriteNext(capture, piece, encoder, output))
-        {
-            await destination.WriteAsync(output.WrittenMemory, cancellationToken).ConfigureAwait(false);
-            output.ResetWrittenCount();
-            piece.ResetWrittenCount();
-        }
-
-        encoder.End(output);
-        await destination.WriteAsync(output.WrittenMemory, cancellationToken).ConfigureAwait(false);
+        var writer = new BackupWriter(capture);
+        while (NextOf(writer) is { IsEmpty: false } bytes) await destination.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
         await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
         return capture.Last.Index;
     }
@@ -104,7 +93,7 @@ public sealed partial class EmbeddedEngine
         if (!verifier.IsWhole) throw new InvalidDataException($"The backup is damaged, and nothing was restored: {verifier.Damage[0]}");
         copy.Position = 0;
         using StateMachineSet machines = new HostedMachines(services).Beside(new KeyValueStore());
-        await Task.Run(() => BackupRestore.Restore(copy, verifier.Id, directory, machines), cancellationToken).ConfigureAwait(false);
+        await Task.Run(() => StoppedDirectory.Restore(copy, verifier.Id, directory, machines), cancellationToken).ConfigureAwait(false);
         return verifier.Last.Index;
     }
 
@@ -118,13 +107,11 @@ public sealed partial class EmbeddedEngine
     public static Task<string> SaveDirectoryAsync(string directory, Stream destination, EngineServices? services = null) => Task.Run(() =>
         StoppedDirectory.Read(directory, Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory)), bytes => destination.Write(bytes.Span), services));
 
-    private bool WriteNext(SnapshotCapture capture, ArrayBufferWriter<byte> piece, SnapshotEncoder encoder, ArrayBufferWriter<byte> output)
+    private ReadOnlyMemory<byte> NextOf(BackupWriter writer)
     {
         try
         {
-            if (!capture.WriteNext(piece, out SnapshotSection section)) return false;
-            encoder.Write(output, section, piece.WrittenSpan);
-            return true;
+            return writer.Next();
         }
         catch (StateDivergedException wrong)
         {

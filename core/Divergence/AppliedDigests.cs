@@ -4,19 +4,16 @@ namespace DEngine.Core.Divergence;
 /// The digests of what was applied up to each of the newest entries, and up to every so many entries before those: so that two replicas, one of which is far
 /// ahead, have some index in common. Fixed memory.
 /// </summary>
-internal sealed class AppliedDigests
+/// <param name="spacing">
+/// The distance between the older ones, and the number of the newest; a power of two, 4 and up. There are a quarter as many older ones: with 1,024 they reach
+/// back over 262,144 entries.
+/// </param>
+internal sealed class AppliedDigests(int spacing = AppliedDigests.DefaultSpacing)
 {
-    /// <summary>The newest entries whose digests are all there; a power of two.</summary>
-    internal const int RecentMax = 1024;
+    internal const int DefaultSpacing = 1024;
 
-    /// <summary>The distance between the older ones.</summary>
-    internal const int Spacing = 1024;
-
-    /// <summary>How many of the older ones there are: they reach back over 262,144 entries.</summary>
-    internal const int SpacedMax = 256;
-
-    private readonly ulong[] _recent = new ulong[RecentMax];
-    private readonly ulong[] _spaced = new ulong[SpacedMax];
+    private readonly ulong[] _recent = new ulong[spacing];
+    private readonly ulong[] _spaced = new ulong[spacing / 4];
 
     /// <summary>The digests of entries up to this index are no longer known: the entries are in a snapshot.</summary>
     private long _base;
@@ -31,8 +28,9 @@ internal sealed class AppliedDigests
     {
         LastIndex++;
         Newest = digest;
-        _recent[LastIndex % RecentMax] = digest;
-        if (LastIndex % Spacing == 0) _spaced[LastIndex / Spacing % SpacedMax] = digest;
+        long slot = LastIndex & (spacing - 1);
+        _recent[slot] = digest;
+        if (slot == 0) _spaced[LastIndex / spacing % _spaced.Length] = digest;
     }
 
     /// <summary>Begins anew behind a snapshot.</summary>
@@ -47,14 +45,14 @@ internal sealed class AppliedDigests
     {
         digest = 0;
         if (index <= _base || index > LastIndex) return false;
-        if (index > LastIndex - RecentMax)
+        if (index > LastIndex - spacing)
         {
-            digest = _recent[index % RecentMax];
+            digest = _recent[index % spacing];
             return true;
         }
 
-        if (index % Spacing != 0 || index <= LastIndex - ((long)Spacing * SpacedMax)) return false;
-        digest = _spaced[index / Spacing % SpacedMax];
+        if (index % spacing != 0 || index <= LastIndex - ((long)spacing * _spaced.Length)) return false;
+        digest = _spaced[index / spacing % _spaced.Length];
         return true;
     }
 }

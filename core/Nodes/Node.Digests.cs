@@ -72,7 +72,7 @@ public sealed partial class Node
     /// <summary>Under load an index whose digest every node keeps for long. Else, or if a snapshot has covered that one, the newest.</summary>
     private long IndexToCompare()
     {
-        long spaced = AppliedIndex - (AppliedIndex % AppliedDigests.Spacing);
+        long spaced = AppliedIndex - (AppliedIndex % _options.DigestSpacing);
         return spaced > _noticedIndex && _applier.TryGetDigest(spaced, out _) ? spaced : AppliedIndex;
     }
 

@@ -69,7 +69,7 @@ public sealed partial class Node
         ulong firstOrderId = random.NextUInt64();
         _ownSession = new SessionClient(start.Options.OwnSession, new OwnSessionPort(this), random.NextUInt64());
         _snapshotPolicy = start.Options.Snapshots;
-        _applier = new Applier(start.StateMachine, start.Options.Sessions);
+        _applier = new Applier(start.StateMachine, start.Options.Sessions, start.Options.DigestSpacing);
         if (start.Restore is { } restore) _applier.Restore(restore, start.Snapshot.Last);
         _raft = new RaftNode(
             start.Id, start.Restore?.Membership ?? start.Membership, start.Options.Raft, start.HardState, start.Log, random, now, start.Snapshot,

@@ -1,3 +1,4 @@
+using DEngine.Core.Divergence;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Sessions;
@@ -36,4 +37,7 @@ public sealed record NodeOptions
 
     /// <summary>How often a leader compares what has been applied with the others (S2); above 0. Some 100 bytes to each of them.</summary>
     public TimeSpan DigestInterval { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Which digests are remembered, see <see cref="AppliedDigests"/>. The same on every node.</summary>
+    internal int DigestSpacing { get; init; } = AppliedDigests.DefaultSpacing;
 }

@@ -11,7 +11,7 @@ public sealed partial class RaftNode
     /// <summary>So many times in a heartbeat interval a round may be started beside one that is not confirmed yet.</summary>
     private const int RoundsPerHeartbeatMax = 8;
 
-    private readonly ConfirmationRounds _rounds = new();
+    private readonly ConfirmationRounds _rounds;
     private readonly LeaderLease _lease = new();
     private readonly Tenure _tenure = new();
     private readonly ReadQueue _reads = new();

@@ -4,6 +4,7 @@ using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Core.Persistence;
+using DEngine.Core.Reads;
 using DEngine.Core.Recovery;
 using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
@@ -79,6 +80,7 @@ public sealed partial class RaftNode
         _clusterClock = new ClusterClock(now);
         _election = new Election(options.ElectionTimeoutMin);
         _heartbeat = new HeartbeatTimer(options.HeartbeatInterval);
+        _rounds = new ConfirmationRounds(options.RoundsRemembered);
         _tickets = new PersistTickets(log.LastIndex, hardState);
         for (long index = snapshot.Last.Index + 1; index <= log.LastIndex; index++)
         {

@@ -36,6 +36,9 @@ public sealed record RaftOptions
     /// <summary>A promotable learner that makes no progress for so long is removed, and reported after half of it; above 0.</summary>
     public TimeSpan StaleLearnerTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>Of so many confirmation rounds a leader knows when they began; a power of two.</summary>
+    internal int RoundsRemembered { get; init; } = 256;
+
     /// <summary>
     /// A leader whose clock is slow by <see cref="ClockDriftMax"/> must see its lease end before a follower whose clock is fast by as much stops
     /// protecting it (R3). With 1000 ms and 5%: 904 ms.

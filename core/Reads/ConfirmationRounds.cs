@@ -6,18 +6,18 @@ namespace DEngine.Core.Reads;
 /// The rounds in which a leader asks its peers whether they still follow it (thesis §6.4). A round is a number that counts on over terms, and the instant at
 /// which it started: what is confirmed was true at that instant, not when the answers came.
 /// </summary>
-internal sealed class ConfirmationRounds
+/// <param name="remembered">
+/// How many rounds back a round's start is remembered; a power of two. A confirmation older than that renews no lease; nothing else depends on it.
+/// </param>
+internal sealed class ConfirmationRounds(int remembered)
 {
-    /// <summary>How many rounds back a round's start is remembered. A confirmation older than that renews no lease; nothing else depends on it.</summary>
-    private const int Remembered = 256;
-
-    private readonly TimeSpan[] _startedAt = new TimeSpan[Remembered];
+    private readonly TimeSpan[] _startedAt = new TimeSpan[remembered];
 
     /// <summary>The round that was started last; 0 before the first.</summary>
     public long Last { get; private set; }
 
     /// <summary>When that was.</summary>
-    public TimeSpan LastStartedAt => _startedAt[Last % Remembered];
+    public TimeSpan LastStartedAt => _startedAt[Last & (remembered - 1)];
 
     /// <summary>The last round was started in this pass: its messages have not left yet, so it confirms whatever was asked before them (R1).</summary>
     public bool IsStarting { get; private set; }
@@ -27,7 +27,7 @@ internal sealed class ConfirmationRounds
     {
         Invariant.Holds(now >= LastStartedAt, "rounds start one after the other", now, LastStartedAt);
         Last++;
-        _startedAt[Last % Remembered] = now;
+        _startedAt[Last & (remembered - 1)] = now;
         IsStarting = true;
         return Last;
     }
@@ -36,8 +36,8 @@ internal sealed class ConfirmationRounds
     public bool TryGetStart(long round, out TimeSpan startedAt)
     {
         Invariant.Holds(round <= Last, "only a round that was started is confirmed", round, Last);
-        startedAt = _startedAt[round % Remembered];
-        return round > 0 && Last - round < Remembered;
+        startedAt = _startedAt[round & (remembered - 1)];
+        return round > 0 && Last - round < remembered;
     }
 
     /// <summary>The messages of the pass are about to leave.</summary>

@@ -21,17 +21,23 @@ public sealed class Applier
     private readonly SessionOptions _sessionOptions;
     private SessionTable _sessions;
     private readonly ArrayBufferWriter<byte> _reply = new(256);
-    private readonly AppliedDigests _digests = new();
+    private readonly AppliedDigests _digests;
 
     /// <summary>An applier at the beginning of the log, over an empty state machine.</summary>
     /// <exception cref="ArgumentOutOfRangeException">An option is out of its range.</exception>
     public Applier(IStateMachine stateMachine, SessionOptions sessionOptions)
+        : this(stateMachine, sessionOptions, AppliedDigests.DefaultSpacing)
+    {
+    }
+
+    internal Applier(IStateMachine stateMachine, SessionOptions sessionOptions, int digestSpacing)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
         ArgumentNullException.ThrowIfNull(sessionOptions);
         _stateMachine = stateMachine;
         _sessionOptions = sessionOptions;
         _sessions = new SessionTable(sessionOptions);
+        _digests = new AppliedDigests(digestSpacing);
     }
 
     /// <summary>Position of the newest entry applied, published or not; the origin before the first.</summary>

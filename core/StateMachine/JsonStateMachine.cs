@@ -45,6 +45,9 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
     /// <summary>The newest published state of this node. Any thread.</summary>
     public TState State => _published.State;
 
+    /// <summary>Bytes of a piece of its snapshots.</summary>
+    internal int PieceBytes { get; init; } = 64 << 10;
+
     /// <summary>A command as it enters the log: its JSON, and the CRC-32C of that. Any thread.</summary>
     /// <exception cref="NotSupportedException">It would not be applied as it is given. The message names the member.</exception>
     public byte[] Encode(TCommand command)
@@ -107,7 +110,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
     public void Publish(long appliedIndex) => _published = _applied;
 
     /// <inheritdoc/>
-    public IStateCapture Capture() => new JsonCapture<TState>(State, _stateJson);
+    public IStateCapture Capture() => new JsonCapture<TState>(State, _stateJson, PieceBytes);
 
     /// <inheritdoc/>
     public IStateRestore BeginRestore() => new JsonRestore<TState>(_initial, _stateJson);

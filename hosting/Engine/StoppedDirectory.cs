@@ -1,17 +1,11 @@
-using System.Buffers;
-using DEngine.Core.Persistence;
-using DEngine.Core.Recovery;
-using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
-using DEngine.Protocol.Messages;
 using DEngine.StateMachines;
+using DEngine.Storage.Backups;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Faster.Log;
-using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
 
 namespace DEngine.Engine;
@@ -22,9 +16,7 @@ namespace DEngine.Engine;
 /// </summary>
 internal static class StoppedDirectory
 {
-    private const string HardStateName = "hard-state";
-
-    private static readonly string[] Prefixes = ["identity", HardStateName, "wal-", "snapshot-", "faster-log.", LostLogNote.Name];
+    private static readonly string[] Prefixes = ["identity", HardStateFile.Name, "wal-", "snapshot-", "faster-log.", LostLogNote.Name];
 
     /// <summary>Whether a node makes files or directories of such a name in its directory.</summary>
     public static bool IsOfNode(string name) => name == "state" || Prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
@@ -62,62 +54,18 @@ internal static class StoppedDirectory
         }
     }
 
+    /// <summary>Makes a directory from a backup, see <see cref="BackupRestore"/>. It is empty or absent before.</summary>
+    public static void Restore(Stream source, SnapshotId snapshot, string directory, IStateMachine machine)
+    {
+        using RealDisk disk = new(directory);
+        BackupRestore.Restore(source, snapshot, disk, directory, machine);
+    }
+
     private static string Read(RealDisk disk, Action<ReadOnlyMemory<byte>> receive, EngineServices? services)
     {
-        // Without a segment there is no log to open, and the snapshots are all that is left.
-        if (!disk.List().Any(name => name.StartsWith("wal-", StringComparison.Ordinal) && name.EndsWith(".log", StringComparison.Ordinal)))
-            disk.Delete(HardStateName);
-        bool isEndUnknown = !FasterLogStorage.IsIn(disk) && !disk.Exists(HardStateName);
-        using ILogStorage log = FasterLogStorage.IsIn(disk)
-            ? new FasterLogStorage(disk)
-            : new WriteAheadLog(disk, new WriteAheadLogOptions { Owner = WriteAheadLog.OwnerOf(disk), IsForReading = true, BootId = MachineRun.Id });
-        using SnapshotFiles snapshots = new(disk);
         using StateMachineSet store = new HostedMachines(services).Beside(new KeyValueStore());
-        Core.StateMachine.Sessions.SessionOptions sessions = new();
-        NodeRecovery found = NodeRecovery.Read(log, snapshots, store, sessions);
-        Applier applier = new(store, sessions);
-        if (found.Restore is { } restore)
-            applier.Restore(restore, found.Snapshot.Last);
-        while (applier.AppliedIndex < found.Log.LastIndex)
-            _ = applier.Apply(found.Log[applier.AppliedIndex + 1], out _);
-        applier.Publish();
-        if (applier.LacksData)
-            throw new IOException(BackupRestore.OfWitness);
-        if (applier.AppliedIndex == 0)
-            throw new IOException("There is no entry in the directory, and nothing to save.");
-        Send(snapshots, Write(snapshots, applier, found.Members?.Level ?? default), receive);
-        return found.Storage.Recovery switch
-        {
-            _ when disk.Exists(LostLogNote.Name) => LostLogNote.What,
-            RecoveryReason.None => isEndUnknown ? "The log is missing, or the file hard-state, which says where it must end" : "",
-            _ when found.Storage.Damage.Length > 0 => found.Storage.Damage,
-            RecoveryReason.UnsyncedLost => "The node ran with MemFirst and did not stop cleanly, so the end of its log may not have reached the disk",
-            _ => "The node had found that it lacks entries which it has acknowledged, and has not got them back",
-        };
-    }
-
-    private static SnapshotId Write(SnapshotFiles snapshots, Applier applier, FeatureLevel level)
-    {
-        using SnapshotCapture capture = applier.Capture(level: level);
-        ArrayBufferWriter<byte> piece = new();
-        snapshots.BeginWrite(capture.Last, level);
-        while (capture.WriteNext(piece, out SnapshotSection section))
-        {
-            snapshots.Write(section, piece.WrittenSpan);
-            piece.ResetWrittenCount();
-        }
-
-        return snapshots.FinishWrite();
-    }
-
-    private static void Send(SnapshotFiles snapshots, SnapshotId snapshot, Action<ReadOnlyMemory<byte>> receive)
-    {
-        byte[] buffer = new byte[128 << 10];
-        for (long offset = 0; offset < snapshot.Bytes;)
-        {
-            int count = snapshots.Read(snapshot, offset, buffer);
-            receive(buffer.AsMemory(0, count));
-            offset += count;
-        }
+        var backup = new DirectoryBackup(disk, MachineRun.Id) { OtherLog = FasterLogStorage.IsIn(disk) ? () => new FasterLogStorage(disk) : null };
+        string missing = backup.Write(store, receive);
+        return disk.Exists(LostLogNote.Name) ? LostLogNote.What : missing;
     }
 }

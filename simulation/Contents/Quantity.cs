@@ -42,4 +42,49 @@ internal enum Quantity : byte
 
     /// <summary>Times that a node has found itself with entries that were given up.</summary>
     Abandonments,
+
+    /// <summary>The most of the store's tree at any time.</summary>
+    TreeLevels,
+
+    /// <summary>Times that the tree has lost a level.</summary>
+    TreeShrinks,
+
+    /// <summary>The most that a session has had under way.</summary>
+    SessionCommands,
+
+    /// <summary>Commands that were beyond the window of their session.</summary>
+    WindowsExceeded,
+    SessionsClosed,
+
+    /// <summary>The most in one snapshot.</summary>
+    SessionPieces,
+
+    /// <summary>Comparisons that a leader has concluded by one of the spaced digests.</summary>
+    OldDigests,
+
+    /// <summary>Rounds that were confirmed when their start was forgotten.</summary>
+    OldRounds,
+
+    /// <summary>The most on one disk.</summary>
+    KeptSnapshots,
+
+    /// <summary>The most on one disk that wait to be used again, when a snapshot is saved.</summary>
+    SpareSegments,
+
+    /// <summary>The most operations of its disk that one start has taken.</summary>
+    StartOperations,
+    OnlineBackups,
+    DirectoryBackups,
+
+    /// <summary>Times that a restored node has run beside one of the old history.</summary>
+    MixedHistories,
+
+    /// <summary>Applied by a <c>JsonStateMachine</c>.</summary>
+    JsonCommands,
+
+    /// <summary>Clean stops after which the log has noted its end.</summary>
+    StopNotes,
+
+    /// <summary>Clean stops of a leader that has seen another node take over.</summary>
+    StopHandOvers,
 }

@@ -1,5 +1,10 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Log;
 using DEngine.Simulation.World;
+using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal.Format;
+using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Contents;
 
@@ -26,12 +31,40 @@ internal sealed class RunContents
 
     public void Reach(Quantity quantity, long value) => _counts[(int)quantity] = Math.Max(this[quantity], value);
 
+    public void OnSaved(SimulatedDisk disk, SnapshotId snapshot)
+    {
+        Add(Quantity.Snapshots);
+        Reach(Quantity.SnapshotBytes, snapshot.Bytes);
+        IReadOnlyList<string> names = disk.Shown();
+        Reach(Quantity.KeptSnapshots, names.Count(name => SnapshotName.TryParse(name, out _)));
+        Reach(Quantity.SpareSegments, names.Count(name => name.EndsWith(".old", StringComparison.Ordinal)));
+        if (!names.Contains(SnapshotName.Of(snapshot.Last))) return;
+        int pieces = 0;
+        var chunks = new SnapshotVerifier((in chunk, _) => pieces += chunk.Section == SnapshotSection.Sessions ? 1 : 0);
+        chunks.Add(disk.Peek(SnapshotName.Of(snapshot.Last)));
+        Reach(Quantity.SessionPieces, pieces);
+    }
+
+    /// <summary>A node has taken a frame in.</summary>
+    /// <param name="node">Which.</param>
+    /// <param name="options">Its options.</param>
+    /// <param name="compared">Its confirmed digest index before.</param>
+    /// <param name="confirmed">Its confirmed round before.</param>
+    public void OnTaken(Node node, NodeOptions options, long compared, long confirmed)
+    {
+        if (!node.Raft.IsLeader) return;
+        (long index, long round) = (node.ConfirmedDigestIndex, node.Raft.ConfirmedRound);
+        if (index > compared && index % options.DigestSpacing == 0 && index <= node.AppliedIndex - options.DigestSpacing) Add(Quantity.OldDigests);
+        if (round > confirmed && node.Raft.Round - round >= options.Raft.RoundsRemembered) Add(Quantity.OldRounds);
+    }
+
     /// <summary>Adds what can be read from the world when the run is over.</summary>
     public RunContents Finish(SimulatedWorld world)
     {
         Reach(Quantity.Nodes, world.Nodes.Length);
         Reach(Quantity.Entries, world.States.LastIndex);
         Reach(Quantity.Elections, world.Checker.Elections);
+        Reach(Quantity.JsonCommands, world.Machine?.JsonCommands ?? 0);
         Reach(Quantity.WrongStates, world.Divergence.WrongCount);
         for (long index = 1; index <= world.States.LastIndex; index++)
         {

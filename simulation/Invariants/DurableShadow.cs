@@ -56,6 +56,10 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         }
     }
 
+    /// <summary>The last entry on which the node's word rests, in its log or in a snapshot; the origin: none.</summary>
+    public LogPosition Vouched =>
+        Settled is [.., var last] && last.Index > _vouchedIndex ? last : _vouchedIndex > 0 ? Committed[(int)_vouchedIndex - 1] : default;
+
     public long LastIndex => Math.Max(_snapshot.Index, LogEnd);
 
     private List<LogPosition> Committed => committedWith(_snapshot);

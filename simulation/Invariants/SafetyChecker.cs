@@ -21,6 +21,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
 {
     private readonly Dictionary<long, NodeId> _leaders = [];
     private readonly Dictionary<LogPosition, EntryIdentity> _entries = [];
+    private readonly Dictionary<LogPosition, Entry> _appended = [];
     private readonly Dictionary<LogPosition, long> _committedInTerm = [];
 
     /// <summary>Committed entries that a leader has lacked, and was excused for.</summary>
@@ -47,6 +48,26 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
 
     /// <summary>The committed entry at an index from 1 to <see cref="CommittedCount"/>.</summary>
     public LogPosition CommittedAt(long index) => Committed[(int)index - 1];
+
+    /// <summary>The entries from index 1 up to a position, committed or not.</summary>
+    public Entry[] EntriesThrough(LogPosition last)
+    {
+        var entries = new Entry[last.Index];
+        for (; !branches.Contains(last); last = new LogPosition(_entries[last].PreviousTerm, last.Index - 1))
+            entries[last.Index - 1] = _appended.TryGetValue(last, out Entry entry) ? entry : throw new ViolationException($"LM no node has appended {last}");
+        for (int index = 1; index <= last.Index; index++) entries[index - 1] = branches.Of(last).EntryAt(index);
+        return entries;
+    }
+
+    /// <summary>The cluster begins with a backup, whose entries count as committed.</summary>
+    public void Inherit(IReadOnlyList<Entry> entries)
+    {
+        foreach (Entry entry in entries)
+        {
+            branches.Add(branches.Current, entry);
+            _committedInTerm.Add(entry.Position, entry.Term);
+        }
+    }
 
     public DurableShadow DiskOf(int node) => Disks[node];
 
@@ -215,6 +236,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         if (!_entries.TryGetValue(entry.Position, out EntryIdentity known))
         {
             _entries.Add(entry.Position, identity);
+            _appended.Add(entry.Position, entry);
             if (entry.Kind == EntryKind.Membership) OnMembership(node, entry);
         }
         else if (!identity.StandsFor(known))

@@ -19,6 +19,8 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
     private readonly Dictionary<LogPosition, (ApplyContext Context, byte[] Command)> _commands = [];
     private readonly Dictionary<CommittedStates, Replica> _replicas = [];
 
+    public int JsonCommands => own == Warehouse.Own ? _commands.Count : 0;
+
     public IStateMachine Create() => own.Create();
 
     /// <summary>Before a node applies a command.</summary>

@@ -19,7 +19,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
     private static readonly byte[] Prefix = MachineName.ToPrefix(OwnMachine.Name);
 
     private readonly NodeId _node;
-    private readonly MachineBooks _books;
+    private readonly MachineBooks? _books;
     private readonly IStateMachine _own;
     private readonly IStateMachine _set;
     private readonly bool _isWitness;
@@ -28,8 +28,11 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
     private bool _hasChanged;
 
     public WatchedMachine(NodeId node, IStateMachine store, MachineBooks books, bool isWitness)
+        : this(node, store, books.Create()) => (_books, _isWitness) = (books, isWitness);
+
+    private WatchedMachine(NodeId node, IStateMachine store, IStateMachine own)
     {
-        (_node, _books, _own, _isWitness) = (node, books, books.Create(), isWitness);
+        (_node, _own) = (node, own);
 
         // Every other node has one more, which is never used (U2).
         NamedStateMachine[] unused = node.Value % 2 == 0 ? [new NamedStateMachine("unused", new Ledger())] : [];
@@ -38,22 +41,25 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
 
     public ulong StateDigest => _set.StateDigest;
 
+    /// <summary>The same without books, for a tool that works on entries which need not be committed.</summary>
+    public static IStateMachine Unwatched(IStateMachine store, OwnMachine? own) => own is null ? store : new WatchedMachine(new NodeId(1), store, own.Create());
+
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         _set.Apply(context, command, reply);
         if (!WorkloadCommand.TryRead(command, out WorkloadCommand read) || read.Text.IndexOf(Separator) is not (>= 0 and var at)) return;
         byte[] proposed = read.Text[(at + 1)..].ToArray();
         var kept = new ArrayBufferWriter<byte>();
-        _books.OnApplying(context, proposed);
+        _books?.OnApplying(context, proposed);
         _set.Apply(context, [.. Prefix, .. proposed], kept);
-        _books.OnApplied(_node, context, kept.WrittenMemory);
+        _books?.OnApplied(_node, context, kept.WrittenMemory);
         _hasChanged = true;
     }
 
     public void Publish(long appliedIndex)
     {
         _set.Publish(_published = appliedIndex);
-        if (_hasChanged) _books.OnPublished(_node, appliedIndex, _own);
+        if (_hasChanged) _books?.OnPublished(_node, appliedIndex, _own);
         _hasChanged = false;
     }
 
@@ -64,7 +70,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
     public void Restore(IStateRestore restore, long appliedIndex)
     {
         _set.Restore(restore, appliedIndex);
-        if (!_isWitness) _books.OnPublished(_node, appliedIndex, _own);
+        if (!_isWitness) _books?.OnPublished(_node, appliedIndex, _own);
     }
 
     public ulong ComputeDigest() => _set.ComputeDigest();
@@ -74,7 +80,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
         if (emitted.Index > _published || emitted.Index < _lastEvent)
             throw new ViolationException($"OWN {_node} tells an event of entry {emitted.Index} after one of {_lastEvent}, and has published {_published}");
         _lastEvent = emitted.Index;
-        _books.OnPublished(_node, _published, _own);
+        _books?.OnPublished(_node, _published, _own);
     }
 
     public void OnRestored()

@@ -43,6 +43,16 @@ internal sealed class DamageStepDraw(RunPlan plan, SimulatedWorld world)
             return;
         }
 
+        if (world.Nodes[node].Node is not null && random.Chance(0.05))
+        {
+            // One of its two copies. Only a start reads the file, and mends it.
+            int offset = (512 * (int)random.Next(2)) + (int)random.Next(random.Chance(0.5) ? 32 : 496);
+            world.Perform(new NamedDamageStep(node, null, offset, (int)random.Next(17), IsIdentity: true));
+            world.Perform(new CrashStep(node, Unsynced.Stays, down));
+            if (random.Chance(0.5)) world.Perform(new DiskFaultStep(node, DiskFaultKind.CrashDuring, null, (int)random.Between(1, 8), 100, down));
+            return;
+        }
+
         PlaceRole?[] roles = [null, .. world.Nodes[node].ReadTruth(world.Nodes[node].Disk).Places.Select(place => place.Role).Distinct()];
         do
         {

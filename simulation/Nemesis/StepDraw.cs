@@ -142,7 +142,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
             case Moment.Recovered or Moment.Follows or Moment.Restored when random.Chance(0.7):
                 world.Perform(DrawPast(node, MessageKind.AppendRequest, ref random));
                 return;
-            case Moment.Ended:
+            case Moment.Ended or Moment.Received:
                 world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
                 return;
             case Moment.Saved:
@@ -246,6 +246,10 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 _cutOff = node;
                 if (plan.Faults.HangsWhenAlone > 0 && random.Chance(plan.Faults.HangsWhenAlone))
                     world.Perform(new DiskHangStep(node, duration + DrawDuration(ref random), DiskPart.Log));
+
+                // Its log is to reach beyond the snapshot that it gets when it is back.
+                if (plan.Faults.Moments[(int)Moment.Received] > 0 && world.Nodes[node].IsLeader)
+                    world.Perform(new ProposeStep(node, (int)random.Between(20, 150)));
                 break;
             case FaultKind.OneLink:
                 world.Perform(new CutStep(Shapes.OneLink(node, (int)random.Next(nodes)), duration));
@@ -360,7 +364,10 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         };
         if (random.Chance(0.5))
         {
-            world.Perform(new DiskFaultStep(node, DiskFaultKind.Full, DiskOperationKind.Write, count, (int)random.Next(1 << 20), duration));
+            // A new name needs room in the directory.
+            int kept = (int)random.Next(1 << 20);
+            DiskOperationKind refused = random.Chance(0.7) ? DiskOperationKind.Write : random.Chance(0.7) ? DiskOperationKind.Rename : DiskOperationKind.Create;
+            world.Perform(new DiskFaultStep(node, DiskFaultKind.Full, refused, count, kept, duration));
             return;
         }
 

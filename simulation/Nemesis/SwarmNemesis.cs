@@ -18,6 +18,8 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     private long _faults;
     private long _fullStops;
 
+    public BackupDraw Backups { get; } = new(plan, world);
+
     public FrameFate FateOf(in FrameName frame)
     {
         DeterministicRandom random = _draws.Of(Concern.FrameFate, frame.Subject, frame.Ordinal);
@@ -47,6 +49,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     public void Begin()
     {
         ScheduleNext();
+        Backups.Begin();
         if (_readers.IsOn) _readers.ScheduleNext();
     }
 

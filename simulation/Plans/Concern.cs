@@ -152,4 +152,13 @@ internal enum Concern
 
     /// <summary>In which runs committed entries may be lost, and in which an operator gives up a node that is away.</summary>
     Loss = 260,
+
+    /// <summary>Which thresholds are small.</summary>
+    Thresholds = 300,
+
+    /// <summary>In which runs backups are taken; and, by ordinal, when and of which node.</summary>
+    Backups,
+
+    /// <summary>What befalls a backup and the cluster that is restored from it; by ordinal.</summary>
+    Restore,
 }

@@ -1,5 +1,6 @@
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
+using DEngine.Core.Snapshots;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Wal;
 
@@ -43,6 +44,15 @@ public sealed record DiskPlan
 
     /// <summary>Bytes in which snapshots are synced, and for which there must be room.</summary>
     public long PortionBytes { get; init; } = 4 << 20;
+
+    /// <summary>Snapshots that a node keeps.</summary>
+    internal int SnapshotsRetained { get; init; } = SnapshotWork.RetainCount;
+
+    /// <summary>Dropped segments that wait to be used again.</summary>
+    internal int RecycledSegmentsMax { get; init; } = new WriteAheadLogOptions().RecycledSegmentsMax;
+
+    /// <summary>The most that is read of a segment at a time.</summary>
+    internal int ReadAheadBytes { get; init; } = new WriteAheadLogOptions().ReadAheadBytes;
 
     internal static DiskPlan Draw(ref DeterministicRandom random, long scale) => new()
     {

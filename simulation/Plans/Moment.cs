@@ -63,4 +63,7 @@ public enum Moment : byte
 
     /// <summary>A node asks for a read index, or gives one.</summary>
     ReadIndex,
+
+    /// <summary>A leader's snapshot is durable, and a log that contradicts it has not been cut yet.</summary>
+    Received,
 }

@@ -66,4 +66,20 @@ internal static class PlainPlan
         },
         Aftermath = new Aftermath[3],
     };
+
+    /// <summary>Of another cluster that is yet to be formed, has no trouble, and whose directories fit the nodes of a plan.</summary>
+    public static RunPlan Beside(RunPlan plan, ulong seed)
+    {
+        RunPlan plain = Create();
+        return plain with
+        {
+            Seed = seed,
+            NodeCount = plan.NodeCount,
+            Spares = plan.Spares,
+            IsForming = true,
+            Node = plan.Node,
+            Disk = plain.Disk with { SegmentBytes = plan.Disk.SegmentBytes, MendBytesMax = plan.Disk.MendBytesMax, Flush = plan.Disk.Flush },
+            Aftermath = new Aftermath[plan.NodeCount],
+        };
+    }
 }

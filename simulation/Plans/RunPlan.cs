@@ -1,6 +1,7 @@
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans.Regimes;
 
@@ -55,6 +56,9 @@ public sealed record RunPlan
 
     /// <summary>Runs beside the store, and each addition carries a command for it; null: there is none.</summary>
     internal OwnMachine? Machine { get; init; }
+
+    /// <summary>Of the tree of each store.</summary>
+    internal NodeFill TreeFill { get; init; } = NodeFill.Default;
 
     internal MemberAttributes AttributesOf(int position) => position is 2 or 4 && position <= 2 * Witnesses ? MemberAttributes.Witness : default;
 

@@ -42,6 +42,8 @@ internal sealed class LeaseWatch(SimulatedWorld world, RunPlan plan)
     {
         RaftOptions raft = plan.Node.Raft;
         TimeSpan between = (raft.HeartbeatInterval + (plan.Network.DelayMax * 2)) * (1.1 + (2 * plan.Clocks.Drift));
-        return between < raft.LeaseDuration && !leader.HasForfeitedLease && leader.HasCommittedInTerm && plan.Network.BytesPerSecond == 0;
+        bool isRemembered = between < raft.HeartbeatInterval * (raft.RoundsRemembered + 1) * (1 - plan.Clocks.Drift);
+        return between < raft.LeaseDuration && isRemembered
+            && !leader.HasForfeitedLease && leader.HasCommittedInTerm && plan.Network.BytesPerSecond == 0;
     }
 }

@@ -119,6 +119,7 @@ internal static class Phases
         CompareDigests(world);
         JudgeCounters(world);
         world.Machine?.JudgeContexts();
+        world.Restores.JudgeAll();
         return JudgeHistory(world);
     }
 

@@ -11,9 +11,9 @@ namespace DEngine.Simulation.Workload;
 /// The real key-value store, with appends and additions made of its puts. They come to it as any command does, through log and sessions, so that what
 /// happens to a command twice happens to them twice.
 /// </summary>
-internal sealed class WorkloadStore : IStateMachine
+internal sealed class WorkloadStore(NodeFill fill) : IStateMachine
 {
-    private readonly KeyValueStore _store = new(pieceBytes: 128);
+    private readonly KeyValueStore _store = new(pieceBytes: 128, fill);
     private byte[] _value = new byte[256];
     private byte[] _command = new byte[256];
     private KeyValueView _published;

@@ -1,5 +1,6 @@
 using DEngine.Core.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Backups;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios;
@@ -16,6 +17,10 @@ internal sealed partial class SimulatedWorld
     private long _clusters;
 
     public DirectoryChecker Directories { get; }
+
+    public BackupShelf Backups { get; }
+
+    public RestoreJudge Restores { get; }
 
     /// <summary>
     /// Whether a directory may be put back to its image. It counts for as much as a wiped one then, provided that every other node can know it: each has a
@@ -72,11 +77,20 @@ internal sealed partial class SimulatedWorld
         StartLater(other, down);
     }
 
-    private void Estrange(SimulatedNode node, EstrangeStep step)
+    /// <summary>The process ends, and starts again after a while on a directory of another cluster.</summary>
+    public void Replace(SimulatedNode node, DirectoryImage directory, TimeSpan down)
     {
         node.Crash(Unsynced.Stays);
-        Put(node, Elsewhere(step));
-        StartLater(node, step.Down);
+        Put(node, directory);
+        StartLater(node, down);
+    }
+
+    /// <summary>False: the step has nothing to do with backups.</summary>
+    private bool PerformWithBackups(SimulatedNode node, NodeStep step)
+    {
+        if (step is BackupStep backup) Backups.Take(node, backup.IsOfDirectory);
+        if (step is RestoreStep restore && Backups.Count > 0) Replace(node, Restores.MakeDirectory(node.Position, restore.IsFormed), restore.Down);
+        return step is BackupStep or RestoreStep;
     }
 
     private void Put(SimulatedNode node, DirectoryImage directory)
@@ -100,17 +114,7 @@ internal sealed partial class SimulatedWorld
     /// <summary>The directory that the node has in another cluster of the same name, which is formed for that, writes and has no trouble.</summary>
     private DirectoryImage Elsewhere(EstrangeStep step)
     {
-        RunPlan plain = PlainPlan.Create();
-        RunPlan plan = plain with
-        {
-            Seed = _draws.Of(Concern.History, 1, ++_clusters).NextUInt64(),
-            NodeCount = _plan.NodeCount,
-            Spares = _plan.Spares,
-            IsForming = true,
-            Node = _plan.Node,
-            Disk = plain.Disk with { SegmentBytes = _plan.Disk.SegmentBytes, MendBytesMax = _plan.Disk.MendBytesMax, Flush = _plan.Disk.Flush },
-            Aftermath = new Aftermath[_plan.NodeCount],
-        };
+        RunPlan plan = PlainPlan.Beside(_plan, _draws.Of(Concern.History, 1, ++_clusters).NextUInt64());
         var other = new SimulatedWorld(plan, new RunScript());
         foreach (SimulatedNode member in other._nodes) member.Preset([], new HardState(step.Term - 1, NodeId.None));
         other.Begin();

@@ -226,6 +226,9 @@ internal sealed partial class SimulatedWorld
             case EventKind.FullStops:
                 ((SwarmNemesis)_nemesis).OnFullStops((int)due.Number);
                 break;
+            case EventKind.BackupDue:
+                ((SwarmNemesis)_nemesis).Backups.OnDue();
+                break;
             case EventKind.WireBreaks:
                 Wires.Strike(due.Number, isReset: due.From != 0);
                 break;

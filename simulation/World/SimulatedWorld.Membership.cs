@@ -15,10 +15,10 @@ namespace DEngine.Simulation.World;
 internal sealed partial class SimulatedWorld
 {
     /// <summary>
-    /// What a node is started with: what every new directory is told; but where the cluster has been formed before the run, what its log would say.
+    /// What a node is started with: what every new directory is told; but where its cluster has been formed before the run, what its log would say.
     /// </summary>
     private Membership StartOf(SimulatedNode node) =>
-        _plan.IsForming || node.WasWiped || node.IsEstranged || !_formed.IsMember(node.Id) ? FileOf(node) ?? _told : _formed;
+        node.Truth.Home is { _plan.IsForming: false } home && !node.WasWiped && home._formed.IsMember(node.Id) ? home._formed : FileOf(node) ?? _told;
 
     /// <summary>What a node's configuration file lists; null: the run has no addresses, and all are told the same.</summary>
     public Membership? FileOf(SimulatedNode node) => _plan.HasAddresses ? Addresses.FileOf(node.Position, _told) : null;

@@ -80,7 +80,8 @@ internal sealed partial class SimulatedWorld
                 break;
             case NodeStep ofNode:
                 SimulatedNode node = _nodes[ofNode.Node];
-                if (PerformOnDisk(node, ofNode) || PerformOnMachine(node, ofNode) || PerformOnProcess(node, ofNode)) _faults++;
+                if (PerformWithBackups(node, ofNode) || PerformOnDisk(node, ofNode) || PerformOnMachine(node, ofNode) || PerformOnProcess(node, ofNode))
+                    _faults++;
                 Watcher?.OnNode(Queue.Now, node, EventKind.Fault);
                 break;
             default:
@@ -117,7 +118,7 @@ internal sealed partial class SimulatedWorld
                 Swap(node, _nodes[swap.Other], swap.Down);
                 return true;
             case EstrangeStep estrange:
-                Estrange(node, estrange);
+                Replace(node, Elsewhere(estrange), estrange.Down);
                 return true;
             case ReplaceStep replace:
                 Operator.Replace(node.Position, replace.Patience);

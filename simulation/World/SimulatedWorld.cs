@@ -2,6 +2,7 @@ using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Backups;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Excuses;
@@ -54,11 +55,12 @@ internal sealed partial class SimulatedWorld
         Addresses = new SimulatedAddresses(plan);
         Orders = new OrderChecker(this, plan);
         Excuses = new ExcuseBook(this, plan);
-        Branches = new CommittedBranches(plan.Node.Sessions);
+        Branches = new CommittedBranches(plan, Contents);
         Branches.Forked += OnForked;
         Histories = new BranchHistories(History, Branches);
         Commands = new CommandBooks(Branches);
         Machine = plan.Machine is { } own ? new MachineBooks(own, Branches) : null;
+        (Backups, Restores) = (new BackupShelf(this, plan), new RestoreJudge(this, plan));
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
         Member[] members =
         [

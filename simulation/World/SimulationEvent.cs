@@ -94,6 +94,9 @@ internal enum EventKind : byte
 
     /// <summary>Decides: connection <c>Number</c> breaks, or falls silent when <c>From</c> is 0.</summary>
     WireBreaks,
+
+    /// <summary>Decides: an operator takes a backup.</summary>
+    BackupDue,
 }
 
 /// <summary>One thing that is going to happen.</summary>

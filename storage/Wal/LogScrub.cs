@@ -10,8 +10,8 @@ namespace DEngine.Storage.Wal;
 /// and never within one. One thread.
 /// </summary>
 /// <param name="disk">The directory.</param>
-/// <param name="mendBytesMax">The longest record that may be put right.</param>
-internal sealed class LogScrub(IDisk disk, int mendBytesMax)
+/// <param name="options.MendBytesMax">The longest record that may be put right.</param>
+internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
 {
     private LogAddress _at = new(0, 0);
     private uint _chain;
@@ -101,13 +101,13 @@ internal sealed class LogScrub(IDisk disk, int mendBytesMax)
     {
         wrong = null;
         using IDiskFile file = disk.Open(SegmentName.Of(segment.Sequence));
-        var reader = new SegmentReader(file);
+        var reader = new SegmentReader(file, options.ReadAheadBytes);
         while (_at.Offset < segment.End && _at.Offset < until)
         {
             bool isSound = reader.TryReadRecord(_at, segment.End, out RecordHeader record, out _) && record.PreviousChecksum == _chain;
             if (!isSound)
             {
-                var place = new RecordPlace(_at, segment.End, _chain, MayBeTorn: false, segment.Header.IsRecycled, mendBytesMax);
+                var place = new RecordPlace(_at, segment.End, _chain, MayBeTorn: false, segment.Header.IsRecycled, options.MendBytesMax);
                 RecordDamage damage = RecordRepair.Examine(reader, place, out _, out ByteRepair repair);
                 wrong = repair;
                 return damage == RecordDamage.Bit;

@@ -261,9 +261,9 @@ public sealed partial class WriteAheadLog
     /// Writes again what no record says has been synced. A sync that failed under the process before this one leaves pages that read well,
     /// count as clean and are not on the device; only writing them makes the next sync tell the truth.
     /// </summary>
-    private static void Rewrite(IDiskFile file, LogAddress syncedThrough, LogAddress end)
+    private void Rewrite(IDiskFile file, LogAddress syncedThrough, LogAddress end)
     {
-        var reader = new SegmentReader(file);
+        var reader = new SegmentReader(file, _options.ReadAheadBytes);
         long offset = syncedThrough.Sequence == end.Sequence ? syncedThrough.Offset : SegmentHeader.Bytes;
         while (offset < end.Offset)
         {
@@ -277,9 +277,9 @@ public sealed partial class WriteAheadLog
     /// Nothing but zeros behind the end, before anything is appended: a record there that still proves itself could otherwise be reached
     /// again by the chain, when the entry before it happens to be written again (BUGS D7).
     /// </summary>
-    private static void Cut(IDiskFile file, long end)
+    private void Cut(IDiskFile file, long end)
     {
-        var reader = new SegmentReader(file);
+        var reader = new SegmentReader(file, _options.ReadAheadBytes);
         for (long offset = end; offset < reader.Length;)
         {
             ReadOnlySpan<byte> bytes = reader.Read(offset, (int)Math.Min(CutStepBytes, reader.Length - offset));

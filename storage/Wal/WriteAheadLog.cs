@@ -50,7 +50,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         _files = new SegmentFiles(disk, _options);
         _hardStates = new HardStateFile(disk, _options.Owner, _options.Life);
         _lossNote = new LossNote(disk, _options.MachineNote);
-        _scrub = new LogScrub(disk, _options.MendBytesMax);
+        _scrub = new LogScrub(disk, _options);
     }
 
     /// <summary>Segments in use, the one that is written to included; 0 before <see cref="Open"/>.</summary>

@@ -74,6 +74,9 @@ public sealed record WriteAheadLogOptions
     /// <summary>The most memory that is kept from one write to the next: twice what one write has, unless a single entry is larger.</summary>
     internal long KeptBytesMax { get; init; } = 32 << 20;
 
+    /// <summary>The most that is read of a segment at a time, unless a record is longer.</summary>
+    internal int ReadAheadBytes { get; init; } = 256 << 10;
+
     internal void Check()
     {
         ArgumentOutOfRangeException.ThrowIfEqual(AcknowledgesUnsynced && BootId == 0, true, nameof(BootId));

@@ -13,20 +13,22 @@ public sealed partial class KeyValueStore
     internal const int PieceBytes = 64 << 10;
 
     private readonly int _pieceBytes;
+    private readonly NodeFill _fill;
 
     public KeyValueStore()
-        : this(PieceBytes)
+        : this(PieceBytes, NodeFill.Default)
     {
     }
 
     /// <param name="pieceBytes">Bytes of a snapshot's pieces, about; small ones let a small state have many.</param>
-    internal KeyValueStore(int pieceBytes) => _pieceBytes = pieceBytes;
+    /// <param name="fill">Of the nodes of the tree. It changes no reply, digest or snapshot.</param>
+    internal KeyValueStore(int pieceBytes, NodeFill fill) => (_pieceBytes, _fill, _tree) = (pieceBytes, fill, new KeyValueTree(fill));
 
     /// <inheritdoc/>
     public IStateCapture Capture() => new TreeCapture(_published.Read().Tree, _pieceBytes, _publishedDigest);
 
     /// <inheritdoc/>
-    public IStateRestore BeginRestore() => new TreeRestore();
+    public IStateRestore BeginRestore() => new TreeRestore(_fill);
 
     /// <inheritdoc/>
     public void Restore(IStateRestore restore, long appliedIndex)
@@ -63,9 +65,9 @@ public sealed partial class KeyValueStore
         }
     }
 
-    private sealed class TreeRestore : IStateRestore
+    private sealed class TreeRestore(NodeFill fill) : IStateRestore
     {
-        public KeyValueTree Tree { get; } = new();
+        public KeyValueTree Tree { get; } = new(fill);
 
         public ulong StateDigest { get; private set; }
 

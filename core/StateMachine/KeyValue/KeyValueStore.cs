@@ -11,7 +11,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// </summary>
 public sealed partial class KeyValueStore : IStateMachine, IKeyValueReader
 {
-    private KeyValueTree _tree = new();
+    private KeyValueTree _tree;
     private readonly PublishedRootCell _published = new();
     private long _lastApplied;
     private ulong _digest;
@@ -79,13 +79,15 @@ public sealed partial class KeyValueStore : IStateMachine, IKeyValueReader
     }
 
     /// <summary>Checks the structure of the tree as the writer sees it. For tests and the simulator: walks everything.</summary>
-    internal void Validate()
+    /// <returns>The number of its levels.</returns>
+    internal int Validate()
     {
-        TreeValidator.Validate(_tree.Root, _tree.Count);
+        int levels = TreeValidator.Validate(_tree.Root, _tree.Count, _fill);
         ulong sum = 0;
         var cursor = new TreeCursor(_tree.Root);
         while (cursor.TryNext(out KeyValueRecord? record)) sum += record.Digest();
         Invariant.Holds(sum == _digest, "the digest that is kept is that of the records (S2)", sum, _digest);
+        return levels;
     }
 
     private bool Execute(long index, in KeyValueCommand command)

@@ -5,7 +5,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// out in <see cref="Freeze"/> may be read by any. A write goes down from the root once, splitting full nodes and refilling poor ones on its way, so that
 /// it never has to come back up; it copies the nodes on its path that have been published, and no others.
 /// </summary>
-internal sealed class KeyValueTree
+internal sealed class KeyValueTree(NodeFill fill)
 {
     /// <summary>The tree with nothing in it. Its stamp is before every writer's first, so it is never written.</summary>
     internal static readonly TreeNode Empty = new LeafNode(0);
@@ -66,14 +66,14 @@ internal sealed class KeyValueTree
     /// <summary>The leaf that has, or is to have, the key: the writer's own, and not full.</summary>
     private LeafNode OwnLeafFor(ReadOnlySpan<byte> key)
     {
-        if (Root.Count == TreeNode.Capacity) GrowRoot();
+        if (Root.Count == fill.CountMax) GrowRoot();
         TreeNode node = Root = Root.Own(_stamp);
         bool isRightmost = true;
         while (node is BranchNode branch)
         {
             int position = branch.ChildFor(key);
             isRightmost &= position == branch.Count - 1;
-            if (branch.Children[position].Count == TreeNode.Capacity)
+            if (branch.Children[position].Count == fill.CountMax)
             {
                 SplitChild(branch, position, isRightmost);
                 position = branch.ChildFor(key);
@@ -96,7 +96,7 @@ internal sealed class KeyValueTree
         while (node is BranchNode branch)
         {
             int position = branch.ChildFor(key);
-            if (branch.Children[position].Count <= TreeNode.CountMin) position = RefillChild(branch, position);
+            if (branch.Children[position].Count <= fill.CountMin) position = RefillChild(branch, position);
             node = branch.OwnChild(position, _stamp);
         }
 
@@ -121,7 +121,7 @@ internal sealed class KeyValueTree
     /// </summary>
     private void SplitChild(BranchNode branch, int position, bool isRightmost)
     {
-        int moved = isRightmost ? TreeNode.CountMin : TreeNode.Capacity / 2;
+        int moved = isRightmost ? fill.CountMin : fill.CountMax / 2;
         TreeNode left = branch.OwnChild(position, _stamp);
         TreeNode right = left.NewSibling(_stamp);
         right.PrependFrom(left, moved);
@@ -139,7 +139,7 @@ internal sealed class KeyValueTree
         int first = Math.Max(position - 1, 0), second = first + 1;
         TreeNode left = branch.OwnChild(first, _stamp);
         int total = left.Count + branch.Children[second].Count;
-        if (total <= TreeNode.MergedCountMax)
+        if (total <= fill.MergedCountMax)
         {
             left.AppendFrom(branch.Children[second], branch.Children[second].Count);
             branch.RemoveAt(second);

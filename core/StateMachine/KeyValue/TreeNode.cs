@@ -5,15 +5,13 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// only, and is changed in place; every other node may be under a reader's eyes and is never written again.
 /// </summary>
 /// <remarks>
-/// Fill: <c>CountMin &lt;= Count &lt;= Capacity</c> for every node but the root. A split leaves 16 + 16 (at the right edge 24 + 8). A node that would fall
+/// Fill: <c>CountMin &lt;= Count &lt;= CountMax</c> for every node but the root. A split leaves 16 + 16 (at the right edge 24 + 8). A node that would fall
 /// below 8 is merged when it and its neighbour hold at most 24 together, else the two share evenly (12 or more each). The gaps between 8, 12, 16 and 24 keep
 /// a key that is deleted and put back from splitting and merging the same node every time.
 /// </remarks>
 internal abstract class TreeNode
 {
     internal const int Capacity = 32;
-    internal const int CountMin = 8;
-    internal const int MergedCountMax = 24;
 
     protected TreeNode(long stamp) => Stamp = stamp;
 

@@ -7,20 +7,22 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// </summary>
 internal static class TreeValidator
 {
-    internal static void Validate(TreeNode root, long count)
+    /// <returns>The number of levels.</returns>
+    internal static int Validate(TreeNode root, long count, NodeFill fill)
     {
         byte[]? previous = null;
         int leafDepth = -1;
-        long seen = Check(root, true, 0, null, null, ref leafDepth, ref previous);
+        long seen = Check(root, fill, 0, null, null, ref leafDepth, ref previous);
         Invariant.Holds(seen == count, "the tree's count is the number of its records", seen, count);
+        return leafDepth + 1;
     }
 
     private static long Check(
-        TreeNode node, bool isRoot, int depth, byte[]? lowest, byte[]? limit, ref int leafDepth, ref byte[]? previous)
+        TreeNode node, NodeFill fill, int depth, byte[]? lowest, byte[]? limit, ref int leafDepth, ref byte[]? previous)
     {
-        int countMin = isRoot ? (node is BranchNode ? 2 : 0) : TreeNode.CountMin;
-        Invariant.Holds(node.Count >= countMin && node.Count <= TreeNode.Capacity, "a node is neither poor nor overfull", node.Count, depth);
-        if (node is BranchNode branch) return CheckBranch(branch, depth, lowest, limit, ref leafDepth, ref previous);
+        int countMin = depth == 0 ? (node is BranchNode ? 2 : 0) : fill.CountMin;
+        Invariant.Holds(node.Count >= countMin && node.Count <= fill.CountMax, "a node is neither poor nor overfull", node.Count, depth);
+        if (node is BranchNode branch) return CheckBranch(branch, fill, depth, lowest, limit, ref leafDepth, ref previous);
 
         if (leafDepth < 0) leafDepth = depth;
         Invariant.Holds(leafDepth == depth, "all leaves are at one depth", leafDepth, depth);
@@ -38,7 +40,7 @@ internal static class TreeValidator
     }
 
     private static long CheckBranch(
-        BranchNode branch, int depth, byte[]? lowest, byte[]? limit, ref int leafDepth, ref byte[]? previous)
+        BranchNode branch, NodeFill fill, int depth, byte[]? lowest, byte[]? limit, ref int leafDepth, ref byte[]? previous)
     {
         long seen = 0;
         Invariant.Holds(ReferenceEquals(branch.LowerBound, lowest), "a branch knows the bound that its parent keeps for it");
@@ -48,7 +50,7 @@ internal static class TreeValidator
             byte[]? childLimit = i + 1 < branch.Count ? branch.Separators[i + 1] : limit;
             Invariant.Holds(
                 childLowest is null || childLimit is null || Compare(childLowest, childLimit) < 0, "separators ascend", i, depth);
-            seen += Check(branch.Children[i], false, depth + 1, childLowest, childLimit, ref leafDepth, ref previous);
+            seen += Check(branch.Children[i], fill, depth + 1, childLowest, childLimit, ref leafDepth, ref previous);
         }
 
         return seen;

@@ -7,9 +7,8 @@ namespace DEngine.Core.StateMachine.Sessions;
 /// All sessions as they were at one instant. Made by the loop; written out by one other thread. Nothing in it is changed any more: a session that is used
 /// meanwhile goes on with a copy of its replies.
 /// </summary>
-internal sealed class SessionCapture(ulong branch, CapturedSession[] sessions)
+internal sealed class SessionCapture(ulong branch, CapturedSession[] sessions, int pieceBytes)
 {
-    private const int PieceBytes = 64 << 10;
     private const int BranchBytes = 8;
     private const int SessionHeaderBytes = 8 + 8 + 8 + 4;
 
@@ -28,7 +27,7 @@ internal sealed class SessionCapture(ulong branch, CapturedSession[] sessions)
             _hasWrittenBranch = true;
         }
 
-        while (_next < sessions.Length && written < PieceBytes)
+        while (_next < sessions.Length && written < pieceBytes)
         {
             // A captured session is let go of as soon as it is written.
             CapturedSession session = sessions[_next];

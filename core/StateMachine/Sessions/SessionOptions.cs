@@ -16,6 +16,9 @@ public sealed record SessionOptions
     /// </summary>
     public int RememberedRepliesMax { get; init; } = 1_024;
 
+    /// <summary>Bytes of a piece of the sessions in a snapshot, about; 1 and up.</summary>
+    internal int PieceBytes { get; init; } = 64 << 10;
+
     internal void Validate()
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(SessionsMax, 1);

@@ -27,7 +27,7 @@ internal sealed partial class SessionTable
             sessions[count++] = new CapturedSession(session.Id, session.LastUsedIndex, session.Replies);
         }
 
-        return new SessionCapture(_branch, sessions);
+        return new SessionCapture(_branch, sessions, _options.PieceBytes);
     }
 
     /// <summary>Adds the sessions of a piece behind those that are there.</summary>

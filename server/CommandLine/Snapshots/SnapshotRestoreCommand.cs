@@ -67,6 +67,6 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
     internal static void Restore(string file, string directory, SnapshotId snapshot)
     {
         using FileStream source = new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
-        BackupRestore.Restore(source, snapshot, directory, new KeyValueStore());
+        StoppedDirectory.Restore(source, snapshot, directory, new KeyValueStore());
     }
 }

@@ -26,7 +26,7 @@ internal static class StepMeeting
         PartLossStep => NodeFault.PartLost,
         RollbackStep => NodeFault.RolledBack,
         MisplaceStep or SwapStep => NodeFault.Misplaced,
-        EstrangeStep => NodeFault.Estranged,
+        EstrangeStep or RestoreStep => NodeFault.Estranged,
         ForgeStep => NodeFault.HearsLie,
         ClockJumpStep => NodeFault.ClockJumps,
         ClockRateStep { Rate: 0 } => NodeFault.ClockStands,

@@ -1,7 +1,8 @@
 using DEngine.Core.Raft;
-using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
@@ -9,7 +10,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// All that was ever committed. It is one log, until a cluster goes on without committed entries: then a new branch begins behind what has survived. A node
 /// that was away may still be on an old one, and is judged by that.
 /// </summary>
-internal sealed class CommittedBranches(SessionOptions sessions)
+internal sealed class CommittedBranches(RunPlan plan, RunContents contents)
 {
     private readonly List<CommittedStates> _givenUp = [];
     private readonly Dictionary<ulong, LogPosition> _sessions = [];
@@ -18,7 +19,7 @@ internal sealed class CommittedBranches(SessionOptions sessions)
     public event Action? Forked;
 
     /// <summary>The one on which the cluster goes on.</summary>
-    public CommittedStates Current { get; private set; } = new(sessions);
+    public CommittedStates Current { get; private set; } = new(plan, contents);
 
     /// <summary>The current one first, then those that were given up, newest first.</summary>
     public IEnumerable<CommittedStates> All => _givenUp.Prepend(Current);
@@ -39,7 +40,7 @@ internal sealed class CommittedBranches(SessionOptions sessions)
     public void Fork(CommittedStates from, long count)
     {
         _givenUp.Insert(0, Current);
-        Current = from.Prefix(count, sessions);
+        Current = from.Prefix(count);
         Forked?.Invoke();
     }
 
@@ -47,7 +48,7 @@ internal sealed class CommittedBranches(SessionOptions sessions)
     public CommittedStates Aside(CommittedStates from, long count)
     {
         if (from != Current && from.LastIndex == count) return from;
-        _givenUp.Insert(0, from.Prefix(count, sessions));
+        _givenUp.Insert(0, from.Prefix(count));
         return _givenUp[0];
     }
 

@@ -2,9 +2,12 @@ using System.Collections.Immutable;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Model;
+using DEngine.Simulation.Plans;
 using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.Invariants.Answers;
@@ -37,18 +40,25 @@ internal sealed record CommittedState(ModelOutcome Outcome, ImmutableSortedDicti
 internal sealed class CommittedStates
 {
     private const int EntriesBetweenScans = 32;
+    private const int SmallTreeKeysMax = 64;
 
     private readonly List<Entry> _entries = [];
     private readonly List<CommittedState> _states = [];
     private readonly List<ulong> _digests = [];
     private readonly StoreModel _records = new();
     private readonly SessionModel _sessions;
-    private readonly WorkloadStore _store = new();
+    private readonly WorkloadStore _store;
     private readonly Applier _applier;
+    private readonly int _digestSpacing;
+    private readonly RunPlan _plan;
+    private RunContents _contents;
+    private int _levels;
 
-    public CommittedStates(SessionOptions sessions)
+    public CommittedStates(RunPlan plan, RunContents contents)
     {
-        _applier = new Applier(_store, sessions);
+        SessionOptions sessions = plan.Node.Sessions;
+        (_plan, _store, _digestSpacing, _contents) = (plan, new WorkloadStore(plan.TreeFill), plan.Node.DigestSpacing, contents);
+        _applier = new Applier(_store, sessions, _digestSpacing);
         _sessions = new SessionModel(_records, sessions.SessionsMax, sessions.RememberedRepliesMax);
         _states.Add(new CommittedState(new(ModelOutcome.Applied, []), _records.Records, 0));
     }
@@ -66,10 +76,12 @@ internal sealed class CommittedStates
     public bool Contains(LogPosition position) => position.Index <= LastIndex && PositionAt(position.Index) == position;
 
     /// <summary>Another one that has its first entries.</summary>
-    public CommittedStates Prefix(long count, SessionOptions sessions)
+    public CommittedStates Prefix(long count)
     {
-        var prefix = new CommittedStates(sessions);
+        // They have been counted once.
+        var prefix = new CommittedStates(_plan, new RunContents());
         foreach (Entry entry in _entries.Take((int)count)) prefix.OnCommitted(entry);
+        prefix._contents = _contents;
         return prefix;
     }
 
@@ -89,7 +101,11 @@ internal sealed class CommittedStates
         if (status.ToString() != outcome.Status || !reply.SequenceEqual(outcome.Reply))
             throw new ViolationException($"STORE entry {entry.Index} comes to {status} {Convert.ToHexString(reply)}; the model says {outcome}");
         _digests.Add(_applier.Digest);
+        CountSessions(entry, status);
+        int keys = _records.Records.Count;
+        if (keys <= SmallTreeKeysMax && keys != _states[^2].Records.Count) JudgeTree();
         if (entry.Index % EntriesBetweenScans != 0) return;
+        JudgeTree();
         JudgeDigests();
         JudgePages(limit: 1 + (int)(entry.Index % 7), bytesMax: 1 + (entry.Index % 97));
     }
@@ -100,12 +116,29 @@ internal sealed class CommittedStates
     /// <summary>The state after the entry at an index, from 0 to <see cref="LastIndex"/>.</summary>
     public CommittedState At(long index) => _states[(int)index];
 
-    /// <summary>A digest that is remembered is what it was, and those of the last 1,024 entries and of every 1,024th are remembered (S2).</summary>
+    private void CountSessions(in Entry entry, ApplyStatus status)
+    {
+        if (entry.Kind != EntryKind.Command || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) return;
+        if (status == ApplyStatus.SessionWindowExceeded) _contents.Add(Quantity.WindowsExceeded);
+        if (envelope.Closes) _contents.Add(Quantity.SessionsClosed);
+        else if (status == ApplyStatus.Applied) _contents.Reach(Quantity.SessionCommands, (long)(envelope.Sequence - envelope.AcknowledgedBelow) + 1);
+    }
+
+    private void JudgeTree()
+    {
+        int levels = _store.Store.Validate();
+        _contents.Reach(Quantity.TreeLevels, levels);
+        if (levels < _levels) _contents.Add(Quantity.TreeShrinks);
+        _levels = levels;
+    }
+
+    /// <summary>A digest that is remembered is what it was, and the newest and the spaced ones are remembered (S2).</summary>
     private void JudgeDigests()
     {
         for (int index = 1; index <= LastIndex; index++)
         {
-            if (_applier.TryGetDigest(index, out ulong digest) ? digest != _digests[index - 1] : index % 1024 == 0 || index > LastIndex - 1024)
+            bool isOwed = LastIndex - index < (index % _digestSpacing == 0 ? _digestSpacing * _digestSpacing / 4 : _digestSpacing);
+            if (_applier.TryGetDigest(index, out ulong digest) ? digest != _digests[index - 1] : isOwed)
                 throw new ViolationException($"DIG at index {LastIndex} the digest of entry {index} is no longer what it was");
         }
     }
@@ -115,7 +148,6 @@ internal sealed class CommittedStates
     {
         _applier.Publish();
         _applier.Validate();
-        _store.Store.Validate();
         ModelRecord[] expected = [.. _records.Records.Values];
         var found = new List<KeyValueRecord>();
         for (bool hasMore = true; hasMore;)

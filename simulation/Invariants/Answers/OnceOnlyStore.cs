@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Scenarios.Steps;
@@ -14,7 +15,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// A node's store, watched: every value that clients write, every text that they append and every addition's name is unique, so one that is applied a
 /// second time is seen at once. Compare-and-swaps that do not swap and deletions may repeat unnoticed, and are not judged.
 /// </summary>
-internal sealed class OnceOnlyStore(NodeId node) : IStateMachine
+internal sealed class OnceOnlyStore(NodeId node, NodeFill fill) : IStateMachine
 {
     private HashSet<ulong> _applied = [];
     private bool _isToGoWrong;
@@ -22,7 +23,7 @@ internal sealed class OnceOnlyStore(NodeId node) : IStateMachine
     /// <summary>Told where a pass has come to.</summary>
     public Action<PassPoint>? Reached { get; set; }
 
-    public WorkloadStore Inner { get; } = new();
+    public WorkloadStore Inner { get; } = new(fill);
 
     /// <summary>Whether the state shows that a command has had another effect, here or where its snapshot was written.</summary>
     public bool HasGoneWrong => WrongEffect.IsIn(Inner.View());

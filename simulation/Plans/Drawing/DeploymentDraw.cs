@@ -11,6 +11,9 @@ internal static class DeploymentDraw
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Deployment);
         if (random.Chance(0.3) && plan.Workload.CounterCount > 0) plan = plan with { Machine = Ledger.Own };
 
+        DeterministicRandom kind = new Draws(plan.Seed).Of(Concern.Deployment, 1);
+        if (plan.Machine is not null && kind.Chance(0.5)) plan = plan with { Machine = Warehouse.Own };
+
         // A witness cannot say which of two states is right. One that joins needs a file that says what it is.
         bool mayHave = plan.NodeCount >= 3 && plan.Faults.WeightOf(FaultKind.WrongEffect) == 0 && (plan.Spares == 0 || plan.HasAddresses);
         return mayHave && random.Chance(0.15) ? plan with { Witnesses = plan.NodeCount >= 5 && random.Chance(0.5) ? 2 : 1 } : plan;

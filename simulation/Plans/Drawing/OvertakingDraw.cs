@@ -28,6 +28,8 @@ internal static class OvertakingDraw
             HangsInParts = true,
             HangsWhenAlone = random.NextDouble(),
         };
+        DeterministicRandom crashes = new Draws(plan.Seed).Of(Concern.Overtaking, 1);
+        if (!faults.SparesProcesses && crashes.Chance(0.4)) faults = faults.With(Moment.Received, 0.5);
         return plan with
         {
             Faults = faults,

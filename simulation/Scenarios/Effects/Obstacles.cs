@@ -18,6 +18,8 @@ internal static class Obstacles
         WireStep wire when world.Clients[wire.Client].Native?.Wire is not { State: WireState.Open } => $"c{wire.Client} has no open connection",
         RestartClientStep restart when world.Clients[restart.Client].Native is not null => "a native client cannot restart; 'reset' breaks its connection",
         RestartClientStep restart when world.Clients[restart.Client].Latest is null => $"c{restart.Client} has nothing to forget",
+        BackupStep backup => world.Backups.FindObstacle(world.Nodes[backup.Node], backup.IsOfDirectory),
+        RestoreStep when world.Backups.Count == 0 => "there is no backup",
         NodeStep ofNode => ToMachine(ofNode, world.Nodes[ofNode.Node], world.Queue.Now) ?? ToProcess(ofNode, world.Nodes[ofNode.Node], world),
         _ => null,
     };

@@ -1,6 +1,7 @@
 using DEngine.Core.Raft;
 using DEngine.Protocol.Wire;
 using DEngine.Simulation.Checking.Histories;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Conditions;
 using DEngine.Simulation.Scenarios.Steps;
@@ -34,11 +35,19 @@ internal sealed class ConditionParser(RunPlan plan)
             return new LeadersCondition($"new leaders {bound}", bound);
         }
 
+        if (first == "run" && words.Skip("has")) return ReadOfRun(words);
         if (Words.IsClient(first)) return ReadOfClient(words, first, words.Client(plan, first));
         if (first != "all") return ReadOfNode(words, words.Node(plan, first))(words.Node(plan, first));
         Func<int, Condition> ofNode = ReadOfNode(words, 0);
         List<Condition> parts = [.. Enumerable.Range(0, plan.NodeCount).Select(ofNode)];
         return new AllCondition($"all{parts[0].Text[2..]}", parts);
+    }
+
+    private static ContentsCondition ReadOfRun(Words words)
+    {
+        Quantity quantity = StepParser.ReadName<Quantity>(words);
+        Bound bound = ReadBound(words);
+        return new ContentsCondition($"run has {quantity} {bound}", quantity, bound);
     }
 
     private SentCondition ReadOfLinks(Words words)

@@ -4,6 +4,8 @@ using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Sessions;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Storage.Wal;
@@ -30,7 +32,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("witnesses", p => p.Witnesses, (p, n) => p with { Witnesses = n }, 0, 2),
         new("forming", p => p.IsForming ? "yes" : "no", (p, w) => p with { IsForming = YesNo(w) }),
         new("addresses", p => p.HasAddresses ? "yes" : "no", (p, w) => p with { HasAddresses = YesNo(w) }),
-        new("own-machine", p => p.Machine is null ? "no" : "yes", (p, w) => p with { Machine = YesNo(w) ? p.Machine ?? Ledger.Own : null }),
+        new("own-machine", p => p.Machine is null ? "no" : p.Machine == Warehouse.Own ? "json" : "yes",
+            (p, w) => p with { Machine = w.Skip("json") ? Warehouse.Own : YesNo(w) ? p.Machine ?? Ledger.Own : null }),
         Time("stale-learner", p => p.Node.Raft.StaleLearnerTimeout, (p, t) => WithRaft(p, p.Node.Raft with { StaleLearnerTimeout = t })),
         Count("learner-lag", p => (int)p.Node.Raft.LearnerLagMax, (p, n) => WithRaft(p, p.Node.Raft with { LearnerLagMax = n }), 0),
         new("clients", p => $"{p.Workload.ClientCount}", (p, w) => WithLoad(p, p.Workload with { ClientCount = (int)w.Number("number of clients", 0, 64) })),
@@ -57,7 +60,15 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("append-bytes", p => p.Node.Raft.AppendBytesMax, (p, n) => WithRaft(p, p.Node.Raft with { AppendBytesMax = n })),
         Count("inflight", p => p.Node.Raft.InflightMessagesMax, (p, n) => WithRaft(p, p.Node.Raft with { InflightMessagesMax = n })),
         Count("inflight-bytes", p => (int)p.Node.Raft.InflightBytesMax, (p, n) => WithRaft(p, p.Node.Raft with { InflightBytesMax = n })),
-        Count("sessions", p => p.Node.Sessions.SessionsMax, (p, n) => WithNode(p, p.Node with { Sessions = p.Node.Sessions with { SessionsMax = n } })),
+        Count("sessions", p => p.Node.Sessions.SessionsMax, (p, n) => WithSessions(p, p.Node.Sessions with { SessionsMax = n })),
+        Count("session-window", p => p.Node.Sessions.RememberedRepliesMax, (p, n) => WithSessions(p, p.Node.Sessions with { RememberedRepliesMax = n }), 1, 1 << 20),
+        Count("session-piece", p => p.Node.Sessions.PieceBytes, (p, n) => WithSessions(p, p.Node.Sessions with { PieceBytes = n })),
+        PowerOfTwo("tree-capacity", p => p.TreeFill.CountMax, (p, n) => p with { TreeFill = new NodeFill(n) }, 4, TreeNode.Capacity),
+        PowerOfTwo("digest-spacing", p => p.Node.DigestSpacing, (p, n) => WithNode(p, p.Node with { DigestSpacing = n }), 4, 1024),
+        PowerOfTwo("rounds", p => p.Node.Raft.RoundsRemembered, (p, n) => WithRaft(p, p.Node.Raft with { RoundsRemembered = n }), 1, 1024),
+        Count("retained-snapshots", p => p.Disk.SnapshotsRetained, (p, n) => p with { Disk = p.Disk with { SnapshotsRetained = n } }, 1, 100),
+        Count("recycled-segments", p => p.Disk.RecycledSegmentsMax, (p, n) => p with { Disk = p.Disk with { RecycledSegmentsMax = n } }, 0, 64),
+        Count("read-ahead", p => p.Disk.ReadAheadBytes, (p, n) => p with { Disk = p.Disk with { ReadAheadBytes = n } }, 32, 1 << 26),
         Time("retry", p => p.Node.OwnSession.RetryInterval,
             (p, t) => WithNode(p, p.Node with { OwnSession = p.Node.OwnSession with { RetryInterval = t } })),
         Time("attempt", p => p.Node.OwnSession.AttemptTimeout,
@@ -124,6 +135,9 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static PlanSetting Count(string name, Func<RunPlan, int> get, Func<RunPlan, int, RunPlan> set, int min = 1, int max = CountMax) =>
         new(name, p => get(p).ToString(CultureInfo.InvariantCulture), (p, w) => set(p, (int)w.Number(name, min, max)));
 
+    private static PlanSetting PowerOfTwo(string name, Func<RunPlan, int> get, Func<RunPlan, int, RunPlan> set, int min, int max) =>
+        new(name, p => $"{get(p)}", (p, w) => (int)w.Number(name, min, max) is var n && int.IsPow2(n) ? set(p, n) : throw w.Wrong($"{n} is no power of two"));
+
     private static PlanSetting Range(string name, Func<RunPlan, (TimeSpan Min, TimeSpan Max)> get, Func<RunPlan, TimeSpan, TimeSpan, RunPlan> set) =>
         new(name, p => WriteRange(get(p)), (p, w) => ReadRange(name, p, w, set));
 
@@ -174,6 +188,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static RunPlan WithNative(RunPlan plan, NativeClientPlan native) => WithLoad(plan, plan.Workload with { Native = native });
 
     private static RunPlan WithNode(RunPlan plan, NodeOptions node) => plan with { Node = node };
+
+    private static RunPlan WithSessions(RunPlan plan, SessionOptions sessions) => plan with { Node = plan.Node with { Sessions = sessions } };
 
     private static RunPlan WithSnapshots(RunPlan plan, SnapshotPolicy snapshots) => plan with { Node = plan.Node with { Snapshots = snapshots } };
 

@@ -44,6 +44,8 @@ internal sealed class StepParser(RunPlan plan)
         ["misplace"] = words => ReadMisplaced(words, isSwap: false),
         ["swap"] = words => ReadMisplaced(words, isSwap: true),
         ["estrange"] = ReadEstranged,
+        ["backup"] = words => new BackupStep(words.Node(plan), words.Skip("directory")),
+        ["restore"] = words => new RestoreStep(words.Node(plan), words.Skip("formed"), words.For()),
         ["cut"] = words => new CutStep(ReadCut(words), words.For()),
         ["isolate"] = words => new CutStep(Shapes.Isolate(plan.NodeCount, words.Node(plan), words.Skip("but") ? words.Node(plan) : -1), words.For()),
         ["deafen"] = words => new CutStep(Shapes.Deafen(plan.NodeCount, words.Node(plan)), words.For()),
@@ -146,9 +148,10 @@ internal sealed class StepParser(RunPlan plan)
     private static NamedDamageStep ReadDamage(int node, Words words)
     {
         long? entry = words.Skip("entry") ? words.Number("index", 1, long.MaxValue) : null;
-        if (entry is null) words.Expect("hard-state");
+        bool isIdentity = entry is null && words.Skip("identity");
+        if (entry is null && !isIdentity) words.Expect("hard-state");
         int offset = words.Skip("at") ? (int)words.Number("offset", 0, 1 << 26) : 0;
-        return new NamedDamageStep(node, entry, offset, words.Skip("over") ? (int)words.Number("number of bytes", 1, 1 << 20) : 0);
+        return new NamedDamageStep(node, entry, offset, words.Skip("over") ? (int)words.Number("number of bytes", 1, 1 << 20) : 0, isIdentity);
     }
 
     private Step ReadDisk(Words words)
@@ -398,7 +401,7 @@ internal sealed class StepParser(RunPlan plan)
         return new DamageStep(node, role, back, ReadName<Harm>(words));
     }
 
-    private static T ReadName<T>(Words words)
+    public static T ReadName<T>(Words words)
         where T : struct, Enum => Array.Find(Enum.GetNames<T>(), words.Skip) is { } name
         ? Enum.Parse<T>(name)
         : throw words.Wrong($"'{words.Peek}' is none of {string.Join(", ", Enum.GetNames<T>())}");

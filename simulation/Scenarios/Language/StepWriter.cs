@@ -57,6 +57,8 @@ internal static class StepWriter
         RollbackStep rollback => $"rollback n{rollback.Node + 1}{(rollback.IsPartial ? " but identity" : "")}{For(rollback.Down)}",
         MisplaceStep misplace => $"misplace n{misplace.Node + 1} from n{misplace.From + 1}{For(misplace.Down)}",
         SwapStep swap => $"swap n{swap.Node + 1} n{swap.Other + 1}{For(swap.Down)}",
+        BackupStep backup => $"backup n{backup.Node + 1}{(backup.IsOfDirectory ? " directory" : "")}",
+        RestoreStep restore => $"restore n{restore.Node + 1}{(restore.IsFormed ? " formed" : "")}{For(restore.Down)}",
         EstrangeStep estrange => $"estrange n{estrange.Node + 1} x{estrange.Entries} term {estrange.Term}{For(estrange.Down)}",
         RuleStep rule => $"{rule.Action.ToString().ToLowerInvariant()} {WriteLinks(rule.Links)}{(rule.Kind is { } kind ? $" {kind}" : "")}",
         PassStep pass => $"pass {WriteLinks(pass.Links)}",
@@ -121,7 +123,7 @@ internal static class StepWriter
 
     private static string WriteDamage(NamedDamageStep damage)
     {
-        string what = damage.Entry is { } index ? $"entry {index}" : "hard-state";
+        string what = damage.Entry is { } index ? $"entry {index}" : damage.IsIdentity ? "identity" : "hard-state";
         return $"disk n{damage.Node + 1} damages {what} at {damage.Offset}{(damage.Bytes == 0 ? "" : $" over {damage.Bytes}")}";
     }
 

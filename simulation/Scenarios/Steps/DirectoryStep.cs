@@ -27,3 +27,14 @@ internal sealed record SwapStep(int Node, int Other, TimeSpan Down) : NodeStep(N
 /// <param name="Term">The term in which it was formed, or a later one.</param>
 /// <param name="Down">How long the process is down.</param>
 internal sealed record EstrangeStep(int Node, int Entries, long Term, TimeSpan Down) : NodeStep(Node);
+
+/// <summary>An operator takes a backup of a node. It is restored into a new cluster, and judged, when the run ends.</summary>
+/// <param name="Node">Of which.</param>
+/// <param name="IsOfDirectory">Of its data directory, as if its process had just ended; otherwise of what the running node has applied.</param>
+internal sealed record BackupStep(int Node, bool IsOfDirectory) : NodeStep(Node);
+
+/// <summary>The process ends, and starts again after a while on a directory that is restored from the latest backup; without one, nothing happens.</summary>
+/// <param name="Node">Whose process ends.</param>
+/// <param name="IsFormed">The directory has been part of a new cluster since.</param>
+/// <param name="Down">How long the process is down.</param>
+internal sealed record RestoreStep(int Node, bool IsFormed, TimeSpan Down) : NodeStep(Node);

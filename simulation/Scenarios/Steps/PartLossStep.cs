@@ -33,9 +33,10 @@ internal enum DirectoryPart : byte
 /// <param name="Down">How long the process is down.</param>
 internal sealed record PartLossStep(int Node, DirectoryPart Part, int Bytes, TimeSpan Down) : NodeStep(Node);
 
-/// <summary>The record of an entry, or the copy of term and vote, is damaged. The process goes on.</summary>
+/// <summary>The record of an entry, the copy of term and vote, or the identity is damaged. The process goes on.</summary>
 /// <param name="Node">Whose directory.</param>
-/// <param name="Entry">The entry's index; null: the copy of term and vote.</param>
-/// <param name="Offset">The first damaged byte, from the beginning of the record or the copy.</param>
-/// <param name="Bytes">So many bytes are inverted, up to the end of the record or the copy; 0: one bit is.</param>
-internal sealed record NamedDamageStep(int Node, long? Entry, int Offset, int Bytes) : NodeStep(Node);
+/// <param name="Entry">The entry's index; null: one of the two files.</param>
+/// <param name="Offset">The first damaged byte, from the beginning of the record or the file.</param>
+/// <param name="Bytes">So many bytes are inverted, up to the end of the record or the file; 0: one bit is.</param>
+/// <param name="IsIdentity">The file is the one that says which directory it is.</param>
+internal sealed record NamedDamageStep(int Node, long? Entry, int Offset, int Bytes, bool IsIdentity = false) : NodeStep(Node);

@@ -47,6 +47,7 @@ internal static class Simplifications
         RollbackStep s => [new CrashStep(s.Node, Unsynced.Stays, s.Down), .. OfDuration(s.Down).Select(down => s with { Down = down })],
         MisplaceStep s => [new WipeStep(s.Node, s.Down), .. OfDuration(s.Down).Select(down => s with { Down = down })],
         SwapStep s => [new MisplaceStep(s.Node, s.Other, s.Down), .. OfDuration(s.Down).Select(down => s with { Down = down })],
+        RestoreStep s => [new WipeStep(s.Node, s.Down), .. OfDuration(s.Down).Select(down => s with { Down = down })],
         EstrangeStep s => [
             new WipeStep(s.Node, s.Down),
             .. Rounding.Smaller(s.Entries, 1).Select(entries => s with { Entries = (int)entries }),

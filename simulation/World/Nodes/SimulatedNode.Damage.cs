@@ -133,7 +133,7 @@ internal sealed partial class SimulatedNode
         {
             bool isRepaired = BeginLife(copy).IsRepaired;
             NodeRecovery found = NodeRecovery.Read(
-                new WriteAheadLog(copy, LogOptions()), new SnapshotFiles(copy), MachineOver(new OnceOnlyStore(Id)), _plan.Node.Sessions);
+                new WriteAheadLog(copy, LogOptions()), new SnapshotFiles(copy), MachineOver(new OnceOnlyStore(Id, _plan.TreeFill)), _plan.Node.Sessions);
             found.Restore?.Dispose();
             judge.OnStarted(found, Durable.Settled, ReadTruth(copy));
             Home.Recoveries.JudgeClaim(Position, Id, found, _mayLackUnsynced, judge.MayClaimDamage(Durable.Settled), judge.Harm);

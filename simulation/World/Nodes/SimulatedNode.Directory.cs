@@ -57,6 +57,9 @@ internal sealed partial class SimulatedNode
     /// <summary>When its directory was copied last; null: never.</summary>
     public DirectoryImage? Image => _image;
 
+    /// <summary>Names the present run of its machine.</summary>
+    public long BootId => _machineRuns;
+
     /// <summary>The cluster by whose log the node is judged.</summary>
     private SimulatedWorld Home => _truth.Home;
 

@@ -55,10 +55,13 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _hears = sent;
         if (FrameFormat.KindOf(sent.Bytes) is MessageKind.AppendRequest or MessageKind.SnapshotChunk) BulkBytesReceived += sent.Bytes.Length;
         long committed = Running.Raft.CommitIndex;
+        long compared = Running.ConfirmedDigestIndex;
+        long confirmed = IsLeader ? Running.Raft.ConfirmedRound : long.MaxValue;
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.LifeAt(this, from));
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
             Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);
         if (Running.Raft.CommitIndex > committed) AccountChecker.OnCommitted(Running.Raft);
+        _world.Contents.OnTaken(Running, _plan.Node, compared, confirmed);
         _world.Directories.OnTaken(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
         OnInput();
     }
@@ -167,13 +170,14 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public void OnSnapshotStep()
     {
-        if (_snapshots.FinishStep() is not SnapshotResult.Saved saved) return;
+        SnapshotResult? result = _snapshots.FinishStep();
+        if (result is SnapshotResult.Received) _world.OnMoment(this, Moment.Received);
+        if (result is not SnapshotResult.Saved saved) return;
         Home.Checker.OnSnapshot(Position, Id, saved.Snapshot, isOwn: true);
-        _world.Contents.Add(Quantity.Snapshots);
-        _world.Contents.Reach(Quantity.SnapshotBytes, saved.Snapshot.Bytes);
+        _world.Contents.OnSaved(Disk, saved.Snapshot);
         bool isAtEase = !IsRotten && !Faults.HasFailedRead && !_hasBeenTight && _plan.Disk.CapacityBytes == long.MaxValue;
         bool hasOlder = !Running.Raft.Snapshot.IsNone && Running.Raft.Snapshot.Last != saved.Snapshot.Last;
-        if (isAtEase && hasOlder && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
+        if (isAtEase && hasOlder && _plan.Disk.SnapshotsRetained > 1 && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
             throw new ViolationException($"SNAP {Id} has room, and keeps no older snapshot to fall back on");
         _world.OnMoment(this, Moment.Saved);
     }

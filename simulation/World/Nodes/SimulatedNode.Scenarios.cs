@@ -1,10 +1,11 @@
 using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Storage.Identity;
 using DEngine.Storage.Wal;
 using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Nodes;
 
-/// <summary>What only scenarios do to a node, and the counts by which they tell that a line has had an effect.</summary>
+/// <summary>What mostly scenarios do to a node, and the counts by which they tell that a line has had an effect.</summary>
 internal sealed partial class SimulatedNode
 {
     /// <summary>Grows whenever a file is damaged or lost.</summary>
@@ -31,7 +32,8 @@ internal sealed partial class SimulatedNode
     /// <summary>Damages what the step names, if the disk has it.</summary>
     public void DamageNamed(NamedDamageStep step)
     {
-        if ((step.Entry is { } index ? FindRecordOf(index) : FindHardState()) is not { } place || step.Offset >= place.Length) return;
+        string file = step.IsIdentity ? DirectoryIdentity.FileName : HardStateFile.Name;
+        if ((step.Entry is { } index ? FindRecordOf(index) : FindWhole(file)) is not { } place || step.Offset >= place.Length) return;
         OnRotten(place.File);
         int bits = Math.Max(1, 8 * Math.Min(step.Bytes, place.Length - step.Offset));
         for (int bit = 0; bit < bits; bit++) Disk.FlipBit(place.File, place.Offset + step.Offset + (bit / 8), bit % 8);
@@ -42,8 +44,7 @@ internal sealed partial class SimulatedNode
         : _putOff.FindIndex(job => TakesIn(job)
             && (job.Kind, part) is (EventKind.DiskDone or EventKind.FlushDue, not DiskPart.Snapshots) or (EventKind.SnapshotStep, not DiskPart.Log));
 
-    private Found? FindHardState() =>
-        Disk.Shown().Contains(HardStateFile.Name, StringComparer.Ordinal) ? new Found(HardStateFile.Name, 0, Disk.Peek(HardStateFile.Name).Length) : null;
+    private Found? FindWhole(string file) => Disk.Shown().Contains(file, StringComparer.Ordinal) ? new Found(file, 0, Disk.Peek(file).Length) : null;
 
     /// <summary>The newest record with this index: older ones were replaced by it.</summary>
     private Found? FindRecordOf(long index)

@@ -1,6 +1,7 @@
 using DEngine.Core.Recovery;
 using DEngine.Core.Stopping;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Scenarios.Steps;
 
@@ -13,6 +14,7 @@ internal sealed partial class SimulatedNode : IStopView
     private TimeSpan _stopBegan;
     private TimeSpan _stopDown;
     private bool _isStopHeldUp;
+    private bool _ledAtStop;
     private long? _logBytesAtStop;
 
     /// <summary>It is stopping: it takes no new requests.</summary>
@@ -40,6 +42,7 @@ internal sealed partial class SimulatedNode : IStopView
         _stop = new StopSequence(Running, StopLimits, this);
         _stopBegan = Now;
         _stopDown = down;
+        _ledAtStop = IsLeader;
         _isStopHeldUp = _worker.HangsUntil > _world.Queue.Now;
         ScheduleStopPoll();
     }
@@ -79,6 +82,8 @@ internal sealed partial class SimulatedNode : IStopView
 
         bool isInOrder = !Running.IsStorageFull && _worker.HasNotedEnd;
         if (!Running.IsStorageFull && Durable.IsWriting) throw new ViolationException($"STOP {Id} has had room, and has not written all that was submitted");
+        if (isInOrder) _world.Contents.Add(Quantity.StopNotes);
+        if (_ledAtStop && Running.Raft is { IsLeader: false, Leader.IsNone: false }) _world.Contents.Add(Quantity.StopHandOvers);
         Crash(Unsynced.Stays);
         _logBytesAtStop = isInOrder ? CountLogBytes() : null;
         return _stopDown;

@@ -171,7 +171,7 @@ internal sealed partial class SimulatedNode
         _effectsUntilCrash = long.MaxValue;
         _passes.AsSpan().Clear();
         (_wasLogHurt, _readsReported, Faults.FailedReads) = (false, 0, 0);
-        _store = new OnceOnlyStore(Id);
+        _store = new OnceOnlyStore(Id, _plan.TreeFill);
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();
         StartJudge? judge = IsRotten || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? JudgeOfStart() : null;
@@ -180,7 +180,9 @@ internal sealed partial class SimulatedNode
         var log = new WriteAheadLog(Disk, LogOptions() with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
         var files = new SnapshotFiles(Disk) { ReserveBytes = _plan.Disk.ReserveBytes, PortionBytes = _plan.Disk.PortionBytes };
         IStateMachine machine = MachineOver(_store);
+        long operations = Disk.OperationCount;
         NodeRecovery recovery = NodeRecovery.Read(log, files, machine, _plan.Node.Sessions);
+        _world.Contents.Reach(Quantity.StartOperations, Disk.OperationCount - operations);
         DirectoryIdentity.OnLogOpened(Disk);
         Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, judge?.MayClaimDamage(Durable.Settled) ?? false, _truth.Harm);
         judge?.OnStarted(recovery, Durable.Settled, ReadTruth(Disk));
@@ -198,7 +200,7 @@ internal sealed partial class SimulatedNode
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
         BeginPasses();
         _hasRun = true;
-        _snapshots.Start(new SnapshotWork(files, SnapshotWork.RetainCount, Node.BeginRestore, _plan.Disk.Scrub, _world.Queue.Now));
+        _snapshots.Start(new SnapshotWork(files, _plan.Disk.SnapshotsRetained, Node.BeginRestore, _plan.Disk.Scrub, _world.Queue.Now));
         Home.Checker.Check(Position, Node);
         if (Node.AppliedIndex > 0 && !HasGoneWrong && !LacksData) ReadPromises.OnRestored(Branch, Id, View());
         ScheduleWake();
@@ -336,6 +338,8 @@ internal sealed partial class SimulatedNode
     {
         SegmentBytes = _plan.Disk.SegmentBytes,
         ZeroAheadBytes = 4096,
+        RecycledSegmentsMax = _plan.Disk.RecycledSegmentsMax,
+        ReadAheadBytes = _plan.Disk.ReadAheadBytes,
         KeptBytesMax = _plan.Disk.KeptBytesMax,
         MendBytesMax = _plan.Disk.MendBytesMax,
         AcknowledgesUnsynced = _plan.Disk.Flush is not null,

@@ -62,7 +62,7 @@ public sealed partial class FasterKeyValueStore
     {
         private ValueVolume? _volume = volume;
 
-        public KeyValueTree Tree { get; } = new();
+        public KeyValueTree Tree { get; } = new(NodeFill.Default);
 
         public ulong StateDigest { get; private set; }
 

@@ -25,7 +25,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     private readonly FasterKeyValueOptions _options;
     private readonly Generations _generations;
     private readonly Housekeeper _housekeeper;
-    private KeyValueTree _tree = new();
+    private KeyValueTree _tree = new(NodeFill.Default);
     private ValueVolume _volume;
     private List<StoredValue> _superseded = [];
     private long _lastApplied;

@@ -130,7 +130,7 @@ internal sealed partial class LogReplay
     private uint? ChainOfFirst(string name, long sequence)
     {
         using IDiskFile file = disk.Open(name);
-        var reader = new SegmentReader(file);
+        var reader = new SegmentReader(file, options.ReadAheadBytes);
         bool isThere = reader.TryReadRecord(LogAddress.At(sequence, SegmentHeader.Bytes), reader.Length, out RecordHeader first, out _);
         return isThere ? first.PreviousChecksum : null;
     }

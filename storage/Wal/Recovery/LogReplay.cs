@@ -113,7 +113,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         string name = SegmentName.Of(sequence);
         SegmentHeader header = Join(name, sequence, found, isFirst);
         using IDiskFile file = disk.Open(name);
-        var reader = new SegmentReader(file);
+        var reader = new SegmentReader(file, options.ReadAheadBytes);
         // A segment was synced before its successor could be seen, so up to the end that the successor names every record has to be there.
         var end = new SegmentEnd(
             next?.PreviousEnd ?? reader.Length,

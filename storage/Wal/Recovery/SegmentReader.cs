@@ -4,15 +4,14 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Wal.Recovery;
 
 /// <summary>Reads a segment through a window that moves with what is asked for.</summary>
-internal sealed class SegmentReader(IDiskFile file)
+/// <param name="file">The segment.</param>
+/// <param name="aheadBytesMax">The window begins at 1/32 of this, and doubles up to it; 32 and up.</param>
+internal sealed class SegmentReader(IDiskFile file, int aheadBytesMax)
 {
-    private const int WindowBytesMin = 8 << 10;
-    private const int WindowBytesMax = 256 << 10;
-
     private byte[] _window = [];
     private long _start;
     private int _count;
-    private int _ahead = WindowBytesMin;
+    private int _ahead = aheadBytesMax / 32;
 
     /// <summary>Length of the file, in bytes, when reading began.</summary>
     public long Length { get; } = file.Length;
@@ -46,7 +45,7 @@ internal sealed class SegmentReader(IDiskFile file)
         if (_window.Length < wanted) _window = new byte[wanted];
 
         // What has been read so far is mostly read to its end.
-        _ahead = Math.Min(_ahead * 2, WindowBytesMax);
+        _ahead = Math.Min(_ahead * 2, aheadBytesMax);
         _start = offset;
         _count = file.Read(offset, _window.AsSpan(0, wanted));
     }

@@ -94,10 +94,10 @@ public sealed class DigestComparisonTests
 
     /// <summary>Seed 21352: the leader had forgotten the digest it wanted to ask about, and asked nothing until the next 1,024 entries were full.</summary>
     [Theory]
-    [InlineData(AppliedDigests.Spacing - 1)]
-    [InlineData(AppliedDigests.Spacing)]
-    [InlineData(AppliedDigests.Spacing + 1)]
-    [InlineData((3 * AppliedDigests.Spacing) + 500)]
+    [InlineData(AppliedDigests.DefaultSpacing - 1)]
+    [InlineData(AppliedDigests.DefaultSpacing)]
+    [InlineData(AppliedDigests.DefaultSpacing + 1)]
+    [InlineData((3 * AppliedDigests.DefaultSpacing) + 500)]
     public void Who_leads_behind_a_snapshot_compares_what_has_been_applied_since(long entries)
     {
         var cluster = new ComparedCluster(3, entries);
@@ -188,7 +188,7 @@ public sealed class DigestComparisonTests
         bool isFound = false;
         cluster.Loses = (from, to) => from == leader.Node.Id && to == wrong.Node.Id && (isFound |= IsFoundToDiffer(leader, wrong));
         cluster.Put("k", "2");
-        for (int i = 0; i < AppliedDigests.RecentMax + 100; i++) cluster.Put($"k{i % 7}", $"{i}");
+        for (int i = 0; i < AppliedDigests.DefaultSpacing + 100; i++) cluster.Put($"k{i % 7}", $"{i}");
         Assert.True(isFound);
         Assert.Empty(cluster.Stopped);
         Assert.Equal(0, leader.Node.DoubtIndex);

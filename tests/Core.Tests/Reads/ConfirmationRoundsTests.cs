@@ -5,7 +5,7 @@ namespace DEngine.Core.Tests.Reads;
 
 public sealed class ConfirmationRoundsTests
 {
-    private readonly ConfirmationRounds _rounds = new();
+    private readonly ConfirmationRounds _rounds = new(256);
 
     [Fact]
     public void A_round_is_starting_until_its_pass_ends()

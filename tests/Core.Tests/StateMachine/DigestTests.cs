@@ -153,13 +153,12 @@ public sealed class DigestTests
     {
         var digests = new AppliedDigests();
         Assert.False(digests.TryGet(0, out _));
-        const long Count = (AppliedDigests.SpacedMax + 3L) * AppliedDigests.Spacing;
+        const long Count = 262_144 + (3 * 1024);
         for (long i = 1; i <= Count; i++) digests.Add((ulong)i * 3);
         Assert.Equal(Count, digests.LastIndex);
         for (long i = 1; i <= Count; i++)
         {
-            bool isRemembered = i > Count - AppliedDigests.RecentMax
-                || (i % AppliedDigests.Spacing == 0 && i > Count - (AppliedDigests.SpacedMax * AppliedDigests.Spacing));
+            bool isRemembered = i > Count - 1024 || (i % 1024 == 0 && i > Count - 262_144);
             Assert.Equal(isRemembered, digests.TryGet(i, out ulong digest));
             if (isRemembered) Assert.Equal((ulong)i * 3, digest);
         }

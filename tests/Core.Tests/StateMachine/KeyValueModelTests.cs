@@ -75,7 +75,7 @@ public sealed class KeyValueModelTests
     [Fact]
     public void Keys_put_in_ascending_order_leave_nodes_three_quarters_full()
     {
-        var tree = new KeyValueTree();
+        var tree = new KeyValueTree(NodeFill.Default);
         for (int i = 0; i < 24 * 24; i++) tree.Put(BigEndian(i), [], i + 1, out _);
         Assert.InRange(Assert.IsType<BranchNode>(tree.Root).Count, 23, 24);
     }
@@ -83,7 +83,7 @@ public sealed class KeyValueModelTests
     [Fact]
     public void An_emptied_tree_is_one_leaf_again()
     {
-        var tree = new KeyValueTree();
+        var tree = new KeyValueTree(NodeFill.Default);
         for (int i = 0; i < 5_000; i++) tree.Put(BigEndian(i), [], i + 1, out _);
         Assert.IsType<BranchNode>(tree.Root);
         for (int i = 0; i < 5_000; i++) tree.Remove(BigEndian((i * 7) % 5_000));
@@ -120,8 +120,8 @@ public sealed class KeyValueModelTests
     [Fact]
     public void Equal_contents_have_equal_digests_whatever_their_history_of_nodes()
     {
-        var straight = new KeyValueTree();
-        var detour = new KeyValueTree();
+        var straight = new KeyValueTree(NodeFill.Default);
+        var detour = new KeyValueTree(NodeFill.Default);
         for (int i = 0; i < 600; i++) detour.Put(KeyValueDriver.Key(1_000 + i), [9], 1, out _);
         for (int i = 0; i < 900; i++) straight.Put(KeyValueDriver.Key(i), [(byte)i], i + 1, out _);
         for (int i = 0; i < 900; i++)

@@ -1,12 +1,13 @@
 using System.Buffers;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
@@ -18,7 +19,7 @@ public sealed class CommandBooksTests
 
     public CommandBooksTests()
     {
-        var branches = new CommittedBranches(new SessionOptions());
+        var branches = new CommittedBranches(PlainPlan.Create(), new RunContents());
         (_states, _books) = (branches.Current, new CommandBooks(branches));
     }
 

@@ -1,0 +1,12 @@
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>How full the nodes of a tree may be. <see cref="TreeNode"/> gives the reasons for the proportions.</summary>
+/// <param name="CountMax">A multiple of 4, up to <see cref="TreeNode.Capacity"/>. The simulator makes it small, so that a few keys make a deep tree.</param>
+internal readonly record struct NodeFill(int CountMax)
+{
+    internal static NodeFill Default => new(TreeNode.Capacity);
+
+    internal int CountMin => CountMax >> 2;
+
+    internal int MergedCountMax => CountMax - CountMin;
+}

@@ -1,0 +1,82 @@
+using DEngine.Core.StateMachine;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Storage.Backups;
+using DEngine.Storage.Snapshots;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.Backups;
+
+/// <summary>A backup verifies, in whatever pieces it is read. With a flipped bit, cut short or made longer it does not, and it is not restored.</summary>
+internal static class BackupFileJudge
+{
+    private const int Rounds = 3;
+
+    /// <returns>What the verifier has found the backup to be.</returns>
+    public static SnapshotId Verify(Backup backup, ref DeterministicRandom random)
+    {
+        SnapshotVerifier verifier = Read(backup.Bytes, ref random);
+        if (!verifier.IsWhole) throw new ViolationException($"BAK {backup} does not verify: {string.Join("; ", verifier.Damage)}");
+        return verifier.Last == backup.Last ? verifier.Id : throw new ViolationException($"BAK {backup} says that it ends at {verifier.Last}");
+    }
+
+    /// <summary>Every chunk is as likely to be hit as any other, however short it is.</summary>
+    public static void JudgeDamaged(Backup backup, Func<IStateMachine> createMachine, ref DeterministicRandom random)
+    {
+        SnapshotId id = Verify(backup, ref random);
+        byte[] whole = backup.Bytes;
+        List<int> borders = [0];
+        new SnapshotVerifier((in chunk, _) => borders.Add((int)chunk.Offset)).Add(whole);
+        borders.Add(whole.Length);
+        for (int round = 0; round < Rounds; round++)
+        {
+            int chunk = (int)random.Next(borders.Count - 1);
+            int at = (int)random.Between(borders[chunk], borders[chunk + 1] - 1);
+            byte[] flipped = [.. whole];
+            flipped[at] ^= (byte)(1 << (int)random.Next(8));
+            int length = random.Chance(0.5) ? borders[chunk] : at;
+            Judge(flipped, $"with a flipped bit in byte {at}", ref random);
+            Judge(whole[..length], $"cut to {length} bytes", ref random);
+        }
+
+        Judge([.. whole, 0], "with a byte behind its end", ref random);
+
+        void Judge(byte[] damaged, string how, ref DeterministicRandom random)
+        {
+            if (Read(damaged, ref random).IsWhole) throw new ViolationException($"BAK {backup} verifies {how}");
+            if (!IsRefused(damaged, id, createMachine())) throw new ViolationException($"BAK {backup} is restored {how}, or leaves files behind");
+        }
+    }
+
+    private static SnapshotVerifier Read(ReadOnlySpan<byte> bytes, ref DeterministicRandom random)
+    {
+        var verifier = new SnapshotVerifier();
+        int longest = random.Chance(0.5) ? 16 + (bytes.Length / 100) : bytes.Length;
+        while (!bytes.IsEmpty)
+        {
+            int count = (int)random.Between(1, Math.Min(longest, bytes.Length));
+            verifier.Add(bytes[..count]);
+            bytes = bytes[count..];
+        }
+
+        verifier.Complete();
+        return verifier;
+    }
+
+    /// <summary>The file is damaged between the reading that verifies it and the one that restores it.</summary>
+    private static bool IsRefused(byte[] damaged, SnapshotId id, IStateMachine machine)
+    {
+        using var disk = new SimulatedDisk();
+        using var source = new MemoryStream(damaged);
+        try
+        {
+            BackupRestore.Restore(source, id, disk, "the directory", machine);
+            return false;
+        }
+        catch (InvalidDataException)
+        {
+            return disk.Shown().Count == 0;
+        }
+    }
+}

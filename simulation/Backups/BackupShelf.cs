@@ -1,0 +1,90 @@
+using System.Buffers;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Machines;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+using DEngine.Storage.Backups;
+using DEngine.Storage.Snapshots;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.Backups;
+
+/// <summary>Takes the backups of one run, by the classes of production, and keeps them.</summary>
+internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
+{
+    private readonly List<Func<Backup>> _taken = [];
+
+    public int Count => _taken.Count;
+
+    /// <summary>A capture is written out only now: the node has gone on for as long as possible.</summary>
+    public Backup this[int number] => _taken[number]();
+
+    /// <summary>Why no backup can be taken of a node, or none could be judged; null: one can.</summary>
+    public string? FindObstacle(SimulatedNode node, bool isOfDirectory)
+    {
+        if (node.IsWitness || !node.HasOwnDirectory || world.Divergence.WrongCount > 0) return $"{node.Id} need not have the data of this cluster";
+        if (isOfDirectory) return null;
+        bool serves = node.Node is { AppliedIndex: > 0 } running && !node.HasLeftLoop && running.Gate.Admits(ReadConsistency.Eventual, node.Now);
+        return serves ? null : $"{node.Id} serves no reads, or has applied nothing";
+    }
+
+    public void Take(SimulatedNode node, bool isOfDirectory)
+    {
+        if (FindObstacle(node, isOfDirectory) is not null) return;
+        if (isOfDirectory) TakeOfDirectory(node);
+        else TakeOnline(node);
+    }
+
+    private void TakeOnline(SimulatedNode node)
+    {
+        SnapshotCapture capture = node.Node!.Capture();
+        LogPosition applied = world.Branches.Of(node.Node.Raft).PositionAt(node.Node.AppliedIndex);
+        Backup? written = null;
+        _taken.Add(() => written ??= new Backup(node.Id, Write(capture), world.Checker.EntriesThrough(applied)));
+        world.Contents.Add(Quantity.OnlineBackups);
+    }
+
+    private static byte[] Write(SnapshotCapture capture)
+    {
+        var file = new ArrayBufferWriter<byte>();
+        var writer = new BackupWriter(capture);
+        while (writer.Next() is { IsEmpty: false } bytes) file.Write(bytes.Span);
+        capture.Dispose();
+        return file.WrittenSpan.ToArray();
+    }
+
+    /// <summary>The backup has every entry that the disk has reported as written, or it comes with a warning.</summary>
+    private void TakeOfDirectory(SimulatedNode node)
+    {
+        using SimulatedDisk copy = node.Disk.Copy();
+        copy.ProcessCrash();
+        copy.CapacityBytes = long.MaxValue;
+        var file = new ArrayBufferWriter<byte>();
+        var verifier = new SnapshotVerifier();
+        LogPosition owed = node.Durable.Vouched;
+        string warning;
+        try
+        {
+            warning = new DirectoryBackup(copy, node.BootId) { Sessions = plan.Node.Sessions }
+                .Write(WatchedMachine.Unwatched(new OnceOnlyStore(node.Id, plan.TreeFill), plan.Machine), bytes => file.Write(bytes.Span));
+        }
+        catch (IOException refusal)
+        {
+            if (owed.Index == 0 || node.IsHurt || node.Truth.Harm != default) return;
+            throw new ViolationException($"BAK the directory of {node.Id} has entries up to {owed}, and is not saved: {refusal.Message}");
+        }
+
+        verifier.Add(file.WrittenSpan);
+        var backup = new Backup(node.Id, file.WrittenSpan.ToArray(), world.Checker.EntriesThrough(verifier.Last));
+        if (warning.Length == 0 && verifier.Last < owed)
+            throw new ViolationException($"BAK the backup of the directory of {node.Id} ends at {verifier.Last} without a warning; the node has acknowledged {owed}");
+        _taken.Add(() => backup);
+        world.Contents.Add(Quantity.DirectoryBackups);
+    }
+}

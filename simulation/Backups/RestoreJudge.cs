@@ -1,0 +1,101 @@
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Disks;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Backups;
+
+/// <summary>Restores the backups of a run: each gives the model's state, a cluster forms with it, and no node mixes two histories (Z6).</summary>
+internal sealed class RestoreJudge(SimulatedWorld world, RunPlan plan)
+{
+    private long _clusters;
+
+    /// <summary>The run is over. The cluster of the last backup meets a node of the old one, which is of no use to that any more afterwards.</summary>
+    public void JudgeAll()
+    {
+        for (int number = 0; number < world.Backups.Count; number++) Judge(world.Backups[number], meetsOld: number == world.Backups.Count - 1);
+    }
+
+    public void Judge(Backup backup, bool meetsOld) => Within(backup, cluster =>
+    {
+        DeterministicRandom random = NextStream();
+        cluster.JudgeDamagedFiles();
+        int odd = cluster.VoterCount > 1 ? (int)random.Next(cluster.VoterCount) : -1;
+        StartAllBut(cluster, odd);
+        if (odd < 0)
+        {
+            cluster.Form();
+            return;
+        }
+
+        // The old node is there before the cluster has formed, which it cannot do then; or it comes back afterwards.
+        meetsOld = meetsOld && MayMeet(world.Nodes[odd]);
+        if (!meetsOld || random.Chance(0.7))
+        {
+            // A node that is started although its restore was interrupted gets the state from the others.
+            cluster.Interrupt(odd);
+            cluster.Start(odd);
+            cluster.Form();
+        }
+
+        if (!meetsOld) return;
+        cluster.Meet(odd, world.Nodes[odd].Copy());
+        world.Contents.Reach(Quantity.MixedHistories, world.Contents[Quantity.MixedHistories] + 1);
+    });
+
+    /// <summary>The directory that a node gets by a restore of the latest backup.</summary>
+    /// <param name="position">Of the node.</param>
+    /// <param name="isFormed">All other voters are restored too, and form a cluster with it.</param>
+    public DirectoryImage MakeDirectory(int position, bool isFormed)
+    {
+        DirectoryImage? made = null;
+        Within(world.Backups[world.Backups.Count - 1], cluster =>
+        {
+            if (isFormed && position < cluster.VoterCount)
+            {
+                StartAllBut(cluster, -1);
+                cluster.Form();
+            }
+            else
+            {
+                cluster.Restore(position);
+            }
+
+            made = cluster.TakeDirectory(position);
+        });
+        world.Contents.Add(Quantity.MixedHistories);
+        return made!;
+    }
+
+    private static void StartAllBut(RestoredCluster cluster, int odd)
+    {
+        foreach (int position in Enumerable.Range(0, cluster.VoterCount).Where(position => position != odd))
+        {
+            cluster.Restore(position);
+            cluster.StartRestored(position);
+        }
+    }
+
+    /// <summary>It starts there as it would here, and cannot lead by itself.</summary>
+    private bool MayMeet(SimulatedNode node) =>
+        node is { HasOwnDirectory: true, IsWitness: false, IsHurt: false, Durable.LastIndex: > 0 } && world.Divergence.WrongCount == 0
+        && world.TakesPart(node) && !world.Checker.IsAlone(node.Id, node.Durable);
+
+    private void Within(Backup backup, Action<RestoredCluster> use)
+    {
+        try
+        {
+            use(new RestoredCluster(plan, backup, NextStream()));
+        }
+        catch (ViolationException broken) when (!broken.Message.StartsWith("BAK", StringComparison.Ordinal))
+        {
+            throw new ViolationException($"BAK in a cluster that is restored from {backup}: {broken.Message}");
+        }
+    }
+
+    private DeterministicRandom NextStream() => new Draws(plan.Seed).Of(Concern.Restore, ++_clusters);
+}

@@ -1,0 +1,149 @@
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Machines;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Runs;
+using DEngine.Simulation.Scenarios;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Disks;
+using DEngine.Simulation.World.Nodes;
+using DEngine.Storage.Backups;
+using DEngine.Testing;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.Backups;
+
+/// <summary>
+/// A new cluster that begins with a backup, in a world of its own. The checkers and the model of that world take the entries of the backup for committed, so
+/// they judge the restored nodes as any others.
+/// </summary>
+internal sealed class RestoredCluster
+{
+    /// <summary>Operations of the disk that a restore of a small backup takes, about.</summary>
+    private const int RestoreOperations = 20;
+
+    private readonly Backup _backup;
+    private readonly SnapshotId _id;
+    private readonly RunPlan _plan;
+    private readonly SimulatedWorld _world;
+
+    /// <summary>Has applied the entries one by one, and was never restored.</summary>
+    private readonly Applier _reference;
+    private DeterministicRandom _random;
+
+    /// <param name="old">Of the cluster that the backup is of.</param>
+    /// <param name="backup">What it begins with.</param>
+    /// <param name="random">Its stream.</param>
+    public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random)
+    {
+        (_backup, _random) = (backup, random);
+        _id = BackupFileJudge.Verify(backup, ref _random);
+        _plan = PlainPlan.Beside(old, _random.NextUInt64()) with { Machine = old.Machine, TreeFill = old.TreeFill };
+        SnapshotPolicy quick = old.Node.Snapshots with { ChunkBytes = 32 << 10, WindowBytes = 64 << 10, BytesPerSecondMax = 0 };
+        _plan = _plan with { Node = old.Node with { Snapshots = quick } };
+        _world = new SimulatedWorld(_plan, new RunScript());
+        _world.Checker.Inherit(backup.Entries);
+        var store = new OnceOnlyStore(backup.Of, _plan.TreeFill);
+        _reference = new Applier(_world.Machine is { } books ? new WatchedMachine(backup.Of, store, books, isWitness: false) : store, _plan.Node.Sessions);
+        foreach (Entry entry in backup.Entries) _ = _reference.Apply(entry, out _);
+        _reference.Publish();
+    }
+
+    /// <summary>The nodes that form it.</summary>
+    public int VoterCount => _plan.NodeCount - _plan.Spares;
+
+    public void JudgeDamagedFiles() => BackupFileJudge.JudgeDamaged(_backup, CreateMachine, ref _random);
+
+    /// <summary>Restores a node's directory, and the power fails right after that. Often it has failed in the middle of a first attempt too.</summary>
+    public void Restore(int position)
+    {
+        SimulatedDisk disk = _world.Nodes[position].Disk;
+        if (_random.Chance(0.5)) Interrupt(position);
+        disk.Erase();
+        Write(disk);
+        disk.PowerLoss(ref _random, _random.Chance(0.5) ? PowerLossPolicy.LoseEverything : PowerLossPolicy.Shuffle);
+    }
+
+    /// <summary>The power fails at some operation of a restore: the directory has all of the backup, or nothing that a start would use.</summary>
+    public void Interrupt(int position)
+    {
+        using var disk = new SimulatedDisk(new FaultAt(_random.Next(RestoreOperations), new DiskFault(DiskFaultKind.CrashAfter)));
+        try
+        {
+            Write(disk);
+        }
+        catch (SimulatedCrashException)
+        {
+            disk.PowerLoss(ref _random, PowerLossPolicy.Shuffle);
+        }
+
+        if (disk.Shown().Any(name => name.EndsWith(".snap", StringComparison.Ordinal) && !disk.Peek(name).AsSpan().SequenceEqual(_backup.Bytes)))
+            throw new ViolationException($"BAK a loss of power in a restore of {_backup} leaves a snapshot that is not the backup");
+        _world.Nodes[position].Disk.Become(disk);
+    }
+
+    /// <summary>Starts a node whose restore has come to its end. Its start compares the records with the model.</summary>
+    public void StartRestored(int position)
+    {
+        Start(position);
+        if (_world.Nodes[position].Node is not { } node || node.AppliedIndex != _backup.Last.Index)
+            throw new ViolationException($"BAK n{position + 1} is restored, and does not start with the backup: {Phases.Describe(_world)}");
+        if (node.Digest != _reference.Digest || node.ComputeDigest() != _reference.ComputeDigest())
+            throw new ViolationException($"BAK {node.Id} is restored, and has another state or other sessions than the entries give");
+    }
+
+    public void Start(int position)
+    {
+        _world.Perform(new RestartStep(position));
+        _world.RunUntil(_world.Queue.Now);
+    }
+
+    /// <summary>Lets the voters form the cluster and commit entries.</summary>
+    public void Form()
+    {
+        SimulatedNode[] voters = _world.Nodes[..VoterCount].ToArray();
+        bool HaveApplied(long index) => voters.All(voter => voter.Node?.AppliedIndex > index) && _world.LeaderOr(-1) >= 0;
+        TimeSpan patience = _plan.Node.Raft.ElectionTimeoutMax * 100;
+        if (!_world.RunUntil(_world.Queue.Now + patience, () => HaveApplied(_backup.Last.Index)))
+            throw new ViolationException($"BAK the restored nodes form no cluster: {Phases.Describe(_world)}");
+        Propose();
+    }
+
+    /// <summary>A node runs for a while on the directory that it has in the old cluster. It takes nothing from the others, nor they from it.</summary>
+    public void Meet(int position, DirectoryImage old)
+    {
+        SimulatedNode node = _world.Nodes[position];
+        _world.Replace(node, old, TimeSpan.Zero);
+        _world.RunUntil(_world.Queue.Now);
+        LogPosition? last = node.Node?.Raft.Log.Last;
+        Propose();
+        _world.RunUntil(_world.Queue.Now + (_plan.Node.Raft.ElectionTimeoutMax * 2));
+        if (node.Node?.Raft.Log.Last != last) throw new ViolationException($"BAK {node.Id} has the old history up to {last}, and takes entries of the new one");
+    }
+
+    /// <summary>What a node's directory is now. Its process ends.</summary>
+    public DirectoryImage TakeDirectory(int position)
+    {
+        _world.Nodes[position].Crash(Unsynced.Stays);
+        return _world.Nodes[position].Copy();
+    }
+
+    private void Propose()
+    {
+        if (_world.LeaderOr(-1) is >= 0 and var leader) _world.Perform(new ProposeStep(leader, 2));
+        _world.RunUntil(_world.Queue.Now + _plan.Node.Raft.HeartbeatInterval);
+    }
+
+    private void Write(SimulatedDisk disk)
+    {
+        using var source = new MemoryStream(_backup.Bytes);
+        BackupRestore.Restore(source, _id, disk, "the directory", CreateMachine());
+    }
+
+    private IStateMachine CreateMachine() => WatchedMachine.Unwatched(new OnceOnlyStore(_backup.Of, _plan.TreeFill), _plan.Machine);
+}

@@ -1,0 +1,36 @@
+using System.Collections.Immutable;
+using DEngine.Core.StateMachine;
+
+namespace DEngine.Simulation.Machines;
+
+/// <summary>The swarm's JSON state machine: goods come and go. To take more than there is throws, which must leave the state as it was.</summary>
+internal sealed class Warehouse : JsonStateMachine<Warehouse.Stock, Warehouse.Movement, int>
+{
+    private const int RecentMax = 2;
+
+    private Warehouse()
+        : base(new Stock(ImmutableSortedDictionary<int, int>.Empty, [])) => PieceBytes = 48;
+
+    public static OwnMachine Own { get; } = new(() => new Warehouse(), MakeCommand, () => new WarehouseModel().Judge);
+
+    protected override (Stock State, int Reply) Apply(Stock state, Movement command, ApplyContext context)
+    {
+        int count = state.Counts.GetValueOrDefault(command.Item) + command.Change;
+        if (count < 0) throw new InvalidOperationException("There is not so much.");
+        ImmutableSortedDictionary<int, int> counts = count == 0 ? state.Counts.Remove(command.Item) : state.Counts.SetItem(command.Item, count);
+        return (new Stock(counts, [.. state.Recent.TakeLast(RecentMax - 1), new Booking(context.Index, context.Time, command)]), count);
+    }
+
+    /// <summary>One in ten is cut short, and no command any more.</summary>
+    private static byte[] MakeCommand(Dice dice)
+    {
+        byte[] command = new Warehouse().Encode(new Movement(dice.Next(4), dice.Next(7) - 3, dice.Pick(null, "größer \"als\" gedacht")));
+        return dice.Next(10) == 0 ? command[..^1] : command;
+    }
+
+    internal sealed record Stock(ImmutableSortedDictionary<int, int> Counts, ImmutableList<Booking> Recent);
+
+    internal sealed record Booking(long Index, TimeSpan Time, Movement Movement);
+
+    internal sealed record Movement(int Item, int Change, string? Note = null);
+}

@@ -1,0 +1,50 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Plans.Drawing;
+
+/// <summary>Draws thresholds so small that a short run passes them. Each keeps its value of production in about half of the runs, or more.</summary>
+internal static class ThresholdDraw
+{
+    public static RunPlan Draw(RunPlan plan)
+    {
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Thresholds);
+        plan = plan with { Node = Draw(plan.Node, ref random), Disk = Draw(plan.Disk, ref random) };
+        if (random.Chance(0.25)) plan = NarrowWindow(plan, ref random);
+        return random.Chance(0.5) ? DeepTree(plan, ref random) : plan;
+    }
+
+    private static NodeOptions Draw(NodeOptions node, ref DeterministicRandom random)
+    {
+        if (random.Chance(0.4)) node = node with { DigestSpacing = 1 << (int)random.Between(2, 4) };
+        if (random.Chance(0.3)) node = node with { Raft = node.Raft with { RoundsRemembered = 1 << (int)random.Between(0, 3) } };
+        return random.Chance(0.5) ? node with { Sessions = node.Sessions with { PieceBytes = (int)random.Between(1, 200) } } : node;
+    }
+
+    private static DiskPlan Draw(DiskPlan disk, ref DeterministicRandom random)
+    {
+        if (random.Chance(0.4)) disk = disk with { ReadAheadBytes = (int)random.Between(32, 4096) };
+
+        // The size of a disk was drawn for the files that a node keeps by default.
+        int beyondDefault = disk.CapacityBytes == long.MaxValue ? 2 : 0;
+        if (random.Chance(0.3)) disk = disk with { SnapshotsRetained = (int)random.Between(1, disk.SnapshotsRetained + beyondDefault) };
+        return random.Chance(0.4) ? disk with { RecycledSegmentsMax = (int)random.Between(0, disk.RecycledSegmentsMax + beyondDefault) } : disk;
+    }
+
+    /// <summary>Sessions remember fewer replies than clients may have commands under way. Clients that share a connection share its session.</summary>
+    private static RunPlan NarrowWindow(RunPlan plan, ref DeterministicRandom random)
+    {
+        plan = plan with { Node = plan.Node with { Sessions = plan.Node.Sessions with { RememberedRepliesMax = (int)random.Between(1, 5) } } };
+        return random.Chance(0.5) ? plan : plan with { Workload = plan.Workload with { Native = plan.Workload.Native with { Share = 1, Shared = 0.9 } } };
+    }
+
+    /// <summary>Nodes of four slots make three levels of a dozen keys. Some runs get that many, which come and go.</summary>
+    private static RunPlan DeepTree(RunPlan plan, ref DeterministicRandom random)
+    {
+        plan = plan with { TreeFill = new NodeFill(random.Chance(0.7) ? 4 : 8) };
+        if (plan.Disk.CapacityBytes != long.MaxValue || plan.Workload.ValueLengthMax != 2000 || plan.Workload.Ebbs || !random.Chance(0.3)) return plan;
+        WorkloadPlan load = plan.Workload.With(ClientFunction.Write, 3 * plan.Workload.TotalWeight);
+        return plan with { Workload = load with { KeyCount = (int)random.Between(12, 40), Ebbs = true } };
+    }
+}

@@ -1,0 +1,29 @@
+using System.Buffers;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+
+namespace DEngine.Storage.Backups;
+
+/// <summary>Turns a capture into the bytes of a backup, a piece at a time. One thread at a time.</summary>
+/// <param name="capture">Stays the caller's.</param>
+internal sealed class BackupWriter(SnapshotCapture capture)
+{
+    private readonly SnapshotEncoder _encoder = new(capture.Last, capture.Level);
+    private readonly ArrayBufferWriter<byte> _piece = new();
+    private readonly ArrayBufferWriter<byte> _output = new();
+    private bool _hasEnded;
+
+    /// <summary>The next bytes, valid until the next call; empty: the backup is complete.</summary>
+    /// <exception cref="StateDivergedException">The state is not what its own digest says.</exception>
+    public ReadOnlyMemory<byte> Next()
+    {
+        _piece.ResetWrittenCount();
+        _output.ResetWrittenCount();
+        if (_hasEnded) return default;
+        if (_encoder.Bytes == 0) _encoder.Begin(_output);
+        _hasEnded = !capture.WriteNext(_piece, out SnapshotSection section);
+        if (_hasEnded) _encoder.End(_output);
+        else _encoder.Write(_output, section, _piece.WrittenSpan);
+        return _output.WrittenMemory;
+    }
+}

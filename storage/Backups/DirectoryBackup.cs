@@ -1,0 +1,62 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.Recovery;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Messages;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Snapshots;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+
+namespace DEngine.Storage.Backups;
+
+/// <summary>
+/// Makes a backup of the newest snapshot in a data directory and the whole log behind it. The last entries may not have been committed: no other node is left
+/// to say so.
+/// </summary>
+/// <param name="copy">A copy of the directory of a stopped node. It is changed, as by a start.</param>
+/// <param name="bootId">Names the present run of the machine.</param>
+internal sealed class DirectoryBackup(IDisk copy, long bootId)
+{
+    /// <summary>Opens the log if it is no write-ahead log; null: it is one.</summary>
+    public Func<ILogStorage>? OtherLog { get; init; }
+
+    /// <summary>Those of the cluster.</summary>
+    public SessionOptions Sessions { get; init; } = new();
+
+    /// <param name="machine">Empty.</param>
+    /// <param name="receive">Told the bytes of the backup, in order; valid during the call.</param>
+    /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
+    /// <exception cref="IOException">The directory holds no data, or cannot be read.</exception>
+    public string Write(IStateMachine machine, Action<ReadOnlyMemory<byte>> receive)
+    {
+        // Without a segment there is no log to open, and the snapshots are all that is left.
+        if (!copy.List().Any(name => SegmentName.TryParse(name, out _))) copy.Delete(HardStateFile.Name);
+        bool isEndUnknown = OtherLog is null && !copy.Exists(HardStateFile.Name);
+        using ILogStorage log = OtherLog?.Invoke()
+            ?? new WriteAheadLog(copy, new WriteAheadLogOptions { Owner = WriteAheadLog.OwnerOf(copy), IsForReading = true, BootId = bootId });
+        using SnapshotFiles snapshots = new(copy);
+        NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);
+        using SnapshotCapture capture = ApplyAll(found, machine).Capture(level: found.Members?.Level ?? default);
+        var writer = new BackupWriter(capture);
+        while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
+        return found.Storage.Recovery switch
+        {
+            RecoveryReason.None => isEndUnknown ? "The log is missing, or the file hard-state, which says where it must end" : "",
+            _ when found.Storage.Damage.Length > 0 => found.Storage.Damage,
+            RecoveryReason.UnsyncedLost => "The node ran with MemFirst and did not stop cleanly, so the end of its log may not have reached the disk",
+            _ => "The node had found that it lacks entries which it has acknowledged, and has not got them back",
+        };
+    }
+
+    private Applier ApplyAll(NodeRecovery found, IStateMachine machine)
+    {
+        Applier applier = new(machine, Sessions);
+        if (found.Restore is { } restore) applier.Restore(restore, found.Snapshot.Last);
+        while (applier.AppliedIndex < found.Log.LastIndex) _ = applier.Apply(found.Log[applier.AppliedIndex + 1], out _);
+        applier.Publish();
+        if (applier.LacksData) throw new IOException(BackupRestore.OfWitness);
+        return applier.AppliedIndex > 0 ? applier : throw new IOException("There is no entry in the directory, and nothing to save.");
+    }
+}

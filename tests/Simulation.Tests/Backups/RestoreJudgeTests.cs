@@ -1,0 +1,49 @@
+using DEngine.Protocol.Log;
+using DEngine.Simulation.Backups;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World;
+
+namespace DEngine.Simulation.Tests.Backups;
+
+public sealed class RestoreJudgeTests
+{
+    private readonly SimulatedWorld _world = new(PlainPlan.Create(), new RunScript());
+    private readonly Backup _backup;
+
+    public RestoreJudgeTests()
+    {
+        _world.Begin();
+        _world.RunUntil(TimeSpan.FromSeconds(1));
+        _world.Perform(new OperationStep(0, 1, ClientFunction.Write, "x") { Value = "1" });
+        _world.RunUntil(TimeSpan.FromSeconds(2));
+        _world.Perform(new BackupStep(0, IsOfDirectory: false));
+        _backup = _world.Backups[0];
+    }
+
+    [Fact]
+    public void A_right_backup_passes() => _world.Restores.Judge(_backup, meetsOld: true);
+
+    [Fact]
+    public void A_backup_that_is_cut_short_fails() => Fails(_backup with { Bytes = _backup.Bytes[..^1] }, "does not verify");
+
+    [Fact]
+    public void A_backup_of_another_index_fails() => Fails(_backup with { Entries = [.. _backup.Entries.SkipLast(1)] }, "says that it ends at");
+
+    [Fact]
+    public void A_backup_with_another_value_than_the_model_fails()
+    {
+        Entry last = _backup.Entries[^1];
+        var other = new Entry(last.Position, last.Kind, (byte[])[.. last.Payload.Span[..^1], (byte)'2']);
+        Fails(_backup with { Entries = [.. _backup.Entries.SkipLast(1), other] }, "where the model has x = '2'");
+    }
+
+    private void Fails(Backup backup, string reason)
+    {
+        string message = Assert.Throws<ViolationException>(() => _world.Restores.Judge(backup, meetsOld: false)).Message;
+        Assert.StartsWith("BAK", message, StringComparison.Ordinal);
+        Assert.Contains(reason, message, StringComparison.Ordinal);
+    }
+}

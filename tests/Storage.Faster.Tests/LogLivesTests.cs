@@ -1,0 +1,78 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Faster.Log;
+using DEngine.Storage.Tests;
+using DEngine.Testing;
+using DEngine.Testing.Disk;
+using LogStep = DEngine.Storage.Tests.LogStep;
+
+namespace DEngine.Storage.Faster.Tests;
+
+/// <summary>
+/// Many lives of one log on one simulated disk. Each ends at some operation, also within its start, by a crash or a device error, with or without a loss of
+/// power. So a life builds on what the ones before it have left unsynced.
+/// </summary>
+public sealed class LogLivesTests
+{
+    private const int Lives = 25;
+
+    private static readonly DiskFaultKind[] Ends = [DiskFaultKind.CrashBefore, DiskFaultKind.CrashDuring, DiskFaultKind.CrashAfter, DiskFaultKind.IoError];
+    private static readonly PowerLossPolicy[] Losses = [PowerLossPolicy.LoseEverything, PowerLossPolicy.Shuffle, PowerLossPolicy.Shuffle];
+
+    public static TheoryData<ulong> Seeds => [.. Enumerable.Range(1, 40).Select(seed => (ulong)seed)];
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Every_start_finds_what_was_synced_or_found_before_and_a_prefix_of_the_rest(ulong seed)
+    {
+        var random = new DeterministicRandom(seed);
+        var disk = new SimulatedDisk();
+        var model = new LogModel(LogState.Empty);
+        for (int life = 0; life < Lives; life++)
+        {
+            var end = new DiskFault(Ends[random.Next(Ends.Length)], (int)random.Next(4096));
+            disk.Faults = new FaultAt(disk.OperationCount + random.Next(random.Chance(0.3) ? 30 : 150), end);
+            Live(disk, ref model, ref random);
+            if (random.Chance(0.5)) disk.PowerLoss(ref random, Losses[random.Next(Losses.Length)]);
+            else disk.ProcessCrash();
+        }
+
+        disk.Faults = null;
+        model.Find(FasterLogHarness.Recover(disk));
+        Assert.NotEmpty(model.Current.Entries);
+    }
+
+    private static void Live(SimulatedDisk disk, ref LogModel model, ref DeterministicRandom random)
+    {
+        try
+        {
+            using var log = new FasterLogStorage(disk, FasterLogHarness.Tiny);
+            var entries = new List<Entry>();
+            var found = new LogState(log.Open(entries.Add).HardState, entries);
+            model.Find(found);
+
+            // A node acknowledges what its start has found.
+            model = new LogModel(found);
+            for (int number = 0; ; number++) LogScript.Play(NextStep(model.Current, ref random), number, log, model);
+        }
+        catch (Exception end) when (end is SimulatedCrashException or (IOException and not StorageDamagedException))
+        {
+            // The life is over.
+        }
+    }
+
+    private static LogStep NextStep(LogState state, ref DeterministicRandom random)
+    {
+        (long first, long last) = state.Entries is [var oldest, .., var newest] ? (oldest.Index, newest.Index) : (1, state.Entries.Count);
+        if (random.Chance(0.35)) return new LogStep.Sync();
+        if (last - first > 12 && random.Chance(0.2)) return new LogStep.DropBefore(random.Between(first + 1, last - 8));
+        long? cut = last - first > 6 && random.Chance(0.15) ? last - random.Next(4) : null;
+        HardState? vote = cut is not null || last == 0 ? new HardState(state.HardState.Term + 1, new NodeId(1)) : null;
+        var entries = new Entry[random.Between(cut is null ? 1 : 0, 3)];
+        for (int i = 0; i < entries.Length; i++)
+            entries[i] = StorageUnderTest.MakeEntry((vote ?? state.HardState).Term, (cut ?? last + 1) + i, (int)random.Next(random.Chance(0.05) ? 6000 : 300));
+        return new LogStep.Write(vote, cut, entries);
+    }
+}
