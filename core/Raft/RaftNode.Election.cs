@@ -30,7 +30,7 @@ public sealed partial class RaftNode
 
         // Nothing changes here, whatever the answer: not the term, not the timer (BUGS P5).
         bool granted = request.Term >= Term && Counts && !ProtectsLeader() && MayVoteFor(from, request.Term, request.Voter) && IsUpToDate(request.LastLog);
-        Explain(from, request.Term, request.LastLog, isPreVote: true, granted);
+        Explain(from, request.Term, request.LastLog, isPreVote: true, granted, isProtecting: ProtectsLeader());
         bool isShorter = request.LastLog < Log.Last && request.LastLog >= MembershipPosition;
         if (isShorter && !ProtectsLeader() && IsAddressed(request.Voter)) _election.OnShorterCandidate();
         Effects.Outbox.Send(from, new PreVoteResponse(granted ? request.Term : Term, granted, request.Candidate));
@@ -65,7 +65,7 @@ public sealed partial class RaftNode
         // a vote that was given is given again.
         bool free = HardState.VotedFor == from || request.LeadershipTransfer || !ProtectsLeader();
         bool granted = Counts && free && request.Term == Term && MayVoteFor(from, request.Term, request.Voter) && IsUpToDate(request.LastLog);
-        Explain(from, request.Term, request.LastLog, isPreVote: false, granted);
+        Explain(from, request.Term, request.LastLog, isPreVote: false, granted, isProtecting: !free);
         if (!granted)
         {
             Effects.Outbox.Send(from, new VoteResponse(Term, Granted: false, request.Candidate, Identity));
@@ -121,12 +121,12 @@ public sealed partial class RaftNode
 
     private bool IsUpToDate(LogPosition last) => last >= Log.Last && last >= RequiredLast;
 
-    private void Explain(NodeId candidate, long term, LogPosition last, bool isPreVote, bool granted)
+    private void Explain(NodeId candidate, long term, LogPosition last, bool isPreVote, bool granted, bool isProtecting)
     {
         string? refusal = granted ? null
             : term < Term ? "that term is over"
             : !Counts ? "this node does not count, or is recovering"
-            : ProtectsLeader() ? "this node leads, has lately heard a leader, or has just started"
+            : isProtecting ? "this node leads, has lately heard a leader, or has just started"
             : !IsUpToDate(last) ? "the candidate's log is behind"
             : "the vote is given already, or another data directory was asked for it";
         Effects.Events.Add(new VoteAnswered(candidate, term, isPreVote, refusal));

@@ -17,6 +17,9 @@ internal sealed class RottenSnapshots
     private readonly Dictionary<(NodeId Node, string File), byte[]> _sound = [];
     private readonly Dictionary<(NodeId Node, string File), int> _begun = [];
 
+    /// <summary>Whether any snapshot has been damaged.</summary>
+    public bool IsAny => _sound.Count > 0;
+
     /// <summary>A file is about to be damaged.</summary>
     public void OnRot(NodeId node, string file, byte[] content)
     {

@@ -41,8 +41,10 @@ internal static class OrderJudge
         if (voters.Length < 3 || voters.Count(node => node.IsWitness) * 2 >= voters.Length
             || !voters.All(node => world.TakesPart(node) && IsWell(world, node))) return "";
         SimulatedNode follower = voters.Last(node => node != leader);
+        if (AnswerJudge.FindWrong(world, leader, follower, patience) is { } wrong) return $"OPR {wrong}, at peace: {Phases.Describe(world)}";
         world.Move(follower);
         if (!IsDone(leader, MemberOrder.Join(follower.Id, world.Addresses.Of(follower.Position)))) return Undone($"{follower.Id} does not get its new address");
+        if (!world.Members.IsVoter(follower.Id)) return Undone($"{follower.Id} has lost its vote with its old address");
         if (!IsDone(follower, MemberOrder.Change([], [leader.Id]))) return Undone($"{leader.Id} is not removed");
         if (!Until(() => leader.Node!.Raft.Standing == DirectoryStanding.Removed)) return Undone($"{leader.Id} does not learn that it is removed");
         world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 12));

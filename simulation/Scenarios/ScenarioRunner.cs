@@ -128,6 +128,7 @@ internal sealed class ScenarioRun
                 hasFinished = true;
                 if (finish.At is { } end) Go(end - World.Queue.Now);
                 foreach ((int node, Aftermath left) in finish.Left) World.LeaveAs(node, left);
+                Effects.OnFinish();
                 Ending ending = Phases.Finish(World, _scenario.Plan);
                 if (ending.Verdict != RunVerdict.Passed) return ending;
                 continue;

@@ -100,6 +100,8 @@ internal sealed partial class SimulatedWorld
             EventKind.SnapshotStep or EventKind.SnapshotScrub => node.SnapshotWorker.HangsUntil,
             _ => TimeSpan.Zero,
         };
+        if (until > Queue.Now) node.EventsPaused++;
+        if (hangsUntil > Queue.Now) node.JobsHung++;
         if (hangsUntil > until)
         {
             until = hangsUntil;

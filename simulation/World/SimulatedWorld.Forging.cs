@@ -13,6 +13,9 @@ internal sealed partial class SimulatedWorld
 {
     private readonly HashSet<NodeId> _liars = [];
 
+    /// <summary>Whether any frame has been forged.</summary>
+    public bool HasForged { get; private set; }
+
     /// <summary>Whether the step would do anything: both run, and the hearer can tell.</summary>
     public bool CanForge(ForgeStep step) => WriteForged(step) is not null;
 
@@ -36,6 +39,7 @@ internal sealed partial class SimulatedWorld
         DirectoryStamp stamp = liar.Node!.Raft.Stamp;
         if (step.What == Forgery.CopyOfDirectory)
         {
+            HasForged = true;
             var copy = new SenderDirectory(NextLife(stamp, (uint)step.By), Life: null);
             Network.Forge(liar.Position, hearer.Position, new SimulatedFrame(frame, copy, IsForged: true));
             return;
@@ -47,11 +51,12 @@ internal sealed partial class SimulatedWorld
     private void Send(SimulatedNode hearer, SendStep step)
     {
         SimulatedNode liar = _nodes[step.From];
-        if (liar.Node is not null) SendAs(liar, hearer, HandMadeFrame.Encode(step, liar.Identity, hearer.Identity));
+        if (liar.Node is not null) SendAs(liar, hearer, new HandMadeFrame(step, liar, hearer, this).Encode());
     }
 
     private void SendAs(SimulatedNode liar, SimulatedNode hearer, byte[] frame)
     {
+        HasForged = true;
         _liars.Add(liar.Id);
         var sender = new SenderDirectory(liar.Node!.Raft.Stamp, liar.Truth.Past);
         Network.Forge(liar.Position, hearer.Position, new SimulatedFrame(frame, sender, IsForged: true));

@@ -14,6 +14,7 @@ internal sealed class EffectChecker
     private readonly SimulatedWorld _world;
     private readonly Tally _tally;
     private readonly List<(int Line, Func<bool> HasHappened, string Reason)> _awaited = [];
+    private readonly List<Hindrance> _hindrances = [];
 
     public EffectChecker(Scenario scenario, SimulatedWorld world, Tally tally)
     {
@@ -36,6 +37,13 @@ internal sealed class EffectChecker
     {
         Reject(line, Obstacles.To(step, _world));
         AwaitEffect(line, step);
+        _hindrances.RemoveAll(hindrance => hindrance.TryEnd());
+        if (Hindrance.Of(step, _world) is { } begun)
+        {
+            _hindrances.Add(begun);
+            Await(line, () => begun.HasHindered, begun.Reason);
+        }
+
         long lastFrame = _tally.LastFrame;
         long damage = CountDamage(step);
         _world.Perform(step);
@@ -48,6 +56,9 @@ internal sealed class EffectChecker
         if (step is BitRotStep or DamageStep or PartLossStep or NamedDamageStep && CountDamage(step) == damage)
             Reject(line, $"the disk of n{step.Subject + 1} has nothing there, or nothing that is known to be synced");
     }
+
+    /// <summary>Every fault ends: what 'finish' leaves broken is no effect of an earlier line.</summary>
+    public void OnFinish() => _hindrances.ForEach(hindrance => hindrance.End());
 
     /// <summary>Ends the run if there is a reason why the line has no effect, unless the line need not have one.</summary>
     public void Reject(int line, string? reason)

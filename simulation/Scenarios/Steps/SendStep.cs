@@ -9,18 +9,14 @@ namespace DEngine.Simulation.Scenarios.Steps;
 /// <param name="Kind">The kind of message.</param>
 internal sealed record SendStep(int Node, int From, MessageKind Kind) : NodeStep(Node)
 {
-    public long Term { get; init; }
+    /// <summary>The fields that were given, by name: a flag is 1, and a name is the number that it has on the wire.</summary>
+    public IReadOnlyDictionary<string, long> Numbers { get; init; } = new Dictionary<string, long>();
 
-    /// <summary>The one entry that the message names: the last of a log, the previous one, the match or the hint.</summary>
+    /// <summary>The entry that the message names: the last of a log or a snapshot, the previous one, the match or the hint.</summary>
     public LogPosition Position { get; init; }
 
-    /// <summary>The commit index; of a rejection, the index that is rejected.</summary>
-    public long Index { get; init; }
-
-    public long Round { get; init; }
-
-    /// <summary>The vote is granted; of a request, it is for a leadership transfer.</summary>
-    public bool Flag { get; init; }
+    /// <summary>The entry behind a gap.</summary>
+    public LogPosition Anchor { get; init; }
 
     /// <summary>The terms of the empty entries that follow <see cref="Position"/>.</summary>
     public IReadOnlyList<long> Entries { get; init; } = [];

@@ -45,9 +45,10 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         ref LinkState link = ref _links[from, to];
         FrameName name = NameOf(from, to, frame);
         long id = ++_frames;
-        if (name.Kind is MessageKind.ReadIndexRequest or MessageKind.ForwardedCommand)
+        if (name.Kind is MessageKind.ReadIndexRequest or MessageKind.ForwardedCommand or MessageKind.OrderRequest)
             _questions[(from, name.Kind.Value)] = BinaryPrimitives.ReadUInt64LittleEndian(frame[FrameFormat.OverheadBytes..]);
         bool isCut = link.Cuts > 0;
+        if (isCut) link.Lost++;
         FrameFate fate = isCut ? new FrameFate(FateKind.Lost) : FateOf(name);
         Watcher?.OnSent(new SentFrame(id, name, queue.Now, fate, isCut), frame);
         if (fate.Kind != FateKind.Arrives) FaultCount++;
@@ -75,6 +76,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
     public bool Loses(in SimulationEvent delivery)
     {
         if (_links[delivery.From, delivery.Node].Cuts == 0) return false;
+        _links[delivery.From, delivery.Node].Lost++;
         FaultCount++;
         Watcher?.OnLost(queue.Now, delivery.Number);
         return true;
@@ -85,6 +87,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
     {
         TimeSpan until = _links[delivery.From, delivery.Node].ClogUntil;
         if (until <= queue.Now) return false;
+        _links[delivery.From, delivery.Node].Held++;
         queue.At(until, delivery);
         return true;
     }
@@ -120,6 +123,9 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
 
     /// <summary>Whether what arrives now is neither lost nor held back.</summary>
     public bool IsOpen(int from, int to) => !IsCut(from, to) && _links[from, to].ClogUntil <= queue.Now;
+
+    /// <summary>How many frames cuts have lost on a link, and how often clogs have held one back.</summary>
+    public (long Lost, long Held) CountHindered(Link link) => (_links[link.From, link.To].Lost, _links[link.From, link.To].Held);
 
     /// <summary>Cuts links; the answer names the cut.</summary>
     public int Cut(IReadOnlyList<Link> links)
@@ -224,6 +230,8 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
     private struct LinkState
     {
         public int Cuts;
+        public long Lost;
+        public long Held;
         public TimeSpan ClogUntil;
         public TimeSpan BusyUntil;
         public TimeSpan LastArrival;

@@ -47,7 +47,9 @@ internal sealed partial class SimulatedNode : IPassPort
         _isInPass = true;
         _reached = 0;
         bool mustCampaign = !IsWitness && MembershipChecker.MustCampaign(Running.Raft, now);
+        _conduct!.Begin(now);
         _pass!.Run();
+        _conduct.OnPass();
         if (mustCampaign && Running.Raft.Role == Role.Follower)
             throw new ViolationException($"LIVE {Id} lets its election timeout pass, and may be the only node that can be elected; the members are {Running.Raft.Membership}");
         if (_plan.Clocks.IsBounded && HasOwnDirectory && _world.Queue.Now == began) _world.Tenures.Look(this, began);
@@ -79,6 +81,7 @@ internal sealed partial class SimulatedNode : IPassPort
     /// <summary>Something has come in: a pass follows.</summary>
     private void OnInput()
     {
+        _conduct!.OnInput(Now);
         _world.Passes.OnInput(Position);
         SchedulePump();
     }

@@ -20,6 +20,7 @@ using DEngine.Protocol.Wire.Frames;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Conduct;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Network;
@@ -57,12 +58,14 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         long committed = Running.Raft.CommitIndex;
         long compared = Running.ConfirmedDigestIndex;
         long confirmed = IsLeader ? Running.Raft.ConfirmedRound : long.MaxValue;
+        _conduct!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.LifeAt(this, from));
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
             Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);
         if (Running.Raft.CommitIndex > committed) AccountChecker.OnCommitted(Running.Raft);
         _world.Contents.OnTaken(Running, _plan.Node, compared, confirmed);
         _world.Directories.OnTaken(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
+        _conduct.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, sent.IsForged);
         OnInput();
     }
 
@@ -81,6 +84,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             return;
         }
 
+        _conduct!.Begin(Now);
+        bool isRead = request.Kind is RequestKind.Read or RequestKind.Scan;
+        if (isRead ? request.Consistency != ReadConsistency.Eventual : request.Kind != RequestKind.Operation) _conduct.Requests.OnAsked((ulong)number, isRead, Now);
         switch (request.Kind)
         {
             case RequestKind.Command or RequestKind.Repetition:
@@ -114,6 +120,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public PendingOrder SubmitOrder(MemberOrder order, TimeSpan patience)
     {
         PendingOrder pending = Running.SubmitOrder(order, Now + patience);
+        _conduct!.OnOrder();
         _world.Orders.OnGiven(this, order, pending);
         OnInput();
         return pending;
@@ -143,6 +150,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public void SaveSnapshot()
     {
+        _conduct!.Begin(Now);
         Running.SaveSnapshot();
         OnInput();
     }
@@ -162,6 +170,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (ticket > 0)
         {
             Home.Checker.DiskOf(Position).OnDurable(ticket);
+            _conduct!.OnDurable(ticket);
             if (!HasLeftLoop) Running.OnPersisted(ticket, Now);
         }
 
@@ -188,6 +197,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         SnapshotResult result = _snapshots.TakeResult();
         _isDropDue |= result is SnapshotResult.Saved or SnapshotResult.Received;
         if (result is SnapshotResult.Received) SnapshotsReceived++;
+        _conduct!.OnResult(result, Now);
         Running.OnSnapshot(result, Now);
 
         // What it does not take over it has not promised anything about.
@@ -235,12 +245,14 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             throw new ViolationException($"DUR {Id} empties its log for the snapshot up to {log.Base}, and does not write down that it rests on one");
         disk.OnSubmitted(batch, log);
         if (batch.DropBefore is not null) _dropTicket = batch.Ticket;
+        _conduct!.OnSubmitted(batch.Ticket);
         _worker.Submit(batch);
     }
 
     void ISnapshotPort.Submit(SnapshotRequest request)
     {
         CountEffect(PassEffect.Submission);
+        _conduct!.OnSubmitted(request, _isInPass);
         _snapshots.Submit(request);
     }
 
@@ -265,6 +277,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         CountEffect(PassEffect.Message);
         Home.Promises.OnSend(Running, Position, target, frame, Now);
+        _conduct!.OnSent(target, frame);
+        if (FrameFormat.KindOf(frame) == MessageKind.IdentityNotice)
+            ClaimChecker.OnNotice(Running.Raft, _world.Nodes[(int)target.Value - 1], Heard.Read<IdentityNotice>(frame));
         if (_world.Addresses.Reaches(Position, (int)target.Value - 1)) _world.Network.Send(Position, (int)target.Value - 1, _sendsFrom!, frame);
         _world.Passes.OnFrame(Position);
         if (MomentOf((MessageKind)frame[FrameFormat.HeaderBytes]) is { } moment) _world.OnMoment(this, moment);
@@ -274,6 +289,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void IReplySink.OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
         CountEffect(PassEffect.Answer);
+        _conduct!.Requests.OnAnswered(token, isFailed: status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);
         _world.Answer(this, (long)token, new Answer { Status = status, Leader = leader, Reply = reply.ToArray() });
         if (status == CommandStatus.Applied) _world.OnMoment(this, Moment.Answer);
@@ -289,6 +305,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void IReplySink.OnReadResult(ulong token, ReadStatus status, long appliedIndex)
     {
         CountEffect(PassEffect.Answer);
+        _conduct!.Requests.OnAnswered(token, isFailed: status == ReadStatus.NoLeader, Now);
         if (token == OfNobody && status == ReadStatus.Ready) OwnReadsServed++;
         if (token == OfNobody) return;
         if (status == ReadStatus.Ready) DivergenceChecker.OnServed(this, Running);
@@ -313,6 +330,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     void INodeObserver.OnEvent(NodeEvent happened)
     {
+        _conduct!.OnEvent(happened);
+        if (happened is MembershipEvent claim) ClaimChecker.OnEvent(_world, this, claim);
         switch (happened)
         {
             case RoleChange change:

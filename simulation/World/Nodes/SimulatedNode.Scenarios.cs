@@ -11,6 +11,16 @@ internal sealed partial class SimulatedNode
     /// <summary>Grows whenever a file is damaged or lost.</summary>
     public long DamageCount { get; private set; }
 
+    /// <summary>How often something has had to wait for the end of a pause.</summary>
+    public long EventsPaused { get; set; }
+
+    /// <summary>How often a job has had to wait for a disk that hangs.</summary>
+    public long JobsHung { get; set; }
+
+    public long SlowPasses { get; private set; }
+
+    public bool IsSlow => _world.Queue.Now < _slowUntil;
+
     /// <summary>The lives of the process that ended between two effects of a pass.</summary>
     public HashSet<int> LivesEndedInPass { get; } = [];
 

@@ -40,6 +40,7 @@ internal sealed partial class SimulatedNode : IStopView
     {
         if (IsStopping) return;
         _stop = new StopSequence(Running, StopLimits, this);
+        _conduct!.Requests.IsStopping = true;
         _stopBegan = Now;
         _stopDown = down;
         _ledAtStop = IsLeader;
@@ -59,7 +60,11 @@ internal sealed partial class SimulatedNode : IStopView
 
     public void OnStopPoll()
     {
+        NodeId target = Running.Raft.TransferTarget;
+        _conduct!.Begin(Now);
         bool isOver = _stop!.Step(Now);
+        if (Running.Raft.TransferTarget is var successor && successor != target && !((IStopView)this).IsConnected(successor))
+            throw new ViolationException($"STOP {Id} hands over to {successor}, which is down");
         OnInput();
         if (!isOver)
         {

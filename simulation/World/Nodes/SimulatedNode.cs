@@ -13,6 +13,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Conduct;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
@@ -45,6 +46,7 @@ internal sealed partial class SimulatedNode
     private readonly SimulatedDiskWorker _worker;
     private readonly SimulatedSnapshotWorker _snapshots;
     private OnceOnlyStore? _store;
+    private ConductChecker? _conduct;
     private bool _pumpScheduled;
     private bool _isDropDue;
     private SenderDirectory? _sendsFrom;
@@ -172,6 +174,7 @@ internal sealed partial class SimulatedNode
         _passes.AsSpan().Clear();
         (_wasLogHurt, _readsReported, Faults.FailedReads) = (false, 0, 0);
         _store = new OnceOnlyStore(Id, _plan.TreeFill);
+        _conduct = null;
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();
         StartJudge? judge = IsRotten || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? JudgeOfStart() : null;
@@ -198,6 +201,7 @@ internal sealed partial class SimulatedNode
         _worker.Start(new WatchedLog(log, Disk, new WriteOrderChecker(Id, _worker.CountWaiting), write => _world.Limits.OnWritten(Id, write, log)));
         NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), machine, life.Stamp) with { Listed = _world.FileOf(this) };
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
+        _conduct = new ConductChecker(Node, _plan.OptionsOf(Position), this, () => _world.HasForged || _world.Rotten.IsAny, Now);
         BeginPasses();
         _hasRun = true;
         _snapshots.Start(new SnapshotWork(files, _plan.Disk.SnapshotsRetained, Node.BeginRestore, _plan.Disk.Scrub, _world.Queue.Now));
@@ -287,6 +291,7 @@ internal sealed partial class SimulatedNode
     /// <summary>Puts commands that no client waits for into the log, if the node leads.</summary>
     public void Propose(int count)
     {
+        _conduct!.Begin(Now);
         for (int i = 0; i < count; i++)
         {
             byte[] payload = Encoding.UTF8.GetBytes($"proposal {++_proposed} of {Id}");
@@ -352,7 +357,8 @@ internal sealed partial class SimulatedNode
     {
         if (_pumpScheduled) return;
         _pumpScheduled = true;
-        TimeSpan time = _world.Queue.Now < _slowUntil ? PassTime * _slowness : PassTime;
+        if (IsSlow) SlowPasses++;
+        TimeSpan time = IsSlow ? PassTime * _slowness : PassTime;
         _world.Queue.After(time, new SimulationEvent(EventKind.Pump, Position, Life));
     }
 

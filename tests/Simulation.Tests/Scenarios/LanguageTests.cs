@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using DEngine.Protocol.Wire;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios;
 using DEngine.Simulation.Scenarios.Language;
@@ -47,6 +48,25 @@ public sealed partial class LanguageTests
     public void Every_word_that_begins_a_statement_has_an_example() =>
         Assert.All(Verbs, verb => Assert.Contains(Statements, example => Regex.IsMatch(example, $@"(^|[;!] )\[{verb}[] ]")));
 
+    /// <summary>Read from the parsers' sources, for they keep no list. Conditions have <see cref="ConditionTests"/>; 'cut nothing' is meant to do nothing.</summary>
+    [Fact]
+    public void Every_optional_word_of_a_statement_has_an_example()
+    {
+        string[] parsers = ["ScenarioParser", "LineParser", "StepParser", "OperationParser"];
+        string sources = string.Concat(parsers.Select(parser => ScenarioFiles.Read($"../../simulation/Scenarios/Language/{parser}.cs")));
+        string[] words = [.. Regex.Matches(sources, @"Skip\(""(.+?)""\)").Select(match => match.Groups[1].Value)];
+        Assert.Contains("garbles", words);
+        Assert.Equal(["nothing"], words.Except(Statements.SelectMany(example => Part().Matches(example)).SelectMany(part => part.Groups[1].Value.Split(' '))));
+    }
+
+    /// <summary>A scenario file fails if its forged frame does not arrive.</summary>
+    [Fact]
+    public void Every_forgery_has_an_example_or_a_scenario()
+    {
+        IEnumerable<Step> steps = Statements.Select(With).Concat(ScenarioFiles.Names.Select(ScenarioFiles.Read)).SelectMany(StepsOf);
+        Assert.Empty(Enum.GetValues<Forgery>().Except(steps.OfType<ForgeStep>().Select(forge => forge.What)));
+    }
+
     [Fact]
     public void Every_kind_of_step_and_of_hand_made_frame_has_an_example()
     {
@@ -56,7 +76,7 @@ public sealed partial class LanguageTests
         ];
         IEnumerable<Type> kinds = typeof(Step).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Step)) && !type.IsAbstract);
         Assert.Empty(kinds.Except(needed.Select(step => step.GetType())));
-        Assert.Empty(FrameText.Fields.Keys.Except(needed.OfType<SendStep>().Select(send => send.Kind)));
+        Assert.Empty(Enum.GetValues<MessageKind>().Where(kind => kind < MessageKind.ClientCommand).Except(needed.OfType<SendStep>().Select(send => send.Kind)));
         Assert.Empty(Enum.GetValues<DirectoryPart>().Except(needed.OfType<PartLossStep>().Select(loss => loss.Part)));
     }
 
@@ -73,7 +93,7 @@ public sealed partial class LanguageTests
     {
         Assert.All(Verbs, verb => Assert.Matches($@"(?m)^\| [^|\n]*`{verb}[` ]", Page));
         Assert.All(Enum.GetValues<Forgery>(), what => Assert.Contains(StepWriter.Write(what), Page, StringComparison.Ordinal));
-        Assert.All(FrameText.Fields, kind => Assert.Matches($"`{kind.Key}`.*{string.Join(".*", kind.Value)}", Page));
+        Assert.All(FrameText.Fields, kind => Assert.Matches($"`{kind.Key}`.*{string.Join(".*", kind.Value.Except(["term"]))}", Page));
     }
 
     private static string TextOf(Step step) => StepWriter.Write(step);

@@ -27,7 +27,7 @@ public sealed class WrongLinesTests
     [InlineData("propose n1 3", "'3' does not say how many times; it is written x3")]
     [InlineData("c1 get x", "'c1' is no client; clients are c0 to c0")]
     [InlineData("c0 increment x", "'increment' is nothing that a client does; get, lease-get, eventual-get, scan, ")]
-    [InlineData("send n1>n2 FillAnswer term 1", "FillAnswer cannot be made by hand; PreVoteRequest, ")]
+    [InlineData("send n1>n2 ClientGet", "ClientGet is no message between nodes; PreVoteRequest, ")]
     [InlineData("send n1>n2 Heartbeat term 1 granted", "'granted' is no field of Heartbeat; it has term, commit, round")]
     [InlineData("at 1s lose n1>c0 #1", "'at' has no effect here: this line holds for the whole run")]
     [InlineData("segment 1024", "'1024' is no segment; it is a whole number from 4096 to ")]

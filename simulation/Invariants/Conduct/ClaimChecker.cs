@@ -1,0 +1,34 @@
+using DEngine.Core.Members;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Messages;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Invariants.Conduct;
+
+/// <summary>What a node says against a directory, to people or to its owner, has really happened to that directory: an operator would empty it.</summary>
+internal static class ClaimChecker
+{
+    public static void OnEvent(SimulatedWorld world, SimulatedNode node, MembershipEvent told)
+    {
+        if (node.HasChangedDirectory || world.HasForged) return;
+        bool isTrue = told.Stage switch
+        {
+            MembershipStage.Replaced or MembershipStage.OlderImage => false,
+            MembershipStage.Removed => !told.Membership.IsMember(node.Id) || world.Checker.CommittedMemberships.Any(members => !members.IsMember(node.Id)),
+            MembershipStage.PeerReplaced => world.Nodes[(int)told.Peer.Value - 1].HasChangedDirectory,
+            MembershipStage.OtherCluster => world.Nodes.ToArray().Any(other => other.HasChangedDirectory),
+            _ => true,
+        };
+        if (!isTrue) throw new ViolationException($"TOLD {node.Id} tells {told.Stage} {told.Peer}, and nothing of the kind has happened");
+    }
+
+    /// <summary>A node tells a peer that it is no member, or that the members know another directory.</summary>
+    public static void OnNotice(RaftNode sender, SimulatedNode peer, in IdentityNotice notice)
+    {
+        if (!notice.Life.IsNone || peer.HasChangedDirectory || notice.At.Index < sender.Snapshot.Last.Index) return;
+        Membership members = sender.MembershipAt(notice.At.Index);
+        if (members.IsInitial || (members.Find(peer.Id) is { } member && (member.Identity.IsNone || member.Identity == peer.Identity)))
+            throw new ViolationException($"TOLD {sender.Id} tells {peer.Id} that it is no member; the members are {members}");
+    }
+}

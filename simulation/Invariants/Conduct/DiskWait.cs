@@ -1,0 +1,25 @@
+namespace DEngine.Simulation.Invariants.Conduct;
+
+/// <summary>What a node has given its disk and not got back, by the node's clock.</summary>
+internal sealed class DiskWait
+{
+    private readonly Queue<(long Ticket, TimeSpan Since)> _writes = new();
+    private readonly Queue<TimeSpan> _reads = new();
+
+    public bool IsWriting => _writes.Count > 0;
+
+    public void OnSubmitted(long ticket, TimeSpan now) => _writes.Enqueue((ticket, now));
+
+    public void OnDurable(long ticket)
+    {
+        while (_writes.TryPeek(out (long Ticket, TimeSpan) oldest) && oldest.Ticket <= ticket) _writes.Dequeue();
+    }
+
+    public void OnReadAsked(TimeSpan now) => _reads.Enqueue(now);
+
+    public void OnRead() => _reads.TryDequeue(out _);
+
+    /// <summary>Whether a write, or a read of a snapshot, has waited for so long.</summary>
+    public bool HasWaited(TimeSpan time, TimeSpan now) =>
+        (_writes.TryPeek(out (long, TimeSpan Since) write) && now - write.Since >= time) || (_reads.TryPeek(out TimeSpan read) && now - read >= time);
+}

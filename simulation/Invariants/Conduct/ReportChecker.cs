@@ -1,0 +1,142 @@
+using DEngine.Core.Identity;
+using DEngine.Core.Members;
+using DEngine.Core.Nodes;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Recovery;
+using DEngine.Core.Witnesses;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Invariants.Conduct;
+
+/// <summary>
+/// Knows of a node what an operator knows who reads its events, and holds that against the node after each pass: every change is told, once, and nothing else.
+/// </summary>
+internal sealed class ReportChecker(Node node, RaftOptions options)
+{
+    private readonly RaftNode _raft = node.Raft;
+    private (Role Role, long Term, NodeId Leader) _role = (Role.Follower, node.Raft.Term, NodeId.None);
+    private Membership _members = node.Raft.Membership;
+    private Membership? _committed;
+    private DirectoryStanding _standing;
+    private bool _isRecovering;
+    private bool _isLossAccepted;
+    private bool _isAbandoned;
+    private bool _isInDoubt;
+    private bool _reliesOnWitness;
+    private long _refused;
+    private TimeSpan? _refusalToldAt;
+
+    public void OnEvent(NodeEvent happened, TimeSpan now)
+    {
+        bool isNews = happened switch
+        {
+            RoleChange change => OnRole(change),
+            RecoveryEvent recovery => OnRecovery(recovery),
+            MembershipEvent members => OnMembers(members),
+            MembersCommitted committed => !ReferenceEquals(_committed, _committed = committed.Membership),
+            WitnessEvent { Stage: WitnessStage.ReliedOn } => _reliesOnWitness = true,
+            WitnessEvent { Stage: WitnessStage.Relieved } => Turn(ref _reliesOnWitness, false),
+            StateDiffers differs => Turn(ref _isInDoubt, true) && differs.Own != differs.Others,
+            StateConfirmed => Turn(ref _isInDoubt, false) || _raft.IsWitness || _raft.IsAbandoned,
+            CommandRefused refused => OnRefused(refused, now),
+            _ => true,
+        };
+        if (!isNews) throw new ViolationException($"TOLD {node.Id} tells {happened}, which does not follow from what it has told before");
+    }
+
+    /// <summary>After an input or a pass: refusals are told once in an election timeout.</summary>
+    public void OnStep(TimeSpan now)
+    {
+        if (node.RefusedWrites == _refused) return;
+        _refused = node.RefusedWrites;
+        if (!(now - _refusalToldAt < options.ElectionTimeoutMin)) throw new ViolationException($"TOLD {node.Id} refuses a write, and has long told of none");
+    }
+
+    public void OnPass()
+    {
+        // What comes up at the end of a pass is told in the next one, which follows at once.
+        if (_raft.Effects.Events.Count > 0) return;
+        Hold("its role, term and leader", _role, (_raft.Role, _raft.Term, _raft.Leader));
+        if (!ReferenceEquals(_members, _raft.Membership)) Hold("the members", _members.ToString(), _raft.Membership.ToString());
+        _members = _raft.Membership;
+        if (_raft.MembershipAt(_raft.CommitIndex) is { IsInitial: false } committed) Hold("the committed members", _committed, committed);
+        Hold("whether it is abandoned", _isAbandoned, _raft.IsAbandoned);
+        if (_raft.IsAbandoned) return;
+        Hold("its standing", _standing, _raft.Standing);
+        if (!_raft.IsWitness) Hold("whether it doubts its state", _isInDoubt, node.DoubtIndex > 0);
+        Hold("whether it relies on a witness", _reliesOnWitness, _raft.ReliesOnWitness);
+        if (_raft.Recovery == RecoveryReason.Superseded) return;
+        Hold("whether it recovers", _isRecovering, _raft.IsRecovering);
+        Hold("whether it has accepted a loss", _isLossAccepted, _raft.IsRecovering && _raft.Counts);
+    }
+
+    private static bool Turn(ref bool told, bool to)
+    {
+        bool isNews = told != to;
+        told = to;
+        return isNews;
+    }
+
+    private bool OnRole(RoleChange change)
+    {
+        (Role Role, long, NodeId) before = _role;
+        _role = (change.To, change.Term, change.Leader);
+        _reliesOnWitness = false;
+        return change.From == before.Role && (_role != before || change.To == Role.PreCandidate);
+    }
+
+    private bool OnRecovery(RecoveryEvent recovery)
+    {
+        switch (recovery.Stage)
+        {
+            case RecoveryStage.Began:
+                return Turn(ref _isRecovering, true) && recovery.Reason != RecoveryReason.None;
+            case RecoveryStage.Ended or RecoveryStage.Filled:
+                // A node that belongs to no cluster yet ends at its start what it has not begun.
+                _isLossAccepted = false;
+                return Turn(ref _isRecovering, false) || recovery.Reason == RecoveryReason.None;
+            case RecoveryStage.LossAccepted or RecoveryStage.LossOrdered:
+                return (Turn(ref _isLossAccepted, true) || recovery.Stage == RecoveryStage.LossOrdered) && _isRecovering && recovery.Required >= recovery.Last;
+            case RecoveryStage.Abandoned:
+                return Turn(ref _isAbandoned, true);
+            default:
+                return _isRecovering || recovery.Reason == RecoveryReason.Superseded;
+        }
+    }
+
+    private bool OnMembers(MembershipEvent told)
+    {
+        DirectoryStanding before = _standing;
+        _standing = told.Stage switch
+        {
+            MembershipStage.Recognised => DirectoryStanding.Member,
+            MembershipStage.Replaced => DirectoryStanding.Replaced,
+            MembershipStage.Removed => DirectoryStanding.Removed,
+            MembershipStage.OlderImage => DirectoryStanding.OlderImage,
+            MembershipStage.OtherCluster => DirectoryStanding.OtherCluster,
+            _ => before,
+        };
+        if (told.Stage == MembershipStage.InEffect) _members = told.Membership;
+        return told.Stage switch
+        {
+            MembershipStage.InEffect => true,
+            MembershipStage.Forming => told.Membership.IsInitial,
+            MembershipStage.PeerReplaced or MembershipStage.PeerOlderImage => !told.Peer.IsNone,
+            _ => _standing != before,
+        };
+    }
+
+    private bool OnRefused(CommandRefused refused, TimeSpan now)
+    {
+        bool isDue = !(now - _refusalToldAt < options.ElectionTimeoutMin);
+        _refusalToldAt = now;
+        return isDue && node.RefusedWrites > _refused && (refused.PendingWrites, refused.PendingBytes) == (node.PendingWrites, node.PendingWriteBytes);
+    }
+
+    private void Hold<T>(string what, T told, T actual)
+    {
+        if (!EqualityComparer<T>.Default.Equals(told, actual)) throw new ViolationException($"TOLD {node.Id} has told {told} of {what}; it is {actual}");
+    }
+}

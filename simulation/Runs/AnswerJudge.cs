@@ -1,0 +1,60 @@
+using DEngine.Core.Members;
+using DEngine.Core.Orders;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Network;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Runs;
+
+/// <summary>An order that is fulfilled already, or cannot be, gets the one answer that says so, and changes nothing. Under faults any order may just wait.</summary>
+internal static class AnswerJudge
+{
+    private static readonly NodeId Stranger = new(99);
+
+    /// <param name="world">At peace, with addresses.</param>
+    /// <param name="leader">Its leader.</param>
+    /// <param name="follower">A sound voter, which is given the orders.</param>
+    /// <param name="patience">For each order.</param>
+    /// <returns>Which order is answered wrongly; null: none is.</returns>
+    public static string? FindWrong(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower, TimeSpan patience)
+    {
+        Membership before = world.Members;
+        long term = world.HighestTerm();
+        foreach ((MemberOrder order, OrderStatus expected) in Orders(world, leader, follower))
+        {
+            PendingOrder pending = follower.SubmitOrder(order, patience);
+            world.RunUntil(world.Queue.Now + (patience * 2), () => pending.Result is not null);
+
+            // Slow disks or links may end a term at peace: the answers are those of another leader then.
+            if (world.HighestTerm() != term) return null;
+            if (pending.Result?.Answer.Status != expected) return $"{order} is answered {pending.Result?.Answer.Status} and not {expected}";
+            if (!world.Members.Voters.SequenceEqual(before.Voters)) return $"{order} has changed the voters";
+        }
+
+        return null;
+    }
+
+    private static IEnumerable<(MemberOrder, OrderStatus)> Orders(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower)
+    {
+        Membership members = world.Members;
+        yield return (MemberOrder.Transfer(leader.Id), OrderStatus.Done);
+        yield return (MemberOrder.Transfer(Stranger), OrderStatus.NotMember);
+        yield return (MemberOrder.Change([follower.Id], []), OrderStatus.Done);
+        yield return (MemberOrder.Change([], [Stranger]), OrderStatus.NotMember);
+        yield return (MemberOrder.Change([], members.Voters.ToArray()), OrderStatus.LastVoter);
+        yield return (MemberOrder.Join(follower.Id, address: null), OrderStatus.Done);
+        yield return (MemberOrder.Join(follower.Id, members.Named(follower.Id).Address), OrderStatus.Done);
+        yield return (MemberOrder.Join(follower.Id, members.Named(leader.Id).Address), OrderStatus.AddressTaken);
+        yield return (MemberOrder.Join(leader.Id, SimulatedAddresses.Nowhere), OrderStatus.NumberTaken);
+        yield return (MemberOrder.JoinSelf(follower.Id, SimulatedAddresses.Nowhere), OrderStatus.NumberTaken);
+        foreach (Member member in members.Members.ToArray())
+        {
+            if (member.IsVoter && member.IsWitness) yield return (MemberOrder.Transfer(member.Id), OrderStatus.Witness);
+            if (member.Attributes != MemberAttributes.ReadOnly) continue;
+            yield return (MemberOrder.Transfer(member.Id), OrderStatus.NotVoter);
+            yield return (MemberOrder.Change([member.Id], []), OrderStatus.ReadOnly);
+        }
+    }
+}

@@ -1,0 +1,130 @@
+using DEngine.Core.Members;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.World.Disks;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+/// <summary>The checkers of what a node promises, counts on and sends.</summary>
+public sealed class PromiseTests
+{
+    [Fact]
+    public void A_promise_needs_its_write_and_a_term_has_one_vote()
+    {
+        var stage = new Stage();
+        PromiseChecker checker = stage.World.Promises;
+        void Send(byte[] frame) => checker.OnSend(stage.Node(2), 1, N1, frame, default);
+        Send(Frame(new AppendAccepted(1, new LogPosition(1, 1), 0)));
+        Send(Frame(new VoteResponse(1, Granted: true, stage[1].Identity)));
+        Red("PRM", "acknowledges entries up to", () => Send(Frame(new AppendAccepted(1, new LogPosition(1, 2), 0))));
+        Red("PRM", "votes for n1 in term 2", () => Send(Frame(new VoteResponse(2, Granted: true, stage[1].Identity))));
+        Red("ES", "has voted for", () => Send(Frame(new VoteResponse(1, Granted: true, stage[3].Identity))));
+    }
+
+    [Fact]
+    public void A_leader_counts_only_what_a_peer_holds()
+    {
+        var stage = new Stage("drop n1>n2; propose n1; wait 9ms");
+        AccountChecker checker = stage.World.Accounts;
+        checker.Check(0, stage.Node(1));
+        stage.Raft(1).OnAppendAccepted(N2, new AppendAccepted(1, new LogPosition(1, 2), 0, 0, stage[2].Identity), stage[1].Now);
+        Red("ACC", "takes n2 to have 2 entries", () => checker.Check(0, stage.Node(1)));
+        Red("ACC", "its disk does not have", () => checker.Check(1, stage.Node(3)));
+    }
+
+    [Fact]
+    public void Nothing_exceeds_its_option()
+    {
+        var stage = new Stage("isolate n1; propose n1 x3");
+        stage.World.Limits.Look(stage.Node(1));
+        var strict = new LimitsChecker(stage.Plan with { Node = stage.Plan.Node with { PendingWritesMax = 2 } });
+        Red("LIM", "3 requests to write wait", () => strict.Look(stage.Node(1)));
+        strict.OnEntries(stage.Node(1), [EntryAt(1, 1, bytes: 9000)]);
+        Red("LIM", "bytes of entries are in one message", () => strict.OnEntries(stage.Node(1), [EntryAt(1, 1, bytes: 9000), EntryAt(1, 2)]));
+    }
+
+    [Fact]
+    public void Passes_are_for_something_and_few_at_rest()
+    {
+        var stage = new Stage();
+        var checker = new PassChecker(stage.Plan);
+        void Pass(TimeSpan now) => checker.OnPass(0, stage.Node(1), appliedBefore: 1, now);
+        for (int i = 0; i < 3; i++) Pass(stage[1].Now);
+        Pass(TimeSpan.MaxValue);
+        Red("SPIN", "again and again", () => Pass(TimeSpan.MaxValue));
+        Assert.Empty(checker.FindBusy(Ms(100)));
+        for (int i = 0; i < 1000; i++) checker.OnFrame(1);
+        Red("REST", "n2 has sent 1000 frames", checker.FindBusy(Ms(100)));
+    }
+
+    [Fact]
+    public void A_read_needs_a_round_that_began_after_it()
+    {
+        var stage = new Stage();
+        RoundChecker checker = stage.World.Rounds;
+        checker.OnAnswered(0, stage.Node(1), askedAt: Ms(20));
+        Red("ROUND", "no round that began later", () => checker.OnAnswered(0, stage.Node(1), stage.World.Queue.Now));
+    }
+
+    [Fact]
+    public void Tenures_do_not_overlap()
+    {
+        var first = new Stage("wait 200ms");
+        var second = new Stage("transfer n1 to n2; wait 200ms");
+        var checker = new TenureChecker();
+        checker.Look(first[1], first.World.Queue.Now);
+        Red("TEN", "that of term 1 lasts", () => checker.Look(second[2], first.World.Queue.Now));
+        checker.Look(second[2], first.World.Queue.Now + Ms(100));
+    }
+
+    [Fact]
+    public void A_witness_gets_no_data_and_a_server_all()
+    {
+        var stage = new Stage(settings: "witnesses 1");
+        var checker = new WitnessChecker(stage.World.Checker);
+        checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 1, EntryKind.Omitted)]);
+        Red("WIT", "a witness", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 1, EntryKind.Command)]));
+        Red("WIT", "before any server has it", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 2, EntryKind.Omitted)]));
+        WitnessChecker.OnAppended(stage[3], BatchOf(EntryAt(1, 2, EntryKind.Omitted)));
+        Red("WIT", "is no witness", () => WitnessChecker.OnAppended(stage[2], BatchOf(EntryAt(1, 2, EntryKind.Omitted))));
+    }
+
+    [Fact]
+    public void A_damaged_snapshot_is_not_sent_again_and_again_nor_taken_away()
+    {
+        const string File = "snapshot-0000000000000001-0000000000000001.snap";
+        var checker = new RottenSnapshots();
+        var chunk = new SnapshotChunk(1, new SnapshotId(new LogPosition(1, 1), 2, 0), 0);
+        checker.OnRot(N1, File, [1, 2]);
+        for (int i = 0; i < 9; i++) checker.JudgeChunk(N1, chunk, [1, 2]);
+        Red("SCRUB", "not what was written", () => checker.JudgeChunk(N1, chunk, [1, 3]));
+        RottenSnapshots.JudgeFind(N1, [File], [File]);
+        Red("SCRUB", "has no other", () => RottenSnapshots.JudgeFind(N1, [File], []));
+    }
+
+    [Fact]
+    public void A_drop_overtakes_no_entry_that_it_covers()
+    {
+        var checker = new WriteOrderChecker(N1, () => 2);
+        checker.OnSubmitted(BatchOf(EntryAt(1, 5)));
+        checker.OnSubmitted(new PersistBatch { DropBefore = 6 });
+        Red("ROOM", "waits for room", checker.OnRefused);
+        checker.OnWrite(new PersistBatch { DropBefore = 5 });
+        checker.OnRefused();
+        Red("DUR", "has yet to write", () => checker.OnWrite(new PersistBatch { DropBefore = 6 }));
+    }
+
+    [Fact]
+    public void A_quorum_of_a_joint_configuration_is_one_of_each_half()
+    {
+        var joint = new Membership([new Member(N1, MembershipRole.Leaving), new Member(N2, MembershipRole.Voter), new Member(N3, MembershipRole.Joining)]);
+        Assert.True(Majorities.Agree(joint, _ => true));
+        Assert.False(Majorities.Agree(joint, member => member.Id != N1));
+        Assert.False(Majorities.Agree(joint, member => member.Id != N3));
+    }
+}

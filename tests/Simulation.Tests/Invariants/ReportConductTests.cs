@@ -1,0 +1,53 @@
+using DEngine.Core.Members;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Recovery;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants.Conduct;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+public sealed class ReportConductTests
+{
+    [Fact]
+    public void Each_change_is_told_once_and_nothing_else()
+    {
+        var stage = new Stage();
+        var checker = new ReportChecker(stage.Node(2), stage.Options);
+        var follows = new RoleChange(Role.Follower, Role.Follower, 1, N1);
+        Red("TOLD", "its role, term and leader", checker.OnPass);
+        checker.OnEvent(follows, default);
+        Red("TOLD", "the committed members", checker.OnPass);
+        checker.OnEvent(new MembersCommitted(stage.Raft(2).Membership), default);
+        checker.OnPass();
+        Red("TOLD", "does not follow", () => checker.OnEvent(follows, default));
+        Red("TOLD", "does not follow", () => checker.OnEvent(new StateConfirmed(1), default));
+        checker.OnEvent(new RecoveryEvent(RecoveryStage.Began, RecoveryReason.Damaged, default, default), default);
+        Red("TOLD", "whether it recovers", checker.OnPass);
+    }
+
+    [Fact]
+    public void Only_a_directory_that_was_changed_is_blamed()
+    {
+        var stage = new Stage("wipe n3");
+        MembershipEvent Blame(NodeId peer) => new(MembershipStage.PeerReplaced, stage.Raft(1).Membership, 0, Peer: peer);
+        var notice = new IdentityNotice(1, NodeIdentity.None, Incarnation.None, new LogPosition(1, 1));
+        ClaimChecker.OnEvent(stage.World, stage[1], Blame(N3));
+        ClaimChecker.OnNotice(stage.Raft(1), stage[3], notice);
+        Red("TOLD", "nothing of the kind", () => ClaimChecker.OnEvent(stage.World, stage[1], Blame(N2)));
+        Red("TOLD", "that it is no member", () => ClaimChecker.OnNotice(stage.Raft(1), stage[2], notice));
+    }
+
+    [Fact]
+    public void A_node_whose_term_changes_by_neither_frame_nor_pass_is_found_out()
+    {
+        var stage = new Stage();
+        var checker = new ConductChecker(stage.Node(2), stage.Plan.Node, stage[2], () => false, stage[2].Now);
+        checker.OnInput(stage[2].Now);
+        stage.Raft(2).OnStaleTerm(N3, new StaleTerm(2), stage[2].Now);
+        Red("TERM", "by neither", () => checker.OnInput(stage[2].Now));
+    }
+}

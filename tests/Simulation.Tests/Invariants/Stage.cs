@@ -1,0 +1,79 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Persistence;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+using DEngine.Protocol.Wire.Frames;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Conduct;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios;
+using DEngine.Simulation.Scenarios.Language;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+/// <summary>A cluster that a few lines of a scenario have brought into some state. A test then tells a checker what no correct node would have done there.</summary>
+internal sealed class Stage
+{
+    public static readonly NodeId N1 = new(1);
+    public static readonly NodeId N2 = new(2);
+    public static readonly NodeId N3 = new(3);
+
+    /// <param name="lines">With ';' between them. Before them n1 is elected in term 1, and all commit entry 1.</param>
+    /// <param name="settings">Of the scenario.</param>
+    public Stage(string lines = "", string settings = "")
+    {
+        Scenario scenario = ScenarioParser.Read("stage", $"{settings}; elect n1; wait 50ms; {lines}".Replace(';', '\n'));
+        var run = new ScenarioRun(scenario, watcher: null, faultWatcher: null);
+        run.Do();
+        (World, Plan) = (run.World, scenario.Plan);
+    }
+
+    public SimulatedWorld World { get; }
+
+    public RunPlan Plan { get; }
+
+    public RaftOptions Options => Plan.Node.Raft;
+
+    public SimulatedNode this[int number] => World.Nodes[number - 1];
+
+    /// <summary>Asserts that a checker fails with this tag, and for this reason.</summary>
+    public static void Red(string tag, string reason, Action wrong) => Red(tag, reason, Assert.Throws<ViolationException>(wrong).Message);
+
+    /// <summary>The same of a judge, which returns what it has found.</summary>
+    public static void Red(string tag, string reason, string? found)
+    {
+        Assert.StartsWith(tag, found, StringComparison.Ordinal);
+        Assert.Contains(reason, found, StringComparison.Ordinal);
+    }
+
+    public static TimeSpan Ms(double count) => TimeSpan.FromMilliseconds(count);
+
+    public static byte[] Frame<TMessage>(in TMessage message, in Attachment attachment = default)
+        where TMessage : struct, IPeerMessage<TMessage>
+    {
+        var frame = new FrameBuffer();
+        MessageEncoder.Write(frame, message, attachment);
+        return frame.WrittenSpan.ToArray();
+    }
+
+    public static Entry EntryAt(long term, long index, EntryKind kind = EntryKind.Noop, int bytes = 0) => new(new LogPosition(term, index), kind, new byte[bytes]);
+
+    public static PersistBatch BatchOf(params Entry[] entries)
+    {
+        var batch = new PersistBatch { Ticket = 1 };
+        foreach (Entry entry in entries) batch.Add(entry);
+        return batch;
+    }
+
+    public Node Node(int number) => this[number].Node!;
+
+    public RaftNode Raft(int number) => Node(number).Raft;
+
+    /// <summary>A valid frame of a node.</summary>
+    public Heard From<TMessage>(int number, in TMessage message)
+        where TMessage : struct, IPeerMessage<TMessage> => new(this[number].Id, Frame(message), Raft(number).Stamp, IsValid: true);
+}

@@ -1,0 +1,123 @@
+using DEngine.Simulation.Checking.Histories;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Runs;
+using DEngine.Simulation.Tests.Invariants;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Runs;
+
+/// <summary>Each judge is asked of a sound cluster, and of one that is secretly hindered or is held to other options than it has.</summary>
+public sealed class JudgeTests
+{
+    private static readonly TimeSpan Patience = Ms(3000);
+
+    [Theory]
+    [InlineData("", null)]
+    [InlineData("drop n2>n1 ReadIndexRequest", "read at n2 takes more than")]
+    [InlineData("disk n1 hangs for 5ms; disk n2 hangs for 9ms; disk n3 hangs for 9ms", "a write at n1 takes more than")]
+    [InlineData("drop n1>n2 TimeoutNow", "a transfer to n2 takes more than one term")]
+    [InlineData("drop n1<>n3 PreVoteRequest", "elections")]
+    public void A_request_or_a_fault_that_costs_too_much_is_found(string hindrance, string? excess)
+    {
+        var stage = new Stage(hindrance);
+        string? found = new PriceJudge(stage.World, stage.Plan, Patience).FindExcess();
+        if (excess is null) Assert.Null(found);
+        else Assert.Contains(excess, found, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_lease_with_gaps_is_found()
+    {
+        RunPlan plan = new Stage().Plan;
+        string Watch(string settings)
+        {
+            var stage = new Stage(settings: settings);
+            var watch = new LeaseWatch(stage.World, plan);
+            stage.World.RunUntil(Ms(1000), watch.Look);
+            return watch.FindLack();
+        }
+
+        Assert.Empty(Watch(""));
+        Red("LIVE", "has held a lease for", Watch("lease 10ms"));
+    }
+
+    [Fact]
+    public void A_state_that_is_not_compared_is_found()
+    {
+        Assert.Empty(ComparisonJudge.FindUncompared(new Stage().World, Patience));
+        Red("DIG", "n3 has applied 2", ComparisonJudge.FindUncompared(new Stage("drop n1>n3 DigestNotice; propose n1; wait 9ms").World, Patience));
+    }
+
+    [Fact]
+    public void A_snapshot_that_is_overdue_and_entries_that_one_covers_are_found()
+    {
+        var stage = new Stage("propose n1 x4; wait 9ms; snapshot n1; wait 50ms");
+        string Find(int entriesMax, int retained) => LeftoverJudge.FindLeftovers(
+            stage.World,
+            stage.Plan with { Node = stage.Plan.Node with { Snapshots = stage.Plan.Node.Snapshots with { EntriesMax = entriesMax, RetainedEntries = retained } } });
+        Assert.Empty(Find(entriesMax: 6, retained: 5));
+        Red("LEFT", "n2 has applied 5 entries", Find(entriesMax: 5, retained: 5));
+        Red("LEFT", "n1 keeps 5 entries", Find(entriesMax: 6, retained: 4));
+    }
+
+    [Fact]
+    public void Members_that_cannot_be_changed_are_found()
+    {
+        static string Find(Stage stage) => MembershipJudge.FindRefusal(stage.World, stage.Plan);
+        Assert.Empty(Find(new Stage()));
+        Red("LIVE", "n2 is to become a Voter", Find(new Stage("drop n1>n3 AppendRequest")));
+    }
+
+    [Fact]
+    public void A_node_that_cannot_be_replaced_is_found()
+    {
+        const string Wiped = "wipe n3 for 1ms; until n3 replaced";
+        Assert.Empty(ReplacementJudge.FindUnreplaced(new Stage(Wiped).World, Patience));
+        Red("LIVE", "n3 is to be replaced", ReplacementJudge.FindUnreplaced(new Stage($"{Wiped}; drop n1>n3 AppendRequest").World, Patience));
+    }
+
+    [Fact]
+    public void An_order_that_does_not_end_or_is_not_done_is_found()
+    {
+        var sound = new Stage("order n2 transfer to n1", "addresses yes");
+        Assert.Empty(OrderJudge.FindUnsettled(sound.World, sound.Plan, Patience));
+        Assert.Empty(OrderJudge.FindUndone(sound.World, sound.Plan, Patience));
+        var mute = new Stage("drop n2>n1 OrderRequest; order n2 transfer to n1", "addresses yes");
+        Red("LIVE", "does not end", OrderJudge.FindUnsettled(mute.World, mute.Plan, Patience));
+        var stuck = new Stage("drop n1>n2 n1>n3 AppendRequest", "addresses yes");
+        Red("LIVE", "n3 does not get its new address", OrderJudge.FindUndone(stuck.World, stuck.Plan, Patience));
+    }
+
+    [Fact]
+    public void An_order_with_another_answer_than_is_due_is_found()
+    {
+        static string? Find(Stage stage) => AnswerJudge.FindWrong(stage.World, stage[1], stage[2], Patience);
+        Assert.Null(Find(new Stage(settings: "addresses yes")));
+        Assert.Contains("is answered Busy and not Done", Find(new Stage("drop n1>n2 n1>n3 AppendRequest; members n1 n3 learner", "addresses yes")), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", "does not find a flipped bit")]
+    [InlineData("disk n2 damages entry 3", "has not been over everything")]
+    public void A_scrub_that_does_not_run_is_found(string damage, string reason)
+    {
+        string lines = $"c0 works x60; until c0 done; {damage}";
+        var scrubbing = new Stage(lines, "segment 4096, scrub yes");
+        Assert.Empty(ScrubJudge.FindRot(scrubbing.World, scrubbing.Plan));
+        Assert.Contains(reason, ScrubJudge.FindRot(new Stage(lines, "segment 4096").World, scrubbing.Plan), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_phases_find_a_cluster_that_does_not_get_on_and_a_history_that_is_not_linearizable()
+    {
+        var sound = new Stage();
+        Assert.Equal(RunVerdict.Passed, Phases.Finish(sound.World, sound.Plan).Verdict);
+        var full = new Stage(settings: "disk-bytes 1000000, log-margin 1000000, mix 0/1/0/0/0/0/0");
+        Red("LIVE", "no progress", Phases.Finish(full.World, full.Plan).Reason);
+
+        var history = new HistoryRecorder();
+        history.InvokeRead(0, "x", Ms(1));
+        history.Ok(0, Ms(2), HistoryValue.From("never written"));
+        Red("LIN", "", () => Phases.JudgeHistory(history));
+    }
+}
