@@ -243,7 +243,8 @@ public sealed partial class RaftNode
 
     private void JudgeReports()
     {
-        if (ProtectsLeader()) return;
+        // An abandoned node never counts, so it would accept the loss anew with every answer (tests/scenarios/abandoned-node-accepts-no-loss.scenario).
+        if (ProtectsLeader() || IsAbandoned) return;
         ReportToItself();
         if (Counts)
         {

@@ -115,9 +115,8 @@ public sealed class JudgeTests
         var full = new Stage(settings: "disk-bytes 1000000, log-margin 1000000, mix 0/1/0/0/0/0/0");
         Red("LIVE", "no progress", Phases.Finish(full.World, full.Plan).Reason);
 
-        var history = new HistoryRecorder();
-        history.InvokeRead(0, "x", Ms(1));
-        history.Ok(0, Ms(2), HistoryValue.From("never written"));
-        Red("LIN", "", () => Phases.JudgeHistory(history));
+        sound.World.History.InvokeRead(0, "x", sound.World.Queue.Now);
+        sound.World.History.Ok(0, sound.World.Queue.Now, HistoryValue.From("never written"));
+        Red("LIN", "never written", () => Phases.JudgeHistory(sound.World));
     }
 }

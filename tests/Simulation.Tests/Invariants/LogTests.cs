@@ -1,0 +1,94 @@
+using DEngine.Core.Log;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Recovery;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Workload;
+using DEngine.Storage.Snapshots;
+using DEngine.Storage.Wal;
+using DEngine.Testing.Disk;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+/// <summary>The checkers of logs, commitment and recovery.</summary>
+public sealed class LogTests
+{
+    [Fact]
+    public void A_term_has_one_leader_and_a_position_one_entry()
+    {
+        var stage = new Stage("drop n1>n3 AppendRequest; propose n1; wait 9ms");
+        SafetyChecker checker = stage.World.Checker;
+        void Elect(int node, long term) => checker.OnRoleChange(stage.Node(node), new RoleChange(Role.Candidate, Role.Leader, term, stage[node].Id));
+        Red("ES", "led twice", () => Elect(2, term: 1));
+        Elect(2, term: 2);
+        Red("LC", "n3 leads term 3 without", () => Elect(3, term: 3));
+        checker.OnAppended(stage.Node(2), BatchOf(EntryAt(1, 1)));
+        Red("LM", "elsewhere it is", () => checker.OnAppended(stage.Node(2), BatchOf(EntryAt(1, 1, EntryKind.Command))));
+        checker.Check(2, stage.Node(3));
+        Red("MON", "commit index fell", () => checker.Check(1, stage.Node(3)));
+    }
+
+    [Fact]
+    public void What_is_committed_is_on_a_quorum_and_only_that_is_in_a_snapshot()
+    {
+        var stage = new Stage("drop n1>n2 n1>n3; propose n1; wait 9ms");
+        SafetyChecker checker = stage.World.Checker;
+        void Save(long index) => checker.OnSnapshot(0, N1, new SnapshotId(new LogPosition(1, index), 1, 0), isOwn: true);
+        Save(1);
+        Red("SNAP", "n1", () => Save(2));
+        checker.Check(0, stage.Node(1));
+        stage.Raft(1).OnAppendAccepted(N2, new AppendAccepted(1, new LogPosition(1, 2), 0, 0, stage[2].Identity), stage[1].Now);
+        Red("CQ", "which only n1 hold", () => checker.Check(0, stage.Node(1)));
+    }
+
+    [Fact]
+    public void A_start_gives_back_what_was_durable_and_nothing_that_was_not_submitted()
+    {
+        var stage = new Stage("propose n1; wait 9ms; disk n2 hangs; propose n1; wait 9ms");
+        void Start(NodeRecovery found) => stage[2].Durable.Copy().OnRecovered(N2, found);
+        Start(Found(stage, 1, 1));
+        Start(Found(stage, 1, 1, 1));
+        Red("DUR", "lost entry 1:2", () => Start(Found(stage, 1)));
+        Red("ORD", "no prefix", () => Start(Found(stage, 1, 1, 1, 1)));
+        Red("DUR", "forgot its hard state", () => Start(Found(stage, 1, 1) with { HardState = default }));
+    }
+
+    [Theory]
+    [InlineData(RecoveryReason.UnsyncedLost, "has not lost power")]
+    [InlineData(RecoveryReason.Damaged, "has lost nothing")]
+    public void A_start_claims_only_a_loss_that_it_has_had(RecoveryReason claimed, string reason)
+    {
+        var stage = new Stage();
+        NodeRecovery found = Found(stage, 1);
+        found = found with { Storage = found.Storage with { Recovery = claimed } };
+        void Claim(bool isSo) => stage.World.Recoveries.JudgeClaim(1, N2, found, hasLostPower: isSo, isHurt: isSo, harm: default);
+        Claim(isSo: true);
+        Red("REC", reason, () => Claim(isSo: false));
+    }
+
+    [Fact]
+    public void A_recovery_ends_with_what_was_lost_and_a_minority_accepts_no_loss()
+    {
+        var stage = new Stage("propose n1; wait 9ms; isolate n2; crash n2 losing what was not synced for 1ms; wait 9ms", "mem-first yes");
+        void Tell(RecoveryStage told, RaftLog log) =>
+            stage.World.Recoveries.OnRecovery(1, N2, stage[2].Identity, log, new RecoveryEvent(told, RecoveryReason.UnsyncedLost, log.Last, log.Last));
+        Red("REC", "and lacks", () => Tell(RecoveryStage.Ended, stage.Raft(2).Log));
+        Tell(RecoveryStage.Ended, stage.Raft(1).Log);
+        Red("REC", "a majority of the voters has lost nothing", () => Tell(RecoveryStage.LossAccepted, stage.Raft(2).Log));
+    }
+
+    /// <summary>A start of n2 that finds its vote, and entries of these terms.</summary>
+    private static NodeRecovery Found(Stage stage, params long[] terms)
+    {
+        using var disk = new SimulatedDisk();
+        using var storage = new WriteAheadLog(disk);
+        var log = new RaftLog();
+        foreach (long term in terms) log.Append(EntryAt(term, log.LastIndex + 1));
+        NodeRecovery empty = NodeRecovery.Read(storage, new SnapshotFiles(disk), new WorkloadStore(), stage.Plan.Node.Sessions);
+        return empty with { Log = log, HardState = stage.Raft(2).HardState };
+    }
+}

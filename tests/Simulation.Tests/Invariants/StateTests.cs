@@ -1,0 +1,74 @@
+using System.Buffers;
+using DEngine.Core.StateMachine;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+/// <summary>The checkers of states, and of what is shown of them.</summary>
+public sealed class StateTests
+{
+    [Fact]
+    public void Only_a_node_whose_state_is_wrong_doubts_or_stops_and_it_does_not_go_on()
+    {
+        var sound = new Stage();
+        DivergenceChecker checker = sound.World.Divergence;
+        checker.JudgeEnd(sound.World);
+        Red("DIG", "nothing has gone wrong", () => checker.OnDoubt(sound[2]));
+        Red("DIG", "its state is right", () => checker.OnStopped(sound[2], "it differs"));
+
+        var wrong = new Stage("corrupt n2; c0 put x 1; wait 50ms");
+        checker = wrong.World.Divergence;
+        checker.OnDoubt(wrong[2]);
+        checker.OnStopped(wrong[2], "it differs");
+        Red("DIG", "n2 goes on with a state that is wrong", () => checker.JudgeEnd(wrong.World));
+    }
+
+    [Fact]
+    public void A_read_is_neither_older_than_one_before_it_nor_from_the_future()
+    {
+        var stage = new Stage("drop n1>n3; propose n1; wait 9ms");
+        var checker = new ReadPromises(nodeCount: 3);
+        void Show(int node, long promised) => checker.OnShown(stage.World.States, stage.Node(node), position: 0, promised, stage[node].View());
+        Show(3, promised: 1);
+        Red("READ", "promises its state at index 2", () => Show(3, promised: 2));
+        Show(1, promised: 2);
+        Red("READ", "after the one at 2", () => Show(3, promised: 1));
+        Red("READ", "are committed", () => checker.OnShown(new Stage().World.States, stage.Node(1), position: 0, promised: 0, stage[1].View()));
+        checker.JudgeFreshness("a read", checker.Acknowledged, new LogPosition(1, 2));
+        Red("FRESH", "before it began", () => checker.JudgeFreshness("a read", checker.Acknowledged, new LogPosition(1, 1)));
+    }
+
+    [Fact]
+    public void A_write_is_applied_once()
+    {
+        var stage = new Stage("c0 put x 1; c0 put x 2; wait 50ms");
+        var store = new OnceOnlyStore(N1);
+        void Apply(long entry, long at)
+        {
+            Assert.True(SessionEnvelope.TryRead(stage.World.States.EntryAt(entry).Payload.Span, out SessionEnvelope sent));
+            store.Apply(new ApplyContext(at, 1, default), sent.Command, new ArrayBufferWriter<byte>());
+        }
+
+        Apply(entry: 3, at: 1);
+        Apply(entry: 4, at: 2);
+        Red("XO", "a second time", () => Apply(entry: 3, at: 3));
+    }
+
+    [Fact]
+    public void Two_branches_of_a_history_open_no_session_under_the_same_number()
+    {
+        var stage = new Stage("c0 put x 1; wait 50ms");
+        CommittedStates lived = stage.World.States;
+        Entry opening = lived.EntryAt(2);
+        var branches = new CommittedBranches(stage.Plan.Node.Sessions);
+        branches.Add(branches.Current, lived.EntryAt(1));
+        branches.Add(branches.Current, opening);
+        branches.Fork(branches.Current, count: 1);
+        Red("XO", "another branch", () => branches.Add(branches.Current, opening));
+    }
+}
