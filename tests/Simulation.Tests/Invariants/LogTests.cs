@@ -88,7 +88,7 @@ public sealed class LogTests
         using var storage = new WriteAheadLog(disk);
         var log = new RaftLog();
         foreach (long term in terms) log.Append(EntryAt(term, log.LastIndex + 1));
-        NodeRecovery empty = NodeRecovery.Read(storage, new SnapshotFiles(disk), new WorkloadStore(), stage.Plan.Node.Sessions);
+        NodeRecovery empty = NodeRecovery.Read(storage, new SnapshotFiles(disk), new WorkloadStore(stage.Plan.TreeFill), stage.Plan.Node.Sessions);
         return empty with { Log = log, HardState = stage.Raft(2).HardState };
     }
 }

@@ -47,7 +47,7 @@ public sealed class StateTests
     public void A_write_is_applied_once()
     {
         var stage = new Stage("c0 put x 1; c0 put x 2; wait 50ms");
-        var store = new OnceOnlyStore(N1);
+        var store = new OnceOnlyStore(N1, stage.Plan.TreeFill);
         void Apply(long entry, long at)
         {
             Assert.True(SessionEnvelope.TryRead(stage.World.States.EntryAt(entry).Payload.Span, out SessionEnvelope sent));
@@ -65,7 +65,7 @@ public sealed class StateTests
         var stage = new Stage("c0 put x 1; wait 50ms");
         CommittedStates lived = stage.World.States;
         Entry opening = lived.EntryAt(2);
-        var branches = new CommittedBranches(stage.Plan.Node.Sessions);
+        var branches = new CommittedBranches(stage.Plan, stage.World.Contents);
         branches.Add(branches.Current, lived.EntryAt(1));
         branches.Add(branches.Current, opening);
         branches.Fork(branches.Current, count: 1);

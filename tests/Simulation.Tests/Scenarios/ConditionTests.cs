@@ -33,6 +33,7 @@ public sealed class ConditionTests
         ("", "n1 has lease", "n2 has lease"),
         ("", "n1>n2 sent VoteRequest 1", "n2>n1 sent VoteRequest 1"),
         ("", "new leaders 1", "new leaders 2"),
+        ("snapshot n1; wait 50ms", "run has Snapshots 1", "run has Snapshots 2"),
         ("c0 get x; wait 50ms", "c0 ok absent", "c0 failed"),
         ("c0 get x; wait 1us", "c0 busy", "c0 done"),
     ];
