@@ -15,6 +15,7 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
 {
     private LogAddress _at = new(0, 0);
     private uint _chain;
+    private SegmentReader? _reader;
 
     /// <summary>Begins at the front.</summary>
     public void Begin() => _at = new LogAddress(0, 0);
@@ -101,7 +102,7 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
     {
         wrong = null;
         using IDiskFile file = disk.Open(SegmentName.Of(segment.Sequence));
-        var reader = new SegmentReader(file, options.ReadAheadBytes);
+        SegmentReader reader = _reader = new SegmentReader(file, options.ReadAheadBytes, _reader);
         while (_at.Offset < segment.End && _at.Offset < until)
         {
             bool isSound = reader.TryReadRecord(_at, segment.End, out RecordHeader record, out _) && record.PreviousChecksum == _chain;

@@ -30,7 +30,7 @@ internal sealed class CompiledProject
     /// </summary>
     public string ReferenceAssembly { get; }
 
-    private string[] Arguments { get; }
+    public string[] Arguments { get; }
 
     /// <returns>Null: the project has not been built.</returns>
     public static CompiledProject? Load(string projectDirectory)

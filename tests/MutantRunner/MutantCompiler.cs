@@ -28,8 +28,9 @@ internal sealed class MutantCompiler
     /// <param name="mutant">Applies to the tree.</param>
     /// <param name="source">The tree.</param>
     /// <param name="directory">Empty; gets the mutated files and the assemblies.</param>
+    /// <param name="more">More arguments for the compiler.</param>
     /// <returns>Paths of the assemblies; or why there are none: the compiler's first error.</returns>
-    public (IReadOnlyList<string> Assemblies, string Error) Compile(Mutant mutant, string source, string directory)
+    public (IReadOnlyList<string> Assemblies, string Error) Compile(Mutant mutant, string source, string directory, params string[] more)
     {
         Dictionary<string, string> sources = WriteSources(mutant, source, directory);
         Directory.CreateDirectory(Path.Combine(directory, "ref"));
@@ -43,7 +44,7 @@ internal sealed class MutantCompiler
             if (own.Length == 0 && !_projects.Any(other => references.ContainsKey(other.ReferenceAssembly) && project.RefersTo(other))) continue;
 
             string arguments = Path.Combine(directory, project.FileName + ".rsp");
-            File.WriteAllLines(arguments, project.ArgumentsFor(directory, sources, references));
+            File.WriteAllLines(arguments, project.ArgumentsFor(directory, sources, references).Concat(more));
             (int? code, string output) = Tool.Run("dotnet", ["exec", _compiler, "/shared", "/nologo", "/noconfig", $"@{arguments}"], project.Directory, Limit);
             if (code != 0) return ([], output.Split('\n').FirstOrDefault(line => line.Contains("error ", StringComparison.Ordinal)) ?? output);
             assemblies.Add(Path.Combine(directory, project.FileName));

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Globalization;
 using DEngine.Mutants.Blind;
+using DEngine.Mutants.Switching;
 
 namespace DEngine.Mutants;
 
@@ -24,9 +25,10 @@ internal static class MutantsCommand
         var blind = new Option<int>("--blind") { Description = "Instead of the bank, try so many changes that a script makes.", HelpName = "N" };
         var set = new Option<int>("--set") { Description = "Which blind changes; each release takes the next number.", DefaultValueFactory = _ => 1 };
         var branches = new Option<bool>("--branches") { Description = "Instead of the bank, find the branches that no seed executes." };
+        var page = new Option<bool>("--page") { Description = "Write the blind set's page from its last results, as after a change of equivalent.txt." };
         var command = new RootCommand("Puts known bugs into a copy of the tree, one at a time, and counts how many a sweep finds.")
         {
-            only, seeds, jobs, limit, copy, shrink, check, blind, set, branches,
+            only, seeds, jobs, limit, copy, shrink, check, blind, set, branches, page, Worker.CreateCommand(),
         };
         command.SetAction(parsed =>
         {
@@ -38,10 +40,10 @@ internal static class MutantsCommand
             {
                 string root = FindRoot();
                 if (parsed.GetValue(check)) return Check(root);
-                if (parsed.GetValue(blind) <= 0 && !parsed.GetValue(branches)) return Run(root, parsed.GetValue(only), options, parsed.GetValue(copy));
-                using var working = new WorkingCopy(root, parsed.GetValue(copy));
-                if (parsed.GetValue(branches)) BranchProbes.Run(working, options);
-                if (parsed.GetValue(blind) > 0) BlindSet.Run(working, options, parsed.GetValue(set), parsed.GetValue(blind));
+                if (parsed.GetValue(page)) BlindPage.Write(root, BlindResults.Load(root));
+                else if (parsed.GetValue(branches)) BranchPage.Write(root, options, parsed.GetValue(copy));
+                else if (parsed.GetValue(blind) <= 0) return Run(root, parsed.GetValue(only), options, parsed.GetValue(copy));
+                else BlindSet.Run(root, new BlindDraw(parsed.GetValue(set), parsed.GetValue(blind), parsed.GetValue(only)), options, parsed.GetValue(copy));
                 return Done;
             }
             catch (MutantException e)

@@ -15,11 +15,9 @@ internal static partial class SweepOutput
         int first = Array.FindIndex(lines, line => FailedSeed().IsMatch(line));
         if (first >= 0)
         {
-            Match failed = FailedSeed().Match(lines[first]);
-            long seed = long.Parse(failed.Groups["seed"].Value, CultureInfo.InvariantCulture);
+            long seed = long.Parse(FailedSeed().Match(lines[first]).Groups["seed"].Value, CultureInfo.InvariantCulture);
             string reason = first + 1 < lines.Length ? lines[first + 1].Trim() : "";
-            string checker = failed.Groups["verdict"].Value == "STUCK" ? "STUCK" : CheckerOf(reason);
-            return new Outcome(true, checker, seed, reason, seconds);
+            return new Outcome(true, CheckerOf(reason), seed, reason, seconds);
         }
 
         return exitCode switch
@@ -31,7 +29,7 @@ internal static partial class SweepOutput
     }
 
     /// <summary>The first word of the reason; of an invariant of the code itself, its number as well.</summary>
-    private static string CheckerOf(string reason)
+    public static string CheckerOf(string reason)
     {
         Match parts = Reason().Match(reason);
         if (!parts.Success) return "?";
@@ -43,7 +41,7 @@ internal static partial class SweepOutput
     private static string FirstError(string[] lines) =>
         lines.FirstOrDefault(line => line.Contains("xception", StringComparison.Ordinal)) ?? lines.LastOrDefault() ?? "";
 
-    [GeneratedRegex(@"^seed (?<seed>\d+): (?<verdict>[A-Z]{2,})")]
+    [GeneratedRegex(@"^seed (?<seed>\d+): [A-Z]{2,}")]
     private static partial Regex FailedSeed();
 
     [GeneratedRegex(@"^(?:\w+ at [\d.]+ s: )?(?<word>\w+)")]

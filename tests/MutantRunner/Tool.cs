@@ -18,8 +18,7 @@ internal static class Tool
         start.Environment["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1";
         start.Environment["DOTNET_NOLOGO"] = "1";
 
-        // A mutant may fill memory without end.
-        if (start.ArgumentList.Contains("sweep")) start.Environment["DOTNET_GCHeapHardLimit"] = "0x100000000";
+        if (start.ArgumentList.Contains("sweep")) LimitMemory(start);
         using Process process = Process.Start(start) ?? throw new MutantException($"{program} does not start");
         process.StandardInput.Close();
         var output = new OutputLines();
@@ -37,6 +36,9 @@ internal static class Tool
         process.WaitForExit();
         return (null, output.ToString());
     }
+
+    /// <summary>A mutant may fill memory without end.</summary>
+    public static void LimitMemory(ProcessStartInfo start) => start.Environment["DOTNET_GCHeapHardLimit"] = "0x100000000";
 
     private sealed class OutputLines
     {

@@ -5,7 +5,7 @@ namespace DEngine.Mutants;
 /// <summary>Puts one mutant into a copy of the built simulator and sweeps seeds with it; or into a copy of built tests, and runs those that it names.</summary>
 internal sealed class Trial
 {
-    private const string SimulatorProject = "simulation/CommandLine/dengine-sim.csproj";
+    private const string SimulatorProject = "simulation/CommandLine";
     private const string SimulatorDirectory = "simulation/CommandLine/bin/Release/net10.0";
     private const string Simulator = "dengine-sim.dll";
 
@@ -75,7 +75,7 @@ internal sealed class Trial
         string[] arguments = ["exec", Path.Combine(program, Simulator), "sweep", "--seeds", $"{from}-{to}", "--jobs", $"{jobs}", "--stop-at-first"];
         long started = Stopwatch.GetTimestamp();
         (int? code, string output) = Tool.Run("dotnet", arguments, _copy.Root, _options.Limit);
-        return SweepOutput.Read(code, output, Stopwatch.GetElapsedTime(started).TotalSeconds) with { Output = output };
+        return SweepOutput.Read(code, output, Stopwatch.GetElapsedTime(started).TotalSeconds);
     }
 
     private Outcome RunTest(string program, MutantTest test)

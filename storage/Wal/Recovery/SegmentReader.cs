@@ -6,9 +6,10 @@ namespace DEngine.Storage.Wal.Recovery;
 /// <summary>Reads a segment through a window that moves with what is asked for.</summary>
 /// <param name="file">The segment.</param>
 /// <param name="aheadBytesMax">The window begins at 1/32 of this, and doubles up to it; 32 and up.</param>
-internal sealed class SegmentReader(IDiskFile file, int aheadBytesMax)
+/// <param name="before">A reader that is not used any more, and leaves its window to this one.</param>
+internal sealed class SegmentReader(IDiskFile file, int aheadBytesMax, SegmentReader? before = null)
 {
-    private byte[] _window = [];
+    private byte[] _window = before?._window is { } left && left.Length <= aheadBytesMax ? left : [];
     private long _start;
     private int _count;
     private int _ahead = aheadBytesMax / 32;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using DEngine.Mutants.Switching;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Microsoft.CodeAnalysis.Text;
@@ -11,7 +12,8 @@ namespace DEngine.Mutants.Blind;
 /// <param name="Kind">guard, term, boundary, statement or order.</param>
 /// <param name="Span">What is replaced.</param>
 /// <param name="New">By what.</param>
-internal sealed record BlindChange(SourceFile File, string Kind, TextSpan Span, string New)
+/// <param name="Switch">The same change behind a switch, by the switch's number.</param>
+internal sealed record BlindChange(SourceFile File, string Kind, TextSpan Span, string New, Func<int, Wrap[]> Switch) : ISite
 {
     private static readonly Dictionary<string, string> Boundaries = new() { ["<"] = "<=", ["<="] = "<", [">"] = ">=", [">="] = ">" };
 
@@ -21,7 +23,7 @@ internal sealed record BlindChange(SourceFile File, string Kind, TextSpan Span, 
     public string Old => File.Text.Substring(Span.Start, Span.Length);
 
     /// <summary>Stays as long as the change and the text just before it do.</summary>
-    public string Id => Hash(File.Path + File.Text[Math.Max(0, Span.Start - 200)..Span.End] + New);
+    public string Id { get; } = Hash(File.Path + File.Text[Math.Max(0, Span.Start - 200)..Span.End] + New);
 
     /// <summary>All that can be made, in an order that the number of the set decides.</summary>
     public static IEnumerable<BlindChange> Draw(IEnumerable<SourceFile> files, int set) => files
@@ -29,22 +31,49 @@ internal sealed record BlindChange(SourceFile File, string Kind, TextSpan Span, 
         .DistinctBy(change => change.Id)
         .OrderBy(change => Hash($"{set} {change.Id}"), StringComparer.Ordinal);
 
-    public Mutant ToMutant() => Mutant.Unnamed(Id, [File.With(new TextChange(Span, New))]);
+    public IEnumerable<Wrap> Wraps(int number) => Switch(number);
 
     private static IEnumerable<BlindChange> Of(SourceFile file, SyntaxNode node) => node switch
     {
-        IfStatementSyntax guard when !IsAssertion(guard.Statement) => [new(file, "guard", guard.Span, guard.Else?.Statement.ToString() ?? "{ }")],
+        IfStatementSyntax guard when !IsAssertion(guard.Statement) =>
+            [new(file, "guard", guard.Span, guard.Else?.Statement.ToString() ?? "{ }", n => [Constant(guard.Condition, false, n)])],
         BinaryExpressionSyntax { OperatorToken.Text: "&&" or "||" } both =>
-            [new(file, "term", both.Span, $"{both.Left}"), new(file, "term", both.Span, $"{both.Right}")],
+        [
+            new(file, "term", both.Span, $"{both.Left}", n => [Constant(both.Right, both.OperatorToken.Text == "&&", n)]),
+            new(file, "term", both.Span, $"{both.Right}", n => [Constant(both.Left, both.OperatorToken.Text == "&&", n)]),
+        ],
         BinaryExpressionSyntax bound when Boundaries.TryGetValue(bound.OperatorToken.Text, out string? other) =>
-            [new(file, "boundary", bound.Span, $"{bound.Left} {other} {bound.Right}")],
+            [Boundary(file, bound, $"{bound.Left} {other} {bound.Right}")],
         BinaryExpressionSyntax { OperatorToken.Text: "+" or "-", Right: LiteralExpressionSyntax { Token.Text: "1" } } next =>
-            [new(file, "boundary", next.Span, $"{next.Left}")],
-        ExpressionStatementSyntax { Parent: not IfStatementSyntax } statement when !IsAssertion(statement) => [new(file, "statement", statement.Span, "{ }")],
-        BlockSyntax block => block.Statements.Zip(block.Statements.Skip(1)).Where(pair => IsCall(pair.First) && IsCall(pair.Second)).Select(
-            pair => new BlindChange(file, "order", TextSpan.FromBounds(pair.First.SpanStart, pair.Second.Span.End), $"{pair.Second} {pair.First}")),
+            [new(file, "boundary", next.Span, $"{next.Left}", n => [new(next.Span, $"({Always(n)} ? {next.Left} : ", ")")])],
+        ExpressionStatementSyntax { Parent: not IfStatementSyntax } statement when !IsAssertion(statement) =>
+            [new(file, "statement", statement.Span, "{ }", n => [Skip(statement, n)])],
+        BlockSyntax block =>
+            from pair in block.Statements.Zip(block.Statements.Skip(1))
+            where IsCall(pair.First) && IsCall(pair.Second)
+            select new BlindChange(
+                file, "order", TextSpan.FromBounds(pair.First.SpanStart, pair.Second.Span.End), $"{pair.Second} {pair.First}",
+                n => [Skip(pair.First, n), new(pair.Second.Span, "{ ", $" if (Switches.On({n})) {pair.First} }}")]),
         _ => [],
     };
+
+    /// <summary>The condition is not evaluated, and has the given value.</summary>
+    private static Wrap Constant(ExpressionSyntax condition, bool value, int n) => value
+        ? new(condition.Span, $"(Switches.On({n}) || (", $") || !Switches.Acts({n}))")
+        : new(condition.Span, $"(!Switches.On({n}) && (", $") && Switches.Acts({n}))");
+
+    private static BlindChange Boundary(SourceFile file, BinaryExpressionSyntax bound, string moved)
+    {
+        bool mayBeRepeated = !bound.DescendantNodes().Any(node => node
+            is InvocationExpressionSyntax or AssignmentExpressionSyntax or PrefixUnaryExpressionSyntax or PostfixUnaryExpressionSyntax);
+        string differs = mayBeRepeated ? $"({moved}) != ({bound})" : "true";
+        return new(file, "boundary", bound.Span, moved, n => [new(bound.Span, $"(Switches.On({n}) ? {moved} : Switches.Acts({n}, {differs}) && ", ")")]);
+    }
+
+    private static Wrap Skip(StatementSyntax statement, int n) => new(statement.Span, $"{{ if (!{Always(n)}) {{ ", " } }");
+
+    /// <summary>The switch of a change that acts whenever it is reached.</summary>
+    private static string Always(int n) => $"(Switches.Acts({n}) && Switches.On({n}))";
 
     private static bool IsCall(StatementSyntax statement) =>
         statement is ExpressionStatementSyntax { Expression: InvocationExpressionSyntax } && !IsAssertion(statement);

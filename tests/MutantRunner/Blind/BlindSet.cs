@@ -1,61 +1,58 @@
-using System.Collections.Concurrent;
-using System.Text.RegularExpressions;
+using System.Diagnostics;
+using DEngine.Mutants.Switching;
 
 namespace DEngine.Mutants.Blind;
 
-/// <summary>Tries changes that no one has chosen, and writes the page of their score.</summary>
-internal static partial class BlindSet
+/// <summary>Tries changes that no one has chosen. The page is written after each hundred seeds, so a run can be stopped.</summary>
+internal static class BlindSet
 {
-    private const string Page = "tests/mutants/blind.md";
+    private const int SeedsAtOnce = 100;
 
-    /// <param name="copy">Of the tree.</param>
-    /// <param name="options">What one change may cost.</param>
-    /// <param name="set">Each number gives other changes.</param>
-    /// <param name="count">Changes that are drawn; those that do not compile are not counted in the score.</param>
-    public static void Run(WorkingCopy copy, TrialOptions options, int set, int count)
+    public static void Run(string root, BlindDraw draw, TrialOptions options, string? copyDirectory)
     {
-        BlindChange[] changes = [.. BlindChange.Draw(SourceFile.Load(copy.Source, "core", "storage"), set).Take(count)];
-        var trial = new Trial(copy, options, [changes[0].ToMutant()]);
-        trial.SweepUnchanged(1, options.Seeds, options.Jobs).RequirePass("a seed");
-        var results = new ConcurrentQueue<(BlindChange Change, Outcome Outcome)>();
-        var next = Partitioner.Create(changes, EnumerablePartitionerOptions.NoBuffering);
-        Parallel.ForEach(next, new ParallelOptions { MaxDegreeOfParallelism = options.Jobs }, change =>
+        using var engine = new SwitchedEngine(root, copyDirectory, options.Jobs);
+        BlindChange[] changes = [.. BlindChange.Draw(engine.Files, draw.Set).Where(draw.Wants).Where(engine.Compiles).Take(draw.Count)];
+        if (changes.Length == 0) throw new MutantException($"there is no change {draw.Only}");
+
+        // Probes let a worker leave a loop without end.
+        engine.Compile([.. changes, .. engine.Files.SelectMany(Probe.Of)]);
+        BlindResult[] results = [.. changes.Select(BlindResult.Of)];
+        var search = new GroupSearch(results);
+        long started = Stopwatch.GetTimestamp();
+        for (int done = 0; done < options.Seeds;)
         {
-            Outcome outcome = trial.Run(change.ToMutant(), jobs: 1);
-            results.Enqueue((change, outcome));
-            Console.WriteLine($"[{results.Count}/{changes.Length}] {(outcome.IsFound ? "found" : "NOT FOUND")} {outcome.Checker} {outcome.Seed} {Row(change)}");
-        });
+            int seeds = Math.Min(SeedsAtOnce, options.Seeds - done);
+            engine.ForEach(Enumerable.Range(done + 1, seeds).Select(seed => new Job(seed)), (job, worker) => search.Try(job, $"seed {job.Seed}", worker.Do));
+            done += seeds;
+            Report(done);
+            if (done > SeedsAtOnce || draw.Only is not null) continue;
+            string[] tests = engine.ListTests();
+            Console.WriteLine($"{tests.Length} tests ...");
+            engine.ForEach(tests.Select((_, test) => new Job(0, test)), (job, worker) => search.Try(job, tests[job.Test], worker.Do));
+            Report(done);
+        }
 
-        (BlindChange Change, Outcome Outcome)[] tried = [.. results.Where(result => result.Outcome.Checker != Outcome.NotTried)];
-        File.WriteAllLines(Path.Combine(copy.Source, Page),
-        [
-            "# Does the simulator find mistakes that no one has chosen?",
-            "",
-            $"Written by `make mutants MUTANTS=\"--blind {count} --set {set} --seeds {options.Seeds}\"`. A script changes `core` and `storage` by syntax alone: it removes",
-            "a guard, a term of a condition or a statement, moves a boundary by one, or exchanges two calls. FASTER and the real disk are left out.",
-            $"{tried.Length} of the changes compile. The score is of the sweep alone, and counts as missed also those that change no behaviour.",
-            "",
-            .. SeedTable.Write([.. tried.Select(result => (result.Change.File.Room, result.Change.Kind, result.Outcome))], options.Seeds),
-            "",
-            "## Not found",
-            "",
-            "| change | where | of | to |",
-            "|---|---|---|---|",
-            .. tried.Where(result => !result.Outcome.IsFound).Select(result => result.Change)
-                .OrderBy(change => change.File.Path, StringComparer.Ordinal).ThenBy(change => change.Span.Start).Select(Row),
-        ]);
-        Console.WriteLine($"{Page} is written: {tried.Count(result => result.Outcome.IsFound)} of {tried.Length} found");
+        foreach (BlindResult result in draw.Only is null ? [] : results)
+            Console.WriteLine($"{result.Id} {result.Path}:{result.Line} {BlindPage.Describe(result)}");
+
+        void Report(int seeds)
+        {
+            Console.WriteLine($"{seeds} seeds, {Stopwatch.GetElapsedTime(started).TotalSeconds:F0} s: of {results.Length} changes a seed has found "
+                + $"{results.Count(result => result.Outcome.Seed > 0)}, a seed or a test {results.Count(result => result.Outcome.IsFound)}");
+            if (draw.Only is not null) return;
+            var all = new BlindResults(draw.Set, seeds, results);
+            all.Save(root);
+            BlindPage.Write(root, all);
+        }
     }
+}
 
-    private static string Row(BlindChange change) =>
-        $"| {change.Id} {change.Kind} | {change.File.Path}:{change.File.LineOf(change.Span.Start)} | {Cell(change.Old)} | {Cell(change.New)} |";
-
-    private static string Cell(string code)
-    {
-        string line = Blanks().Replace(code, " ");
-        return $"`{ScorePage.Cell(line.Length <= 110 ? line : line[..110] + "…")}`";
-    }
-
-    [GeneratedRegex(@"\s+")]
-    private static partial Regex Blanks();
+/// <summary>Which changes are tried.</summary>
+/// <param name="Set">Each number gives other changes.</param>
+/// <param name="Count">Of those that compile.</param>
+/// <param name="Only">Ids of changes or beginnings of paths, with commas between them; these meet seeds only, and no page is written. Null: all.</param>
+internal sealed record BlindDraw(int Set, int Count, string? Only)
+{
+    public bool Wants(BlindChange change) =>
+        Only is null || Only.Split(',').Any(name => name == change.Id || change.File.Path.StartsWith(name, StringComparison.Ordinal));
 }

@@ -2,13 +2,15 @@ using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Text;
 
-namespace DEngine.Mutants.Blind;
+namespace DEngine.Mutants.Switching;
 
 /// <summary>A file of the engine, parsed.</summary>
 /// <param name="Path">From the root of the tree, with forward slashes.</param>
 /// <param name="Text">Its content.</param>
 internal sealed record SourceFile(string Path, string Text)
 {
+    private static readonly string[] Rooms = ["core", "storage", "runtime"];
+
     /// <summary>Beside what builds leave: projects of their own, and the real disk.</summary>
     private static readonly string[] LeftOut = ["/bin/", "/obj/", "storage/Faster/", "storage/Testing/", "storage/Disk/"];
 
@@ -17,9 +19,9 @@ internal sealed record SourceFile(string Path, string Text)
     /// <summary>Such as <c>core</c>.</summary>
     public string Room => Path.Split('/')[0];
 
-    public static SourceFile[] Load(string root, params string[] rooms) =>
+    public static SourceFile[] Load(string root) =>
     [
-        .. rooms.SelectMany(room => Directory.EnumerateFiles(System.IO.Path.Combine(root, room), "*.cs", SearchOption.AllDirectories))
+        .. Rooms.SelectMany(room => Directory.EnumerateFiles(System.IO.Path.Combine(root, room), "*.cs", SearchOption.AllDirectories))
             .Select(full => new SourceFile(System.IO.Path.GetRelativePath(root, full).Replace('\\', '/'), File.ReadAllText(full).ReplaceLineEndings("\n")))
             .Where(file => !LeftOut.Any(part => file.Path.Contains(part, StringComparison.Ordinal)))
             .OrderBy(file => file.Path, StringComparer.Ordinal),
@@ -28,5 +30,12 @@ internal sealed record SourceFile(string Path, string Text)
     /// <summary>From 1.</summary>
     public int LineOf(int position) => 1 + Text.AsSpan(0, position).Count('\n');
 
-    public Edit With(params IEnumerable<TextChange> changes) => new(Path, Text, SourceText.From(Text).WithChanges(changes).ToString());
+    /// <summary>The text with each wrap around its place. Places nest as syntax does; of two wraps of one place the earlier is the outer.</summary>
+    public string With(IEnumerable<Wrap> wraps)
+    {
+        Wrap[] outerFirst = [.. wraps.OrderByDescending(wrap => wrap.Span.Length)];
+        IEnumerable<TextChange> insertions = Enumerable.Reverse(outerFirst).Select(wrap => new TextChange(new TextSpan(wrap.Span.End, 0), wrap.After))
+            .Concat(outerFirst.Select(wrap => new TextChange(new TextSpan(wrap.Span.Start, 0), wrap.Before)));
+        return SourceText.From(Text).WithChanges(insertions.OrderBy(insertion => insertion.Span.Start)).ToString();
+    }
 }

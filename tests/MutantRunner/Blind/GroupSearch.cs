@@ -1,0 +1,91 @@
+using DEngine.Mutants.Switching;
+
+namespace DEngine.Mutants.Blind;
+
+/// <summary>
+/// Finds the changes that a seed or a test fails with, without a run for each. Most changes leave a seed's trace hash as it is, so they are made
+/// together, and only a group that alters the hash is halved. A change counts as found only by a run in which it is the only one; two that cancel
+/// each other can lower the score, and nothing can raise it. Any thread.
+/// </summary>
+/// <param name="results">By the number of the site; other sites are probes.</param>
+internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
+{
+    /// <summary>A group is full when so many of its changes are expected to alter the run.</summary>
+    private const double AlteringPerGroup = 0.5;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(int Site, bool Acts, bool IsTest), (int Runs, int Altered)> _seen = [];
+
+    /// <param name="job">Without changes.</param>
+    /// <param name="name">Of the seed or the test.</param>
+    /// <param name="run">Runs a job.</param>
+    /// <exception cref="MutantException">It fails without a change.</exception>
+    public void Try(Job job, string name, Func<Job, JobResult> run)
+    {
+        JobResult plain = run(job);
+        if (plain.IsFailure) throw new MutantException($"the unchanged tree does not pass {name}: {plain.Failure}");
+        job = job with { Limit = TimeSpan.FromSeconds(10) + (plain.Elapsed * 20) };
+        HashSet<int> acted = [.. plain.Acted];
+        foreach (int[] group in Groups(plain.Reached, acted, job)) Search(group, isKnownToAlter: false);
+
+        bool Search(int[] group, bool isKnownToAlter)
+        {
+            JobResult? result = isKnownToAlter && group.Length > 1 ? null : run(job with { On = group });
+            bool alters = result is null || result.IsFailure || result.Trace != plain.Trace;
+            if (alters && group.Length > 1)
+            {
+                Search(group[(group.Length / 2)..], isKnownToAlter: !Search(group[..(group.Length / 2)], isKnownToAlter: false));
+                return true;
+            }
+
+            // A test may use threads: it has to fail twice, and pass in between.
+            bool fails = result!.IsFailure && (job.Seed > 0 || (!run(job).IsFailure && run(job with { On = group }).IsFailure));
+            lock (_lock)
+            {
+                foreach (int site in group) Note((site, acted.Contains(site), job.Seed == 0), alters);
+                if (fails) results[group[0]].OnFound(job.Seed, job.Seed > 0 ? SweepOutput.CheckerOf(result.Failure) : Outcome.FailedTest, name);
+            }
+
+            return alters;
+        }
+    }
+
+    private void Note((int Site, bool Acts, bool IsTest) key, bool alters)
+    {
+        (int runs, int altered) = _seen.GetValueOrDefault(key);
+        _seen[key] = (runs + 1, altered + (alters ? 1 : 0));
+        if (!key.IsTest) results[key.Site].OnSeed(key.Acts, alters);
+    }
+
+    private List<int[]> Groups(int[] reached, HashSet<int> acted, Job job)
+    {
+        lock (_lock)
+        {
+            List<int[]> groups = [];
+            List<int> group = [];
+            double expected = 0;
+            foreach (int site in reached.Where(site => site < results.Count && results[site].IsOpenAt(job.Seed)).OrderBy(ChanceToAlter))
+            {
+                if (group.Count > 0 && expected + ChanceToAlter(site) > AlteringPerGroup)
+                {
+                    groups.Add([.. group]);
+                    group.Clear();
+                    expected = 0;
+                }
+
+                group.Add(site);
+                expected += ChanceToAlter(site);
+            }
+
+            if (group.Count > 0) groups.Add([.. group]);
+            return groups;
+        }
+
+        double ChanceToAlter(int site)
+        {
+            (int runs, int altered) = _seen.GetValueOrDefault((site, acted.Contains(site), job.Seed == 0));
+            double atFirst = !acted.Contains(site) ? 0.005 : job.Seed == 0 ? 0.05 : 0.5;
+            return (altered + atFirst) / (runs + 1);
+        }
+    }
+}
