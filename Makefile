@@ -4,6 +4,8 @@ CONFIGURATION := Release
 EXAMPLE := examples/three-nodes-standalone
 STAMP := dist/.built
 SEEDS ?= 1-1000
+SET ?= 2
+BRANCH_SEEDS ?= 10000
 FLIPS ?= 1-5000
 ROUNDS ?= 20
 KILL_ALL ?= 4
@@ -24,7 +26,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test tidy api format bench bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak clean help
+.PHONY: build packages test tidy api format bench bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants blind branches rounds limits soak clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
@@ -76,6 +78,12 @@ corpus: build ## the seeds that the tests replay, chosen anew: tests/corpus/seed
 
 mutants: ## puts known bugs in, one at a time; tests/mutants/README.md says which a sweep finds; MUTANTS="--only C1 --seeds 500"
 	@dotnet run --project tests/MutantRunner -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(MUTANTS)
+
+blind: ## the same with mistakes that a script makes: tests/mutants/blind.md; an hour; SET=2
+	@$(MAKE) --no-print-directory mutants MUTANTS="--blind 400 --set $(SET)"
+
+branches: ## a sweep with a probe in each branch; tests/mutants/branches.md lists what it never executes; BRANCH_SEEDS=10000
+	@$(MAKE) --no-print-directory mutants MUTANTS="--branches --seeds $(BRANCH_SEEDS)"
 
 rounds: ## real nodes are killed and stopped under load, judged; ROUNDS=20 OPERATIONS=1000 VICTIMS=2 KILL_ALL=4 FAULTS= MODES= SEED= HISTORY=
 	@mkdir -p $(dir $(HISTORY))

@@ -43,8 +43,8 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
 
     private void TakeOnline(SimulatedNode node)
     {
-        SnapshotCapture capture = node.Node!.Capture();
-        LogPosition applied = world.Branches.Of(node.Node.Raft).PositionAt(node.Node.AppliedIndex);
+        SnapshotCapture capture = node.CaptureForBackup();
+        LogPosition applied = world.Branches.Of(node.Node!.Raft).PositionAt(node.Node.AppliedIndex);
         Backup? written = null;
         _taken.Add(() => written ??= new Backup(node.Id, Write(capture), world.Checker.EntriesThrough(applied)));
         world.Contents.Add(Quantity.OnlineBackups);

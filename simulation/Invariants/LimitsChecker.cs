@@ -19,10 +19,14 @@ internal sealed class LimitsChecker(RunPlan plan)
     /// <summary>Votes, requests for votes, acknowledgements, refusals and confirmations: one of each for each peer behind each write.</summary>
     private const int PromiseKinds = 5;
 
+    /// <summary>The headers of a segment and of a record, or an entry with the members that another cluster has written.</summary>
+    private const int RecordMarginBytes = 1024;
+
     private readonly Dictionary<PeerProgress, long> _probes = [];
     private readonly Pace[] _paces = new Pace[plan.NodeCount];
     private readonly Reign[] _reigns = new Reign[plan.NodeCount];
     private readonly long[] _roundsMax = [.. Enumerable.Range(0, plan.NodeCount).Select(position => RoundsMax(plan.OptionsOf(position).Raft))];
+    private long _longestEntry;
 
     /// <summary>A node has taken in an event.</summary>
     public void Look(Node node)
@@ -52,12 +56,17 @@ internal sealed class LimitsChecker(RunPlan plan)
         long bytes = 0;
         foreach (Entry fill in write.Fills) bytes += fill.Size;
         foreach (ref readonly Entry entry in write.Entries) bytes += entry.Size;
+        foreach (ref readonly Entry entry in write.Entries) _longestEntry = Math.Max(_longestEntry, entry.Size);
         if (write.Fills.Count + write.EntryCount > 1) Hold(node, "bytes of entries are in one write", bytes, plan.Disk.WriteBytesMax);
 
         // A write asks for more than it uses, for notes that it may need.
         (int used, int kept) = log.BufferBytes;
         if (used > 0 && used <= plan.Disk.KeptBytesMax / 2) Hold(node, "bytes are kept after a short write", kept, plan.Disk.KeptBytesMax);
     }
+
+    /// <summary>The scrub reads a piece, and the rest of the record in which that ends. The log's thread writes nothing meanwhile.</summary>
+    public void OnLogScrubbed(NodeId node, long bytes) =>
+        Hold(node, "bytes of the log are scrubbed at once", bytes, plan.Disk.Scrub!.PieceBytes + _longestEntry + RecordMarginBytes);
 
     /// <summary>A leader sends entries.</summary>
     public void OnAppend(Node node, NodeId target, in AppendRequest request, ReadOnlySpan<Entry> entries)

@@ -52,8 +52,15 @@ public static class DirectoryIdentity
             Incarnation = new Incarnation(checked(before.Incarnation.Starts + 1), nonce),
             Past = before.Past.After(before.Incarnation),
         };
-        if (isThere) Overwrite(disk, next, found.Copy);
-        else Create(disk, next);
+        if (isThere)
+        {
+            Overwrite(disk, next, found.Copy);
+            NameAgain(disk);
+        }
+        else
+        {
+            Create(disk, next);
+        }
 
         disk.SyncDirectory();
         bool isRepaired = found is { IsDamaged: true, Record: not null };
@@ -104,8 +111,11 @@ public static class DirectoryIdentity
             file.Write(copy * IdentityRecord.Bytes, bytes);
             file.Sync();
         }
+    }
 
-        // A directory sync that failed under an earlier process leaves a name that is seen and is not on the device.
+    /// <summary>A directory sync that failed under an earlier process leaves a name that is seen and is not on the device.</summary>
+    private static void NameAgain(IDisk disk)
+    {
         disk.Rename(FileName, AgainName);
         disk.Rename(AgainName, FileName);
     }

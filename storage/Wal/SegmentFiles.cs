@@ -69,8 +69,10 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         IDiskFile? file = null;
         try
         {
-            long zeroedThrough;
-            (file, zeroedThrough) = spare is not null ? PrepareSpare(name, header) : PrepareNew(name, header);
+            if (spare is null) disk.Delete(name);
+            file = spare is null ? disk.Create(name) : disk.Open(name);
+            WriteHeader(file, header with { IsRecycled = spare is not null });
+            long zeroedThrough = spare is null ? WriteFirstZeros(file) : file.Length;
             file.Sync();
             disk.Rename(name, SegmentName.Of(header.Sequence));
             if (spare is not null) _spares.Dequeue();
@@ -157,21 +159,12 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         }
     }
 
-    private (IDiskFile File, long ZeroedThrough) PrepareNew(string name, SegmentHeader header)
+    /// <returns>Up to where the file has zeros.</returns>
+    private long WriteFirstZeros(IDiskFile file)
     {
-        disk.Delete(name);
-        IDiskFile file = disk.Create(name);
-        WriteHeader(file, header);
         long zeroedThrough = Math.Min(options.SegmentBytes, (long)SegmentHeader.Bytes + options.ZeroAheadBytes);
         OpenSegment.WriteZeros(file, SegmentHeader.Bytes, zeroedThrough);
-        return (file, zeroedThrough);
-    }
-
-    private (IDiskFile File, long ZeroedThrough) PrepareSpare(string name, SegmentHeader header)
-    {
-        IDiskFile file = disk.Open(name);
-        WriteHeader(file, header with { IsRecycled = true });
-        return (file, file.Length);
+        return zeroedThrough;
     }
 
     private static void WriteHeader(IDiskFile file, SegmentHeader header)

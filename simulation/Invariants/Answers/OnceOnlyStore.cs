@@ -8,6 +8,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.Workload;
 using DEngine.Simulation.World;
+using DEngine.Simulation.World.Disks;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
@@ -22,6 +23,9 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill) : IStateMachine
 
     /// <summary>Told where a pass has come to.</summary>
     public Action<PassPoint>? Reached { get; set; }
+
+    /// <summary>Counts the captures and restores that are begun from now on.</summary>
+    public Holdings Holdings { get; set; } = new(node);
 
     public WorkloadStore Inner { get; } = new(fill);
 
@@ -51,13 +55,22 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill) : IStateMachine
     /// <summary>The next command has another effect here than elsewhere.</summary>
     public void GoWrong() => _isToGoWrong = true;
 
-    public IStateCapture Capture() => new WatchedCapture(_applied, Inner.Capture());
+    public IStateCapture Capture()
+    {
+        Holdings.States++;
+        return new WatchedCapture(_applied, Inner.Capture(), Holdings);
+    }
 
-    public IStateRestore BeginRestore() => new WatchedRestore(Inner.BeginRestore());
+    public IStateRestore BeginRestore()
+    {
+        Holdings.States++;
+        return new WatchedRestore(Inner.BeginRestore(), Holdings);
+    }
 
     public void Restore(IStateRestore restore, long appliedIndex)
     {
         var built = (WatchedRestore)restore;
+        Holdings.States--;
         _applied = built.Applied;
         Inner.Restore(built.Inner, appliedIndex);
     }
@@ -84,7 +97,7 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill) : IStateMachine
     }
 
     /// <summary>What has been applied is part of the state: the first piece of its snapshots.</summary>
-    private sealed class WatchedCapture(HashSet<ulong> applied, IStateCapture inner) : IStateCapture
+    private sealed class WatchedCapture(HashSet<ulong> applied, IStateCapture inner, Holdings holdings) : IStateCapture
     {
         private ulong[]? _applied = [.. applied];
 
@@ -96,10 +109,14 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill) : IStateMachine
             return true;
         }
 
-        public void Dispose() => inner.Dispose();
+        public void Dispose()
+        {
+            holdings.States--;
+            inner.Dispose();
+        }
     }
 
-    private sealed class WatchedRestore(IStateRestore inner) : IStateRestore
+    private sealed class WatchedRestore(IStateRestore inner, Holdings holdings) : IStateRestore
     {
         private bool _hasApplied;
 
@@ -121,6 +138,10 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill) : IStateMachine
             Applied.UnionWith(MemoryMarshal.Cast<byte, ulong>(piece).ToArray());
         }
 
-        public void Dispose() => inner.Dispose();
+        public void Dispose()
+        {
+            holdings.States--;
+            inner.Dispose();
+        }
     }
 }

@@ -35,6 +35,12 @@ internal sealed class DiskFaults : IDiskFaults
     /// <summary>Null: none is to come. It is forgotten when the process ends.</summary>
     public MisdirectedWrite? Misdirected { get; set; }
 
+    /// <summary>Of the process that has been started last.</summary>
+    public SyncChecker? Syncs { get; set; }
+
+    /// <summary>What <see cref="TakeRefusal"/> would say.</summary>
+    public bool HasRefused => _hasRefused;
+
     public void Arm(DiskFaultStep step) => _armed.Add(new Armed(step, step.Count));
 
     /// <summary>Nothing goes wrong from here on.</summary>
@@ -69,6 +75,13 @@ internal sealed class DiskFaults : IDiskFaults
     }
 
     public DiskFault Before(in DiskOperation operation)
+    {
+        DiskFault fault = Strike(operation);
+        if (fault.Kind != DiskFaultKind.Full || operation.Kind == DiskOperationKind.Write) Syncs?.Before(operation);
+        return fault;
+    }
+
+    private DiskFault Strike(in DiskOperation operation)
     {
         Note(operation);
         Misdirected?.Before(operation);

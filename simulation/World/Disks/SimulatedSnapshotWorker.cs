@@ -37,6 +37,9 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
     /// <summary>A snapshot is durable, the node's own or a leader's, and the node has not heard of it.</summary>
     public bool HasUnheardSnapshot => _results.Any(result => result is SnapshotResult.Saved or SnapshotResult.Received);
 
+    /// <summary>It has nothing to do, and the node has heard of everything.</summary>
+    public bool IsIdle => !_work!.HasWork && _results.Count == 0;
+
     public void Start(SnapshotWork work)
     {
         Crash();

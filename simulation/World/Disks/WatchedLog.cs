@@ -11,7 +11,7 @@ namespace DEngine.Simulation.World.Disks;
 /// A node's log with a witness in front of it, which counts what has been written and not synced by itself: what the log's work believes of that is judged
 /// by it.
 /// </summary>
-internal sealed class WatchedLog(ILogStorage log, SimulatedDisk disk, WriteOrderChecker order, Action<PersistBatch> onWritten) : ILogStorage
+internal sealed class WatchedLog(ILogStorage log, SimulatedDisk disk, WriteOrderChecker order, SyncChecker syncs, Action<PersistBatch> onWritten) : ILogStorage
 {
     /// <summary>Entries written and not synced.</summary>
     public int UnsyncedEntries { get; private set; }
@@ -35,6 +35,7 @@ internal sealed class WatchedLog(ILogStorage log, SimulatedDisk disk, WriteOrder
         order.OnWrite(batch);
         log.Write(batch);
         onWritten(batch);
+        if (batch.HardState is not null) syncs.OnVoteWritten();
         UnsyncedEntries += batch.EntryCount;
         IsDirty = true;
         HasUnsyncedPromise |= batch.HardState is not null;
@@ -60,6 +61,7 @@ internal sealed class WatchedLog(ILogStorage log, SimulatedDisk disk, WriteOrder
     private void OnSynced()
     {
         if (IsDirty && disk.IsLastUnsynced(".log")) throw new ViolationException("DUR a sync of the log has returned, and its last segment is not synced");
+        syncs.OnLogSynced();
         UnsyncedEntries = 0;
         IsDirty = HasUnsyncedPromise = false;
     }

@@ -157,6 +157,7 @@ internal sealed partial class SimulatedNode
 
     private void OnScrubbed(in ScrubStep step, bool isLog)
     {
+        Syncs.EndScrub();
         if (step.EndsPass) _passes[isLog ? 0 : 1]++;
         if (step.Repaired.Length == 0 && step.Damage.Length == 0) return;
 

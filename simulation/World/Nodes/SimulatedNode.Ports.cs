@@ -166,6 +166,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public void OnDiskDone()
     {
         long ticket = _worker.FinishStep();
+        JudgeDiskStep();
         ShowMisdirectedWrite();
         if (ticket > 0)
         {
@@ -180,6 +181,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public void OnSnapshotStep()
     {
         SnapshotResult? result = _snapshots.FinishStep();
+        JudgeDiskStep();
         if (result is SnapshotResult.Received) _world.OnMoment(this, Moment.Received);
         if (result is not SnapshotResult.Saved saved) return;
         Home.Checker.OnSnapshot(Position, Id, saved.Snapshot, isOwn: true);
@@ -199,6 +201,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (result is SnapshotResult.Received) SnapshotsReceived++;
         _conduct!.OnResult(result, Now);
         Running.OnSnapshot(result, Now);
+        if (_snapshots.IsIdle && Running.Raft.Effects.Snapshots.Count == 0) Holdings.OnIdle();
 
         // What it does not take over it has not promised anything about.
         if (result is SnapshotResult.Received received && Running.Raft.Snapshot == received.Snapshot)
@@ -211,9 +214,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public void OnLogScrub()
     {
         BeforeScrub();
+        Syncs.BeginScrub();
         ScrubStep step = _worker.Scrub();
         if (step.EndsPass) _world.Contents.Add(Quantity.Scrubs);
         OnScrubbed(step, isLog: true);
+        if (!IsRotten) _world.Limits.OnLogScrubbed(Id, step.Bytes);
         if (step.DropThrough == 0) return;
         Running.OnLogDamaged(step.DropThrough, Now);
         OnInput();
@@ -222,6 +227,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public void OnSnapshotScrub()
     {
         IReadOnlyList<string> before = IsRotten ? Disk.Shown() : [];
+        Syncs.BeginScrub();
         OnScrubbed(_snapshots.Scrub(), isLog: false);
         if (IsRotten) RottenSnapshots.JudgeFind(Id, before, Disk.Shown());
     }

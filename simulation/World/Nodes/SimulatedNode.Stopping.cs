@@ -89,6 +89,7 @@ internal sealed partial class SimulatedNode : IStopView
         if (!Running.IsStorageFull && Durable.IsWriting) throw new ViolationException($"STOP {Id} has had room, and has not written all that was submitted");
         if (isInOrder) _world.Contents.Add(Quantity.StopNotes);
         if (_ledAtStop && Running.Raft is { IsLeader: false, Leader.IsNone: false }) _world.Contents.Add(Quantity.StopHandOvers);
+        CloseFiles(isInOrder);
         Crash(Unsynced.Stays);
         _logBytesAtStop = isInOrder ? CountLogBytes() : null;
         return _stopDown;

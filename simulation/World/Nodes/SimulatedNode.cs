@@ -175,6 +175,7 @@ internal sealed partial class SimulatedNode
         (_wasLogHurt, _readsReported, Faults.FailedReads) = (false, 0, 0);
         _store = new OnceOnlyStore(Id, _plan.TreeFill);
         _conduct = null;
+        Faults.Syncs = new SyncChecker(Id, _plan.Disk.PortionBytes);
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();
         StartJudge? judge = IsRotten || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? JudgeOfStart() : null;
@@ -187,6 +188,7 @@ internal sealed partial class SimulatedNode
         NodeRecovery recovery = NodeRecovery.Read(log, files, machine, _plan.Node.Sessions);
         _world.Contents.Reach(Quantity.StartOperations, Disk.OperationCount - operations);
         DirectoryIdentity.OnLogOpened(Disk);
+        OnOpened(log, files);
         Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, judge?.MayClaimDamage(Durable.Settled) ?? false, _truth.Harm);
         judge?.OnStarted(recovery, Durable.Settled, ReadTruth(Disk));
         JudgeStart(recovery, wasAsStopped);
@@ -198,7 +200,7 @@ internal sealed partial class SimulatedNode
         Home.Reads.OnStarted(Position, mayForget: Faults.TakeRefusal() || !wasAsStopped || recovery.Storage.Recovery != RecoveryReason.None);
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
-        _worker.Start(new WatchedLog(log, Disk, new WriteOrderChecker(Id, _worker.CountWaiting), write => _world.Limits.OnWritten(Id, write, log)));
+        _worker.Start(new WatchedLog(log, Disk, new WriteOrderChecker(Id, _worker.CountWaiting), Syncs, write => _world.Limits.OnWritten(Id, write, log)));
         NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), machine, life.Stamp) with { Listed = _world.FileOf(this) };
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
         _conduct = new ConductChecker(Node, _plan.OptionsOf(Position), this, () => _world.HasForged || _world.Rotten.IsAny, Now);

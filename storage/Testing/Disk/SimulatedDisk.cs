@@ -27,6 +27,9 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     /// <summary>Counts the simulated processes that this disk has outlived.</summary>
     public long Life { get; private set; }
 
+    /// <summary>Handles of this life that have not been closed.</summary>
+    internal int OpenFiles { get; set; }
+
     /// <summary>Something would be lost by a power loss right now.</summary>
     public bool HasUnsynced
     {
@@ -70,6 +73,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         var inode = new SimulatedInode(name);
         _directory.Create(name, inode);
         End(fault, DiskOperationKind.Create, name);
+        OpenFiles++;
         return new SimulatedFile(this, inode, Life);
     }
 
@@ -79,6 +83,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         DiskFault fault = Begin(DiskOperationKind.Open, name);
         SimulatedInode inode = Find(name);
         End(fault, DiskOperationKind.Open, name);
+        OpenFiles++;
         return new SimulatedFile(this, inode, Life);
     }
 
@@ -130,6 +135,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     public void ProcessCrash()
     {
         Life++;
+        OpenFiles = 0;
         _dead = false;
     }
 

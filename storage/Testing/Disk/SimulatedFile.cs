@@ -40,7 +40,11 @@ internal sealed class SimulatedFile(SimulatedDisk disk, SimulatedInode inode, lo
         disk.Sync(inode);
     }
 
-    public void Dispose() => _closed = true;
+    public void Dispose()
+    {
+        if (!_closed && disk.Life == life) disk.OpenFiles--;
+        _closed = true;
+    }
 
     private void Check()
     {

@@ -21,7 +21,8 @@ internal static partial class BlindPage
             "",
             $"Written by `make mutants MUTANTS=\"--blind {all.Changes.Length} --set {all.Set} --seeds {all.Seeds}\"`. A script changes `core`, `storage` and `runtime` by",
             "syntax alone: it removes a guard, a term of a condition or a statement, moves a boundary by one, or exchanges two calls. FASTER and `storage/Disk` are",
-            "left out. The tests are those of the three rooms, the explored interleavings and the scenarios; none that uses sockets or processes.",
+            "left out. The tests are those of the three rooms and the scenarios, without interleavings, sockets and processes. After seed",
+            $"{GroupSearch.ExactSeeds} the changes that alter most runs are tried eight at a time, so the later columns may be too low, and cannot be too high.",
             "",
             $"Of {all.Changes.Length} changes {byEquivalence[true].Count()} are [equivalent](#equivalent), and are not counted. Those that a seed finds need",
             $"{seeds.ElementAtOrDefault(seeds.Length / 2)} seeds in the median.",
@@ -37,7 +38,7 @@ internal static partial class BlindPage
     public static string Describe(BlindResult change) => change switch
     {
         { Outcome.Seed: > 0 } => $"{change.Outcome.Checker} at seed {change.Outcome.Seed}",
-        { Altered: > 0 } => $"{change.Altered} go otherwise",
+        { Altered: > 0 } => $"at least {change.Altered} go otherwise",
         { Acted: > 0 } => $"{change.Acted} execute it, and go the same way",
         { Reached: > 0 } => "it never decides",
         _ => "never executed",

@@ -7,6 +7,7 @@ namespace DEngine.Mutants.Blind;
 internal static class BlindSet
 {
     private const int SeedsAtOnce = 100;
+    private const int TestsForProgress = 200;
 
     public static void Run(string root, BlindDraw draw, TrialOptions options, string? copyDirectory)
     {
@@ -27,8 +28,11 @@ internal static class BlindSet
             Report(done);
             if (done > SeedsAtOnce || draw.Only is not null) continue;
             string[] tests = engine.ListTests();
-            Console.WriteLine($"{tests.Length} tests ...");
-            engine.ForEach(tests.Select((_, test) => new Job(0, test)), (job, worker) => search.Try(job, tests[job.Test], worker.Do));
+            engine.ForEach(tests.Select((_, test) => new Job(0, test)), (job, worker) =>
+            {
+                search.Try(job, tests[job.Test], worker.Do);
+                if (job.Test % TestsForProgress == TestsForProgress - 1) Console.WriteLine($"{job.Test + 1} of {tests.Length} tests");
+            });
             Report(done);
         }
 

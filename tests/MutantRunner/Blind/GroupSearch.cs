@@ -4,12 +4,18 @@ namespace DEngine.Mutants.Blind;
 
 /// <summary>
 /// Finds the changes that a seed or a test fails with, without a run for each. Most changes leave a seed's trace hash as it is, so they are made
-/// together, and only a group that alters the hash is halved. A change counts as found only by a run in which it is the only one; two that cancel
-/// each other can lower the score, and nothing can raise it. Any thread.
+/// together, and only a group that alters the hash is halved. After <see cref="ExactSeeds"/> those that alter it often are made together as well, and their
+/// group is taken apart only if it fails. A change counts as found only by a run in which it is the only one, so groups can lower the score and cannot raise it.
+/// Any thread.
 /// </summary>
 /// <param name="results">By the number of the site; other sites are probes.</param>
 internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
 {
+    public const int ExactSeeds = 300;
+
+    private const double Often = 0.1;
+    private const int OftenAlteringPerGroup = 8;
+
     /// <summary>A group is full when so many of its changes are expected to alter the run.</summary>
     private const double AlteringPerGroup = 0.5;
 
@@ -26,7 +32,13 @@ internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
         if (plain.IsFailure) throw new MutantException($"the unchanged tree does not pass {name}: {plain.Failure}");
         job = job with { Limit = TimeSpan.FromSeconds(10) + (plain.Elapsed * 20) };
         HashSet<int> acted = [.. plain.Acted];
-        foreach (int[] group in Groups(plain.Reached, acted, job)) Search(group, isKnownToAlter: false);
+        (List<int[]> byTrace, int[][] byFailure) = Groups(plain.Reached, acted, job);
+        foreach (int[] group in byTrace) Search(group, isKnownToAlter: false);
+        foreach (int[] group in byFailure)
+        {
+            if (group.Length > 1 && !run(job with { On = group }).IsFailure) continue;
+            foreach (int site in group) Search([site], isKnownToAlter: false);
+        }
 
         bool Search(int[] group, bool isKnownToAlter)
         {
@@ -57,14 +69,16 @@ internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
         if (!key.IsTest) results[key.Site].OnSeed(key.Acts, alters);
     }
 
-    private List<int[]> Groups(int[] reached, HashSet<int> acted, Job job)
+    private (List<int[]> ByTrace, int[][] ByFailure) Groups(int[] reached, HashSet<int> acted, Job job)
     {
         lock (_lock)
         {
             List<int[]> groups = [];
             List<int> group = [];
             double expected = 0;
-            foreach (int site in reached.Where(site => site < results.Count && results[site].IsOpenAt(job.Seed)).OrderBy(ChanceToAlter))
+            ILookup<bool, int> byOften = reached.Where(site => site < results.Count && results[site].IsOpenAt(job.Seed)).OrderBy(ChanceToAlter)
+                .ToLookup(site => job.Seed > ExactSeeds && _seen.GetValueOrDefault((site, acted.Contains(site), false)).Altered >= 3 && ChanceToAlter(site) > Often);
+            foreach (int site in byOften[false])
             {
                 if (group.Count > 0 && expected + ChanceToAlter(site) > AlteringPerGroup)
                 {
@@ -78,7 +92,11 @@ internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
             }
 
             if (group.Count > 0) groups.Add([.. group]);
-            return groups;
+
+            // Other neighbours for each seed: two changes may fail together and not alone.
+            int[] often = [.. byOften[true]];
+            new Random((int)job.Seed).Shuffle(often);
+            return (groups, [.. often.Chunk(OftenAlteringPerGroup)]);
         }
 
         double ChanceToAlter(int site)

@@ -4,13 +4,16 @@ using Xunit.Sdk;
 
 namespace DEngine.Mutants.Switching;
 
-/// <summary>The tests that run the engine in their own process and without sockets, one at a time. Of the simulator's tests these are the scenarios.</summary>
+/// <summary>
+/// The tests that run the engine in their own process and without sockets, one at a time. Of the simulator's tests these are the scenarios. The explored
+/// interleavings are left out: a change that makes one of them hang costs many minutes.
+/// </summary>
 internal sealed class Suite
 {
     /// <summary>Folders of <c>tests</c>, and how the names of their classes end.</summary>
     public static readonly (string Project, string[] Classes)[] Parts =
     [
-        ("Core.Tests", [""]), ("Storage.Tests", [""]), ("Runtime.Tests", [""]), ("Interleaving.Tests", [""]),
+        ("Core.Tests", [""]), ("Storage.Tests", [""]), ("Runtime.Tests", [""]),
         ("Simulation.Tests", ["ScenarioFilesTests", "CrashPointTests", "LeaseDriftTests"]),
     ];
 

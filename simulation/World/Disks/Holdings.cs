@@ -1,0 +1,33 @@
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+
+namespace DEngine.Simulation.World.Disks;
+
+/// <summary>
+/// What one process has opened and not closed (S3). A run is too short for a leak to hurt; a server runs out of descriptors by it, or keeps a deleted file
+/// or an old state alive.
+/// </summary>
+internal sealed class Holdings(NodeId node)
+{
+    /// <summary>A segment and the copy of the vote; of snapshots one each that is written, received, sent and scrubbed.</summary>
+    private const int FilesMax = 6;
+
+    /// <summary>Captures of the state, and states that are built from a snapshot and have not been taken over.</summary>
+    public int States { get; set; }
+
+    public void OnStep(int openFiles)
+    {
+        if (openFiles > FilesMax) throw new ViolationException($"LEAK {node} has {openFiles} files open; {FilesMax} are needed at most");
+    }
+
+    /// <summary>No snapshot is being written or received, and the node has heard of all that were.</summary>
+    public void OnIdle()
+    {
+        if (States != 0) throw new ViolationException($"LEAK {node} has no work on snapshots, and has not disposed of {States} captured or restored states");
+    }
+
+    public void OnClosed(int openFiles)
+    {
+        if (openFiles > 0) throw new ViolationException($"LEAK {node} has closed its log and its snapshots, and has {openFiles} files open");
+    }
+}
