@@ -9,8 +9,8 @@ namespace DEngine.Simulation.Excuses;
 /// <summary>The bounds of all excuses, and those that one run has needed. One is asked for only after its check has failed.</summary>
 internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
 {
-    /// <summary>An election, and one more for a split vote.</summary>
-    private const int TermsAtPeaceMax = 2;
+    /// <summary>In the ten election timeouts of peace. Votes may split by chance, again and again.</summary>
+    private const int TermsAtPeaceMax = 12;
 
     private readonly SortedSet<Excuse> _taken = [];
 

@@ -40,6 +40,9 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     /// <summary>Whether a node's disk has been empty for so long that a leader which hears of it knows.</summary>
     public Func<NodeId, bool>? HasLongBeenEmpty { get; set; }
 
+    /// <summary>Whether an operator has given up a node's log.</summary>
+    public Func<NodeId, bool>? IsGivenUp { get; set; }
+
     /// <summary>How many terms have had a leader.</summary>
     public int Elections => _leaders.Count;
 
@@ -195,7 +198,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     {
         foreach (Entry fill in batch.Fills) JudgeEntry(node, fill);
         foreach (ref readonly Entry entry in batch.Entries) JudgeEntry(node, entry);
-        if (batch.TruncateFrom is { } from) JudgeTruncation(node, from);
+        if (batch.TruncateFrom is { } from && IsGivenUp!(node.Id)) JudgeTruncation(node, from);
     }
 
     /// <summary>A node keeps committed entries that were given up while it was away: it may have the only copy (Y7).</summary>

@@ -77,6 +77,7 @@ internal sealed partial class SimulatedWorld
         Directories = new DirectoryChecker(Checker, plan.NodeCount);
         Checker.HasBeenTold = Directories.HasBeenTold;
         Checker.HasLongBeenEmpty = HasLongBeenEmpty;
+        Checker.IsGivenUp = id => Nodes[(int)id.Value - 1].IsGivenUp;
         Promises = new PromiseChecker(Checker, Directories, Rotten, Limits);
         Memberships = new MembershipChecker(Checker, plan.NodeCount, plan.Node.Raft.LearnerLagMax);
         Replacements = new ReplacementChecker(Checker);

@@ -184,9 +184,11 @@ internal sealed partial class SimulatedNode
         var log = new WriteAheadLog(Disk, LogOptions() with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
         var files = new SnapshotFiles(Disk) { ReserveBytes = _plan.Disk.ReserveBytes, PortionBytes = _plan.Disk.PortionBytes };
         IStateMachine machine = MachineOver(_store);
+        string? part = Disk.Shown().Where(name => name.EndsWith(".part", StringComparison.Ordinal)).Max(StringComparer.Ordinal);
         long operations = Disk.OperationCount;
         NodeRecovery recovery = NodeRecovery.Read(log, files, machine, _plan.Node.Sessions);
         _world.Contents.Reach(Quantity.StartOperations, Disk.OperationCount - operations);
+        if (part is not null && !Disk.Exists(part)) throw new ViolationException($"SNAP {Id} throws {part} away, so its transfer has to begin anew");
         DirectoryIdentity.OnLogOpened(Disk);
         OnOpened(log, files);
         Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, judge?.MayClaimDamage(Durable.Settled) ?? false, _truth.Harm);

@@ -95,6 +95,32 @@ public sealed class StartJudgeTests : IDisposable
         Noticed("REC", () => checker.JudgeClaim(0, Node, found, hasLostPower: isDamage, isHurt: !isDamage, PastHarm.None));
     }
 
+    [Theory]
+    [InlineData(600, 1, true)]
+    [InlineData(600, 3, false)]
+    [InlineData(8, 1, false)]
+    public void An_end_is_in_doubt_if_a_record_of_several_sectors_in_a_recycled_segment_is_one_bit_from_whole(int bytes, byte bits, bool isInDoubt)
+    {
+        using (var log = new WriteAheadLog(_disk, Options))
+        {
+            log.Open(_ => { });
+            for (long index = 6; !IsRecycled() || Truth.Log[^1].Length > bytes + 48; index++)
+            {
+                var batch = new PersistBatch { Ticket = index, DropBefore = IsRecycled() ? null : index - 1 };
+                batch.Add(new Entry(new LogPosition(1, index), EntryKind.Command, new byte[IsRecycled() ? bytes : 1000]));
+                log.Write(batch);
+                log.Sync();
+            }
+        }
+
+        DiskPlace last = Truth.Log[^1];
+        Assert.False(Truth.EndsInDoubt);
+        _disk.Poke(last.File, last.Offset + last.Length - 1, [bits]);
+        Assert.Equal(isInDoubt, Truth.EndsInDoubt);
+
+        bool IsRecycled() => (_disk.Peek(Truth.Log[^1].File)[56] & 1) != 0;
+    }
+
     private static void Noticed(string words, Action act) => Assert.Contains(words, Assert.Throws<ViolationException>(act).Message, StringComparison.Ordinal);
 
     private NodeRecovery Start()

@@ -1,0 +1,87 @@
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Checking;
+using DEngine.Simulation.Checking.Histories;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Runs;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+/// <summary>Entries 1:1 and 1:2 are committed, then 1:2 is lost, and 2:2 takes its place.</summary>
+public sealed class BranchTests
+{
+    private static readonly LogPosition Kept = new(1, 1), Lost = new(1, 2), New = new(2, 2);
+
+    private readonly CommittedBranches _branches = new(new SessionOptions());
+    private readonly HistoryRecorder _history = new();
+    private readonly BranchHistories _histories;
+
+    public BranchTests()
+    {
+        _histories = new BranchHistories(_history, _branches);
+        foreach (LogPosition position in (LogPosition[])[Kept, Lost]) _branches.Add(_branches.Current, new Entry(position, EntryKind.Noop, default));
+        _branches.Fork(_branches.Current, count: 1);
+        _branches.Add(_branches.Current, new Entry(New, EntryKind.Noop, default));
+    }
+
+    private TimeSpan Now => TimeSpan.FromSeconds(_history.Events.Count);
+
+    [Theory]
+    [InlineData("lost", "kept", true)]
+    [InlineData("lost", null, false)]
+    [InlineData("kept", "kept", false)]
+    public void A_loss_takes_back_the_lost_write_from_then_on_and_no_other(string readBefore, string? readAfter, bool isLinearizable)
+    {
+        foreach ((string value, LogPosition source) in ((string, LogPosition)[])[("kept", Kept), ("lost", Lost)])
+        {
+            _history.InvokeWrite(0, "k", HistoryValue.From(value), Now);
+            Answer(source, null);
+        }
+
+        foreach ((string? value, LogPosition source) in ((string?, LogPosition)[])[(readBefore, Lost), (readAfter, New)])
+        {
+            _history.InvokeRead(0, "k", Now);
+            Answer(source, value);
+        }
+
+        Assert.Equal(
+            isLinearizable, _histories.All.All(history => LinearizabilityChecker.Check(history, LinearizabilityModel.KeyValue).Verdict == Verdict.Linearizable));
+    }
+
+    [Fact]
+    public void A_count_that_was_lost_may_be_given_again_and_one_that_was_kept_may_not()
+    {
+        var books = new CounterBooks();
+        books.OnAdded("client 0", "c", books.OnBegun("c", adds: true), 1, Kept);
+        books.OnAdded("client 0", "c", books.OnBegun("c", adds: true), 2, Lost);
+        books.OnForked(_branches.Current);
+        long floor = books.OnBegun("c", adds: true);
+        Assert.Throws<ViolationException>(() => books.OnAdded("client 0", "c", floor, 1, New));
+        books.OnAdded("client 0", "c", floor, 2, New);
+    }
+
+    [Fact]
+    public void A_read_of_the_old_branch_is_stale_when_the_new_one_has_answered()
+    {
+        var reads = new ReadPromises(nodeCount: 1);
+        reads.JudgeFreshness("a read", acknowledged: Lost, New);
+        Assert.Throws<ViolationException>(() => reads.JudgeFreshness("a read", reads.Acknowledged, Lost));
+    }
+
+    [Fact]
+    public void The_swarm_gives_up_nodes_that_come_back_and_are_abandoned()
+    {
+        IEnumerable<RunPlan> plans = Enumerable.Range(1, 1000).Select(seed => RunPlan.Draw((ulong)seed)).Where(plan => plan.Faults.WeightOf(FaultKind.GiveUp) > 0);
+        Assert.Contains(plans.Select(Simulator.Run), run => !run.IsFailure && run.Contents[Quantity.Abandonments] > 0);
+    }
+
+    private void Answer(LogPosition source, string? read)
+    {
+        _histories.BeforeAnswer(0, source);
+        _history.Ok(0, Now, HistoryValue.From(read));
+    }
+}
