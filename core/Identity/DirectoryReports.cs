@@ -17,13 +17,16 @@ internal sealed class DirectoryReports
     /// <summary>The directory that the members know instead; none: none, or nothing has been said.</summary>
     public NodeIdentity KnownInstead => _exclusion.Known;
 
+    /// <summary>A member has said so, and it has not been withdrawn: any entry that is appended may end it.</summary>
+    public bool HasExclusion => _exclusion.At != LogPosition.Origin;
+
     /// <summary>
     /// Whether a member has said that this directory is none, as of an entry that this node does not have, or that takes it out. It ends when this node's log
     /// has come as far, or a leader appends to it that knows this directory.
     /// </summary>
     /// <param name="last">Where this node's log ends.</param>
     /// <param name="isMember">Whether that log has the node among the members.</param>
-    public bool IsExcluded(LogPosition last, bool isMember) => _exclusion.At != LogPosition.Origin && (_exclusion.At > last || !isMember);
+    public bool IsExcluded(LogPosition last, bool isMember) => HasExclusion && (_exclusion.At > last || !isMember);
 
     /// <summary>A member says that this directory is none of the members'.</summary>
     public void OnExcluded(in IdentityNotice notice) => _exclusion = notice;
@@ -32,7 +35,7 @@ internal sealed class DirectoryReports
     /// <returns>Whether there was something to take back.</returns>
     public bool Withdraw()
     {
-        bool isExcluded = _exclusion.At != LogPosition.Origin;
+        bool isExcluded = HasExclusion;
         _exclusion = default;
         return isExcluded;
     }

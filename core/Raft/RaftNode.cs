@@ -158,7 +158,7 @@ public sealed partial class RaftNode
         }
 
         if (!_commitment.IsKnown && HasSeenCommitInTerm()) _commitment.OnCommittedInTerm(Term);
-        if (Membership.WasRemoved(Id)) TellStanding();
+        if (Membership.WasRemoved(Id) || _directoryReports.HasExclusion) TellStanding();
         _rounds.EndPass();
         CheckInvariants();
         Effects.Validate(this);

@@ -12,13 +12,15 @@ namespace DEngine.Simulation.Excuses;
 /// </summary>
 internal sealed class WrongStateExcuse(SimulatedWorld world)
 {
+    /// <summary>It stays undecided which state is right: for want of the voters that are wrong or have stopped, the right ones are no majority.</summary>
+    public bool LacksRightMajority => world.Checker.PossibleMemberships.Any(members =>
+        !Majorities.Agree(members, voter => IsRight(voter, members)) && members.Members.ToArray().Any(IsWrongVoter));
+
     /// <summary>Whether a node may stop although its state is right: those that have been wrong are a majority of its members.</summary>
     public bool ExcusesStop(SimulatedNode node) =>
         world.Excuses.Take(Excuse.WrongStateSpread, Majorities.Agree(node.Node!.Raft.Membership, voter => world.Divergence.WasWrong(NodeOf(voter))));
 
-    /// <summary>Whether it may stay undecided which state is right: for want of the voters that are wrong or have stopped, the right ones are no majority.</summary>
-    public bool ExcusesUndecided() => world.Excuses.Take(Excuse.WrongStateSpread, world.Checker.PossibleMemberships.Any(members =>
-        !Majorities.Agree(members, voter => IsRight(voter, members)) && members.Members.ToArray().Any(IsWrongVoter)));
+    public bool ExcusesUndecided() => world.Excuses.Take(Excuse.WrongStateSpread, LacksRightMajority);
 
     private bool IsWrongVoter(Member member) => member.Role != MembershipRole.Learner && NodeOf(member) is var node && world.Divergence.WasWrong(node)
         && (node.HasGoneWrong || node.Aftermath == Aftermath.Down);

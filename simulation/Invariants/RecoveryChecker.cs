@@ -55,8 +55,8 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
         _hasChanged[position] |= batch.EntryCount > 0 || batch.TruncateFrom is not null;
     }
 
-    /// <summary>A node tells of its recovery.</summary>
-    public void OnRecovery(int position, NodeId node, NodeIdentity directory, RaftLog log, RecoveryEvent happened)
+    /// <summary>A node tells of its recovery. One on an older image has no directory here: it cannot know what it lacks, and others must refuse it (Z4).</summary>
+    public void OnRecovery(int position, NodeId node, NodeIdentity? directory, RaftLog log, RecoveryEvent happened)
     {
         DurableShadow disk = checker.DiskOf(position);
         if (!IsMajorityWhole(log)) Array.Fill(_hasLostMajority, true);
@@ -73,7 +73,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
                 disk.OnRecoveryEnded();
                 break;
             case RecoveryStage.Ended:
-                if (!disk.IsLossAccepted && checker.IsVoter(directory)) JudgeEnd(disk, node, log);
+                if (!disk.IsLossAccepted && directory is { } own && checker.IsVoter(own)) JudgeEnd(disk, node, log);
                 if (disk.IsLossAccepted && log.Last < happened.Required)
                     throw new ViolationException($"REC {node} takes its recovery to be over with {log.Last}, and others have kept everything up to {happened.Required}");
                 disk.OnRecoveryEnded();

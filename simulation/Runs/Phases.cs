@@ -59,7 +59,9 @@ internal static class Phases
         if (!isDone && world.LeaderOr(-1) < 0) world.AcceptLosses();
 
         // No node can lead as things are: there is no backlog to wait for.
-        if (!isDone && (world.Excuses.DeadEnds.LacksQuorumOfDisks || (world.Excuses.DeadEnds.IsOnlyWitnessLeft && !world.HasAcceptedLoss)))
+        ExcuseBook excuses = world.Excuses;
+        if (!isDone && (excuses.DeadEnds.LacksQuorumOfDisks || excuses.WrongStates.LacksRightMajority
+            || (excuses.DeadEnds.IsOnlyWitnessLeft && !world.HasAcceptedLoss)))
             bound = plan.Node.Raft.ElectionTimeoutMax * 60;
         if (!isDone && !world.RunUntil(world.Queue.Now + bound, () => AllDone(world)))
             return $"LIVE no progress within {bound.TotalSeconds:F3} s after healing: {Describe(world)}";

@@ -346,7 +346,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case RecoveryEvent recovery:
                 if (recovery.Stage is RecoveryStage.LossAccepted or RecoveryStage.LossOrdered) _world.Contents.Add(Quantity.AcceptedLosses);
                 if (recovery.Stage == RecoveryStage.Abandoned) _world.Contents.Add(Quantity.Abandonments);
-                Home.Recoveries.OnRecovery(Position, Id, Running.Raft.Identity, Running.Raft.Log, recovery);
+                Home.Recoveries.OnRecovery(Position, Id, _truth.IsOlderImage ? null : Running.Raft.Identity, Running.Raft.Log, recovery);
                 break;
             case MembershipEvent { Stage: MembershipStage.InEffect } when IsLeader:
                 _world.OnMoment(this, Moment.Change);
