@@ -15,7 +15,7 @@ function span(ms) {
 }
 
 // A step where there is little room: without its duration, which is drawn, and without numbers that nobody reads.
-const shortText = (step) => step.text.replace(/ for [\d.]+(us|ms|s)$/, '').replace(/ rots at \d+/, ': a bit turns over').replace(/(\d+\.\d)\d+/g, '$1');
+const shortText = (step) => step.text.replace(/ for [\d.]+(us|ms|s)$/, '').replace(/ damages at \d+/, ': a bit turns over').replace(/(\d+\.\d)\d+/g, '$1');
 
 const frameName = (frame) => frames.names[frames.kind[frame]];
 

@@ -145,14 +145,19 @@ internal sealed class StepParser(RunPlan plan)
         return DiskPart.Snapshots;
     }
 
-    private static NamedDamageStep ReadDamage(int node, Words words)
+    /// <summary>A place by its position among all bytes, by its role, or by its name.</summary>
+    private static Step ReadDamage(int node, Words words)
     {
+        if (words.Skip("at")) return new BitRotStep(node, words.Number("place", 0, long.MaxValue), ReadExtent(words));
+        if (char.IsAsciiLetterUpper(words.Peek.FirstOrDefault())) return ReadDamageByRole(node, words);
         long? entry = words.Skip("entry") ? words.Number("index", 1, long.MaxValue) : null;
         bool isIdentity = entry is null && words.Skip("identity");
         if (entry is null && !isIdentity) words.Expect("hard-state");
         int offset = words.Skip("at") ? (int)words.Number("offset", 0, 1 << 26) : 0;
-        return new NamedDamageStep(node, entry, offset, words.Skip("over") ? (int)words.Number("number of bytes", 1, 1 << 20) : 0, isIdentity);
+        return new NamedDamageStep(node, entry, offset, ReadExtent(words), isIdentity);
     }
+
+    private static int ReadExtent(Words words) => words.Skip("over") ? (int)words.Number("number of bytes", 1, 1 << 20) : 0;
 
     private Step ReadDisk(Words words)
     {
@@ -162,14 +167,6 @@ internal sealed class StepParser(RunPlan plan)
         if (words.Skip("advances")) return new DiskAdvanceStep(node, ReadPart(words));
         if (words.Skip("hangs")) return ReadHang(node, words);
         if (words.Skip("full")) return new DiskFullStep(node, words.Skip("but") ? words.Number("number of bytes", 0, long.MaxValue / 4) : 0, words.For());
-        if (words.Skip("rots"))
-        {
-            words.Expect("at");
-            long where = words.Number("place", 0, long.MaxValue);
-            return new BitRotStep(node, where, words.Skip("over") ? (int)words.Number("number of bytes", 1, 1 << 20) : 0);
-        }
-
-        if (words.Skip("spoils")) return ReadSpoiling(node, words);
         if (words.Skip("loses")) return ReadLoss(node, words);
         if (words.Skip("garbles")) return ReadGarbage(node, words);
 
@@ -393,7 +390,7 @@ internal sealed class StepParser(RunPlan plan)
         return isKind ? words.Kind() : null;
     }
 
-    private static DamageStep ReadSpoiling(int node, Words words)
+    private static DamageStep ReadDamageByRole(int node, Words words)
     {
         PlaceRole? role = words.Skip("First") ? null : ReadName<PlaceRole>(words);
         int back = words.Skip("back") ? (int)words.Number("number of places", 0, int.MaxValue) : 0;

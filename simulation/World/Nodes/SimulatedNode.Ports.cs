@@ -200,6 +200,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _isDropDue |= result is SnapshotResult.Saved or SnapshotResult.Received;
         if (result is SnapshotResult.Received) SnapshotsReceived++;
         _conduct!.OnResult(result, Now);
+        if (!IsRotten && !Faults.HasFailedRead) _resume!.OnResult(result, _world.Nodes.ToArray().Select(node => node.Disk));
         Running.OnSnapshot(result, Now);
         if (_snapshots.IsIdle && Running.Raft.Effects.Snapshots.Count == 0) Holdings.OnIdle();
 

@@ -47,6 +47,7 @@ internal sealed partial class SimulatedNode
     private readonly SimulatedSnapshotWorker _snapshots;
     private OnceOnlyStore? _store;
     private ConductChecker? _conduct;
+    private ResumeChecker? _resume;
     private bool _pumpScheduled;
     private bool _isDropDue;
     private SenderDirectory? _sendsFrom;
@@ -176,6 +177,7 @@ internal sealed partial class SimulatedNode
         _store = new OnceOnlyStore(Id, _plan.TreeFill);
         _conduct = null;
         Faults.Syncs = new SyncChecker(Id, _plan.Disk.PortionBytes);
+        _resume = new ResumeChecker(Id, Disk);
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();
         StartJudge? judge = IsRotten || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? JudgeOfStart() : null;

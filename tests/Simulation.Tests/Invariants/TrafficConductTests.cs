@@ -77,6 +77,18 @@ public sealed class TrafficConductTests
     }
 
     [Fact]
+    public void A_receiver_that_is_started_again_goes_on_behind_its_whole_chunks()
+    {
+        var stage = new Stage(
+            "crash n3; propose n1 x9; wait 1s; snapshot n1; wait 50ms; restart n3; until n3>n1 sent SnapshotProgress >= 5",
+            "retained-entries 0, snapshot-chunk 10, snapshot-window 10");
+        void GoOn(long offset) =>
+            new ResumeChecker(N3, stage[3].Disk).OnResult(new SnapshotResult.Stored(stage.Raft(1).Snapshot, offset), [stage[1].Disk]);
+        GoOn(offset: 36);
+        Red("COST", "has started with 36 sound bytes", () => GoOn(offset: 0));
+    }
+
+    [Fact]
     public void A_snapshot_is_written_for_a_reason_and_room_is_made_once_in_an_interval()
     {
         var save = new SnapshotRequest.Save(_stage.Node(1).Capture());

@@ -50,7 +50,7 @@ public sealed class LinesWithoutEffectTests
     [InlineData("*disk n2 damages entry 2", "the disk of n2 has nothing there")]
     [InlineData("*disk n2 damages hard-state at 9999", "the disk of n2 has nothing there")]
     [InlineData("*disk n2 loses newest snapshot", "the disk of n2 has nothing there")]
-    [InlineData("wipe n2; *disk n2 rots at 1", "the disk of n2 has nothing there")]
+    [InlineData("wipe n2; *disk n2 damages at 1", "the disk of n2 has nothing there")]
     [InlineData("disk n2 hangs in log; propose n1; wait 9ms; *disk n2 resumes in snapshots", "only what hangs")]
     [InlineData("disk n2 hangs; propose n1; wait 9ms; *disk n2 advances in snapshots", "no job waits")]
     [InlineData("*reset c0", "c0 has no open connection")]
