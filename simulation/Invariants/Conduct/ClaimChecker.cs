@@ -12,12 +12,16 @@ internal static class ClaimChecker
     public static void OnEvent(SimulatedWorld world, SimulatedNode node, MembershipEvent told)
     {
         if (node.HasChangedDirectory || world.HasForged) return;
+
+        // A node that belongs to no cluster yet believes a member of another one.
+        bool mayMeetOthers = world.Nodes.ToArray().Any(other => other.HasChangedDirectory);
+        if (mayMeetOthers && told.Membership.IsInitial) return;
         bool isTrue = told.Stage switch
         {
             MembershipStage.Replaced or MembershipStage.OlderImage => false,
             MembershipStage.Removed => !told.Membership.IsMember(node.Id) || world.Checker.CommittedMemberships.Any(members => !members.IsMember(node.Id)),
             MembershipStage.PeerReplaced => world.Nodes[(int)told.Peer.Value - 1].HasChangedDirectory,
-            MembershipStage.OtherCluster => world.Nodes.ToArray().Any(other => other.HasChangedDirectory),
+            MembershipStage.OtherCluster => mayMeetOthers,
             _ => true,
         };
         if (!isTrue) throw new ViolationException($"TOLD {node.Id} tells {told.Stage} {told.Peer}, and nothing of the kind has happened");
