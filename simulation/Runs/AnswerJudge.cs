@@ -8,7 +8,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Runs;
 
-/// <summary>An order that is fulfilled already, or cannot be, gets the one answer that says so, and changes nothing. Under faults any order may just wait.</summary>
+/// <summary>An order that is fulfilled already, or cannot be, gets the one answer that says so, and changes nothing. Under faults it may just wait.</summary>
 internal static class AnswerJudge
 {
     private static readonly NodeId Stranger = new(99);

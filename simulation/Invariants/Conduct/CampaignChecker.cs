@@ -76,7 +76,8 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
             throw Slow($"has not heard {raft.Leader} for {(now - _mayWaitSince).TotalMilliseconds} ms, and still takes it for its leader");
     }
 
-    private bool IsFitVoter => raft is { IsMember: true, IsRecovering: false, IsWitness: false, Membership.IsInitial: false } && raft.Membership.IsVoter(raft.Id);
+    private bool IsFitVoter =>
+        raft is { IsMember: true, IsRecovering: false, IsWitness: false, Membership.IsInitial: false } && raft.Membership.IsVoter(raft.Id);
 
     private void OnLeaderHeard(in Heard heard, in Stance before, TimeSpan now)
     {

@@ -93,7 +93,8 @@ internal sealed class ConductChecker
         if (heard.Kind == MessageKind.RecoveryNotice) JudgeWitnessed(heard);
         if (heard.Kind == MessageKind.OrderRequest) _replies.OnOrder(heard, Told<OrderAnswered>());
         Advance();
-        if (heard.IsValid && Told<RefusedWord>() is null && Told<WitnessEvent>() is not { Stage: WitnessStage.NotAgreed }) _replies.OnFrame(heard, before, vote);
+        if (heard.IsValid && Told<RefusedWord>() is null && Told<WitnessEvent>() is not { Stage: WitnessStage.NotAgreed })
+            _replies.OnFrame(heard, before, vote);
     }
 
     /// <summary>An input is over.</summary>

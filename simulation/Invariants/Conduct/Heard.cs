@@ -20,11 +20,13 @@ internal readonly record struct Heard(NodeId From, byte[] Frame, DirectoryStamp 
     public MessageKind Kind { get; } = FrameFormat.KindOf(Frame);
 
     /// <summary>Of the kinds that begin with one.</summary>
-    public long Term => Frame.Length < FrameFormat.OverheadBytes + sizeof(long) ? 0 : BinaryPrimitives.ReadInt64LittleEndian(Frame.AsSpan(FrameFormat.OverheadBytes));
+    public long Term =>
+        Frame.Length < FrameFormat.OverheadBytes + sizeof(long) ? 0 : BinaryPrimitives.ReadInt64LittleEndian(Frame.AsSpan(FrameFormat.OverheadBytes));
 
     public bool IsOfLeader => Kind is MessageKind.AppendRequest or MessageKind.Heartbeat or MessageKind.SnapshotChunk;
 
-    public bool IsOfFollower => Kind is MessageKind.AppendAccepted or MessageKind.AppendRejected or MessageKind.HeartbeatResponse or MessageKind.SnapshotProgress;
+    public bool IsOfFollower =>
+        Kind is MessageKind.AppendAccepted or MessageKind.AppendRejected or MessageKind.HeartbeatResponse or MessageKind.SnapshotProgress;
 
     public static TMessage Read<TMessage>(ReadOnlySpan<byte> frame)
         where TMessage : struct, IPeerMessage<TMessage>

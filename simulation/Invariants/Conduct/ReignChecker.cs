@@ -6,7 +6,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>A leader keeps its term while a quorum answers it and its disk works, and no longer. It hands over only for a reason, and for a limited time.</summary>
+/// <summary>A leader keeps its term while a quorum answers it and its disk works, and no longer. It hands over for a reason, and for a limited time.</summary>
 internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait disk, PeerViews peers)
 {
     private TimeSpan _transferBegan;
@@ -72,8 +72,8 @@ internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait 
         }
     }
 
-    private bool IsHeardByQuorum(TimeSpan now, bool surely) =>
-        Majorities.Agree(raft.Membership, (Checker: this, Now: now, Surely: surely), static (asked, member) => asked.Checker.IsHeard(member, asked.Now, asked.Surely));
+    private bool IsHeardByQuorum(TimeSpan now, bool surely) => Majorities.Agree(
+        raft.Membership, (Checker: this, Now: now, Surely: surely), static (asked, member) => asked.Checker.IsHeard(member, asked.Now, asked.Surely));
 
     private bool IsHeard(in Member member, TimeSpan now, bool surely) =>
         member.Id == raft.Id || (peers.Find(member.Id) is { } peer

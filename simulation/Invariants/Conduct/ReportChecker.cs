@@ -11,7 +11,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>
-/// Knows of a node what an operator knows who reads its events, and holds that against the node after each pass: every change is told, once, and nothing else.
+/// Knows of a node what its events say, and holds that against the node after each pass: every change is told, once, and nothing else.
 /// </summary>
 internal sealed class ReportChecker(Node node, RaftOptions options)
 {

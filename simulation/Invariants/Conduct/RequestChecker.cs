@@ -51,7 +51,8 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
             if (!request.IsRead) continue;
             if (_raft.Round == request.After && !_raft.IsAlone && now - request.Since > options.Raft.HeartbeatInterval / RoundsPerHeartbeat)
                 throw Slow($"begins no round for a read that has waited {(now - request.Since).TotalMilliseconds} ms");
-            if (_raft.HasCommittedInTerm && node.AppliedIndex == _raft.CommitIndex && _raft.MembershipIndex <= _raft.CommitIndex && IsConfirmed(request.After + 1))
+            bool isCurrent = _raft.HasCommittedInTerm && node.AppliedIndex == _raft.CommitIndex && _raft.MembershipIndex <= _raft.CommitIndex;
+            if (isCurrent && IsConfirmed(request.After + 1))
                 throw Slow($"does not answer a read, although a quorum has confirmed round {request.After + 1}");
         }
     }

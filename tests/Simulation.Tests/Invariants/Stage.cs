@@ -15,7 +15,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>A cluster that a few lines of a scenario have brought into some state. A test then tells a checker what no correct node would have done there.</summary>
+/// <summary>A cluster that a short scenario has brought into some state. A test then tells a checker what no correct node would have done there.</summary>
 internal sealed class Stage
 {
     public static readonly NodeId N1 = new(1);
@@ -60,7 +60,8 @@ internal sealed class Stage
         return frame.WrittenSpan.ToArray();
     }
 
-    public static Entry EntryAt(long term, long index, EntryKind kind = EntryKind.Noop, int bytes = 0) => new(new LogPosition(term, index), kind, new byte[bytes]);
+    public static Entry EntryAt(long term, long index, EntryKind kind = EntryKind.Noop, int bytes = 0) =>
+        new(new LogPosition(term, index), kind, new byte[bytes]);
 
     public static PersistBatch BatchOf(params Entry[] entries)
     {

@@ -53,8 +53,7 @@ public sealed class JudgeTests
     {
         var stage = new Stage("propose n1 x4; wait 9ms; snapshot n1; wait 50ms");
         string Find(int entriesMax, int retained) => LeftoverJudge.FindLeftovers(
-            stage.World,
-            stage.Plan with { Node = stage.Plan.Node with { Snapshots = stage.Plan.Node.Snapshots with { EntriesMax = entriesMax, RetainedEntries = retained } } });
+            stage.World, stage.Plan with { Node = stage.Plan.Node with { Snapshots = new() { EntriesMax = entriesMax, RetainedEntries = retained } } });
         Assert.Empty(Find(entriesMax: 6, retained: 5));
         Red("LEFT", "n2 has applied 5 entries", Find(entriesMax: 5, retained: 5));
         Red("LEFT", "n1 keeps 5 entries", Find(entriesMax: 6, retained: 4));

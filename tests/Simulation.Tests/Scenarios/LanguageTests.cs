@@ -48,7 +48,7 @@ public sealed partial class LanguageTests
     public void Every_word_that_begins_a_statement_has_an_example() =>
         Assert.All(Verbs, verb => Assert.Contains(Statements, example => Regex.IsMatch(example, $@"(^|[;!] )\[{verb}[] ]")));
 
-    /// <summary>Read from the parsers' sources, for they keep no list. Conditions have <see cref="ConditionTests"/>; 'cut nothing' is meant to do nothing.</summary>
+    /// <summary>Read from the parsers' sources. Conditions have <see cref="ConditionTests"/>; 'cut nothing' is meant to do nothing.</summary>
     [Fact]
     public void Every_optional_word_of_a_statement_has_an_example()
     {
