@@ -15,13 +15,27 @@ internal sealed class BackupDraw(RunPlan plan, SimulatedWorld world)
 
     private readonly Draws _draws = new(plan.Seed);
     private long _ordinal;
+    private long _faults;
+    private int _leftAfterFaults;
 
     private bool MixesDirectories => plan.Faults.WeightOf(FaultKind.Directory) > 0;
 
     public void Begin()
     {
         DeterministicRandom random = _draws.Of(Concern.Backups);
-        if (plan.Faults.TotalWeight > 0 && (MixesDirectories || random.Chance(Share))) ScheduleNext(ref random);
+        if (plan.Faults.TotalWeight == 0 || !(MixesDirectories || random.Chance(Share))) return;
+        _leftAfterFaults = 2;
+        ScheduleNext(ref random);
+    }
+
+    /// <summary>A directory that has just lost something is saved before a start has seen it.</summary>
+    public void AfterFault()
+    {
+        if (_leftAfterFaults == 0) return;
+        DeterministicRandom random = _draws.Of(Concern.Backups, 0, ++_faults);
+        if (!random.Chance(0.3) || Array.Find(world.Nodes.ToArray(), node => node is { Node: null, IsHurt: true }) is not { } hurt) return;
+        _leftAfterFaults--;
+        world.Perform(new BackupStep(hurt.Position, IsOfDirectory: true));
     }
 
     public void OnDue()
@@ -30,11 +44,8 @@ internal sealed class BackupDraw(RunPlan plan, SimulatedWorld world)
         DeterministicRandom random = _draws.Of(Concern.Backups, ++_ordinal);
         ScheduleNext(ref random);
 
-        // What a directory that has lost something gives is the harder question.
         SimulatedNode node = world.Nodes[(int)random.Next(plan.NodeCount)];
-        SimulatedNode? hurt = Array.Find(world.Nodes.ToArray(), other => other.IsRotten || other.IsIncomplete || other.Node is null);
-        bool isOfDirectory = random.Chance(0.6);
-        world.Perform(new BackupStep(isOfDirectory && random.Chance(0.7) ? (hurt ?? node).Position : node.Position, isOfDirectory));
+        world.Perform(new BackupStep(node.Position, IsOfDirectory: random.Chance(0.4)));
 
         bool mayRestore = MixesDirectories && world.Checker.CommittedMembership is not null && node is { HasOwnDirectory: true, IsWitness: false };
         if (mayRestore && world.MayWipe(node.Position))

@@ -77,6 +77,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         DeterministicRandom random = _draws.Of(Concern.Fault, 1, _faults);
         ScheduleNext();
         _steps.Draw(plan.Faults.Pick(ref random), ref random);
+        Backups.AfterFault();
     }
 
     /// <summary>Something befalls a node that was elected a moment ago.</summary>

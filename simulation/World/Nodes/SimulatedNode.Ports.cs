@@ -56,6 +56,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _hears = sent;
         if (FrameFormat.KindOf(sent.Bytes) is MessageKind.AppendRequest or MessageKind.SnapshotChunk) BulkBytesReceived += sent.Bytes.Length;
         long committed = Running.Raft.CommitIndex;
+        NodeId leader = Running.Raft.Leader;
         long compared = Running.ConfirmedDigestIndex;
         long confirmed = IsLeader ? Running.Raft.ConfirmedRound : long.MaxValue;
         _conduct!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
@@ -63,6 +64,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
             Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);
         if (Running.Raft.CommitIndex > committed) AccountChecker.OnCommitted(Running.Raft);
+        if (Running.Raft.Leader != leader && Running.Raft.Leader == _world.IdOf(from) && sent.Sender.Life is { } life && life.IsEstranged != IsEstranged)
+            throw new ViolationException($"IDN {Id} follows {_world.IdOf(from)}, a leader of another history");
         _world.Contents.OnTaken(Running, _plan.Node, compared, confirmed);
         _world.Directories.OnTaken(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
         _conduct.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, sent.IsForged);
