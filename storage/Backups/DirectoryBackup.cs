@@ -22,6 +22,9 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     /// <summary>Opens the log if it is no write-ahead log; null: it is one.</summary>
     public Func<ILogStorage>? OtherLog { get; init; }
 
+    /// <summary>Those that the node has run with.</summary>
+    public WriteAheadLogOptions Log { get; init; } = new();
+
     /// <summary>Those of the cluster.</summary>
     public SessionOptions Sessions { get; init; } = new();
 
@@ -35,7 +38,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         if (!copy.List().Any(name => SegmentName.TryParse(name, out _))) copy.Delete(HardStateFile.Name);
         bool isEndUnknown = OtherLog is null && !copy.Exists(HardStateFile.Name);
         using ILogStorage log = OtherLog?.Invoke()
-            ?? new WriteAheadLog(copy, new WriteAheadLogOptions { Owner = WriteAheadLog.OwnerOf(copy), IsForReading = true, BootId = bootId });
+            ?? new WriteAheadLog(copy, Log with { Owner = WriteAheadLog.OwnerOf(copy), IsForReading = true, BootId = bootId });
         using SnapshotFiles snapshots = new(copy);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);
         using SnapshotCapture capture = ApplyAll(found, machine).Capture(level: found.Members?.Level ?? default);
