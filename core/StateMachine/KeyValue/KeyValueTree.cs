@@ -103,7 +103,7 @@ internal sealed class KeyValueTree(NodeFill fill)
         var leaf = (LeafNode)node;
         leaf.RemoveAt(leaf.Find(key));
         Count--;
-        if (Root is BranchNode { Count: 1 } only) Root = only.Children[0];
+        while (Root is BranchNode { Count: 1 } only) Root = only.Children[0];
         return removed;
     }
 

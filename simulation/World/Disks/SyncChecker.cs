@@ -44,7 +44,9 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
                 _unsyncedName = file;
                 break;
             case DiskOperationKind.Delete:
+                // The scrub may begin a segment that finds no room.
                 _unsynced.Remove(file);
+                if (_writtenByScrub == file) _writtenByScrub = null;
                 break;
             case DiskOperationKind.SyncDirectory:
                 _unsyncedName = null;
