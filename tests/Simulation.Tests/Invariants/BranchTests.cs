@@ -1,4 +1,3 @@
-using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Checking;
@@ -16,7 +15,7 @@ public sealed class BranchTests
 {
     private static readonly LogPosition Kept = new(1, 1), Lost = new(1, 2), New = new(2, 2);
 
-    private readonly CommittedBranches _branches = new(new SessionOptions());
+    private readonly CommittedBranches _branches = new(PlainPlan.Create(), new RunContents());
     private readonly HistoryRecorder _history = new();
     private readonly BranchHistories _histories;
 
