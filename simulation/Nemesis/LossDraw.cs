@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Nemesis;
 internal sealed class LossDraw(RunPlan plan, SimulatedWorld world)
 {
     /// <summary>Share of the runs in which power fails and orders are given without asking.</summary>
-    private const double Reckless = 0.25;
+    private const double Reckless = 0.2;
 
     private readonly bool _isReckless = new Draws(plan.Seed).Of(Concern.Loss).Chance(Reckless);
 

@@ -59,7 +59,8 @@ internal static class ReplacementJudge
         for (int attempt = 0; attempt < Attempts; attempt++)
         {
             world.Operator.Replace(node.Position, patience);
-            world.RunUntil(world.Queue.Now + patience, () => world.Operator.OutcomeOf(node.Position).Stage != ReplacementStage.Waits);
+            world.RunUntil(
+                world.Queue.Now + patience, () => world.Operator.OutcomeOf(node.Position).Stage != ReplacementStage.Waits || node.Aftermath == Aftermath.Down);
             outcome = world.Operator.OutcomeOf(node.Position);
             world.Operator.GiveUp();
             if (outcome.Reason != ReplacementReason.WrongDirectory) break;
