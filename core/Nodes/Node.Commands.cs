@@ -141,8 +141,9 @@ public sealed partial class Node
         _waitingForLeader.TryRemove(result.Id, out _);
         PendingWriteBytes -= forwarded.Bytes;
 
-        // A session that is gone speaks of one copy of the frame only: another copy may have been applied before.
-        bool isOfOneCopy = result.Status == CommandStatus.SessionExpired && !IsRefusedInEveryCopy(forwarded, reply);
+        // A session speaks of one copy of the frame only. Another may have been applied before it went, or may come when its window has moved on.
+        bool isOfOneCopy = result.Status == CommandStatus.SessionWindowExceeded
+            || (result.Status == CommandStatus.SessionExpired && !IsRefusedInEveryCopy(forwarded, reply));
         Answer(forwarded.Target, isOfOneCopy ? CommandStatus.Unknown : result.Status, reply);
     }
 

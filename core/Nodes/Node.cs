@@ -177,6 +177,9 @@ public sealed partial class Node
         _now = now;
         _raft.Tick(now);
         _ownSession.Tick(now);
+
+        // Waiting here will never help, and another node may serve.
+        if (_raft.IsAbandoned) _ownSession.Stop(now);
         ExpireForwarded(now);
         ExpireReads(now);
         _orderClient.Tick(now);

@@ -14,7 +14,8 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
     /// </summary>
     public bool LacksQuorumOfDisks => world.Checker.CommittedMembership is null
         ? Nodes.Any(node => node.HasOwnDirectory && node.Finding != DiskFinding.Whole)
-        : Nodes.Any(node => node.HasOwnDirectory && node.Finding == DiskFinding.Unusable) && !world.IsQuorumOfAll(node => node.Finding != DiskFinding.Unusable);
+        : Nodes.Any(node => node.HasOwnDirectory && node.Finding == DiskFinding.Unusable)
+            && !world.IsQuorumOfAll(node => node.Finding != DiskFinding.Unusable && node.Node is not { Raft.IsAbandoned: true });
 
     /// <summary>A witness is ahead of every server that is left, none of these can be elected without it, and one has said so lately.</summary>
     public bool IsOnlyWitnessLeft

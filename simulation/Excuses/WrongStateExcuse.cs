@@ -26,7 +26,8 @@ internal sealed class WrongStateExcuse(SimulatedWorld world)
         && (node.HasGoneWrong || node.Aftermath == Aftermath.Down);
 
     private bool IsRight(Member voter, Membership members) =>
-        world.IsIntact(voter.Id, members) && NodeOf(voter) is { HasGoneWrong: false, IsBroken: false, Aftermath: not Aftermath.Down };
+        world.IsIntact(voter.Id, members) && NodeOf(voter) is { HasGoneWrong: false, IsBroken: false, Aftermath: not Aftermath.Down } node
+        && node.Node is not { Raft.IsAbandoned: true };
 
     private SimulatedNode NodeOf(Member member) => world.Nodes[(int)member.Id.Value - 1];
 }

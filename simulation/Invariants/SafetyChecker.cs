@@ -19,6 +19,9 @@ namespace DEngine.Simulation.Invariants;
 /// </summary>
 internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, CommandBooks commands, ExcuseBook excuses, Membership? formed)
 {
+    /// <summary>By a cluster's log, as docs/recovery.md says.</summary>
+    private const int LossesRemembered = 16;
+
     private readonly Dictionary<long, NodeId> _leaders = [];
     private readonly Dictionary<LogPosition, EntryIdentity> _entries = [];
     private readonly Dictionary<LogPosition, Entry> _appended = [];
@@ -208,9 +211,13 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         DurableShadow disk = Disks[(int)node.Id.Value - 1];
         foreach (LogPosition entry in _givenUp.Where(entry => entry.Index >= from && disk.Holds(entry) && !disk.HasRegained(entry)).Order())
         {
-            if (!Has(log, entry)) throw new ViolationException($"REC {node.Id} replaces {entry}, which was committed, and given up while it was away");
+            if (!Has(log, entry) && CountBranchesSince(entry) <= LossesRemembered)
+                throw new ViolationException($"REC {node.Id} replaces {entry}, which was committed, and given up while it was away");
         }
     }
+
+    private int CountBranchesSince(LogPosition entry) =>
+        _memberships.Where(known => known.Position > entry).DistinctBy(known => known.Membership.History.Branch).Count();
 
     private bool Has(RaftLog log, LogPosition committed) =>
         committed.Index < log.Base.Index ? branches.Of(log.Base).Contains(committed) : log.Contains(committed);

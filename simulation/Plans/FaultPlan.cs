@@ -73,8 +73,8 @@ public sealed record FaultPlan
 
     internal int TotalWeight => Weights.Sum();
 
-    /// <summary>Nodes may be gone for good: removed, wiped, or stopped for a wrong state.</summary>
-    internal bool LosesNodes => WeightOf(FaultKind.Membership) + WeightOf(FaultKind.Wipe) + WeightOf(FaultKind.WrongEffect) > 0;
+    /// <summary>Nodes may be gone for good: removed, wiped, given up, or stopped for a wrong state.</summary>
+    internal bool LosesNodes => WeightOf(FaultKind.Membership) + WeightOf(FaultKind.Wipe) + WeightOf(FaultKind.GiveUp) + WeightOf(FaultKind.WrongEffect) > 0;
 
     /// <summary>The same plan with another weight of one kind.</summary>
     public FaultPlan With(FaultKind kind, int weight) => this with { Weights = Weights.SetItem((int)kind, weight) };
