@@ -53,14 +53,14 @@ internal sealed class AcceptedLossExcuse(SimulatedWorld world)
         world.Excuses.Take(Excuse.CommittedEntriesLost, _isOpen && (last >= _kept || last >= Kept(log)));
 
     /// <summary>
-    /// Whether the leader of a term may commit in place of committed entries. Its election was judged; a leader that was given up may have committed more since.
+    /// Whether the leader of a term may commit in place of committed entries. Its election was judged; one that was given up may have committed more since.
     /// </summary>
     public bool ExcusesFork(long term) => world.Excuses.Take(
         Excuse.CommittedEntriesLost,
         (_termsSince.Contains(term) || _termsBefore.Contains(term))
         && (world.Excuses.Taken.Contains(Excuse.CommittedEntriesLost) || world.Nodes.ToArray().Any(node => node.IsGivenUp)));
 
-    /// <summary>Whether a leader may commit beside the cluster's log: an operator has given it up, and it counts acknowledgements from before the loss.</summary>
+    /// <summary>Whether a leader may commit beside the cluster's log: it was given up, and counts acknowledgements from before the loss.</summary>
     public bool ExcusesCommit(NodeId leader) => world.Excuses.Take(Excuse.CommittedEntriesLost, world.Nodes[(int)leader.Value - 1].IsGivenUp);
 
     /// <summary>The last committed entry that the disk of a member has, of the members as they are and as a log names them.</summary>

@@ -55,7 +55,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
         _hasChanged[position] |= batch.EntryCount > 0 || batch.TruncateFrom is not null;
     }
 
-    /// <summary>A node tells of its recovery. One on an older image has no directory here: it cannot know what it lacks, and others must refuse it (Z4).</summary>
+    /// <summary>A node tells of its recovery. One on an older image has no directory here: it cannot know what it lacks (Z4).</summary>
     public void OnRecovery(int position, NodeId node, NodeIdentity? directory, RaftLog log, RecoveryEvent happened)
     {
         DurableShadow disk = checker.DiskOf(position);

@@ -25,11 +25,12 @@ internal sealed class LossDraw(RunPlan plan, SimulatedWorld world)
     /// </summary>
     public bool MayDamage(int node) => !(plan.Faults.LosesNodes || plan.Witnesses > 0) || world.CanDoWithout(node);
 
-    /// <summary>A node is away for long, and so many of the others lose power that they elect no leader; or, if that is so already, the order is given.</summary>
+    /// <summary>A node is away for long, and so many of the others lose power that they elect no leader. If that is so, the order is given.</summary>
     public void GiveUp(int node, ref DeterministicRandom random)
     {
         SimulatedNode[] nodes = world.Nodes.ToArray();
-        SimulatedNode[] waiting = Array.FindAll(nodes, other => other.Node is { Raft: { IsRecovering: true, Counts: false } } && other.ShowsLife(world.Queue.Now));
+        SimulatedNode[] waiting =
+            Array.FindAll(nodes, other => other.Node is { Raft: { IsRecovering: true, Counts: false } } && other.ShowsLife(world.Queue.Now));
         if (waiting.Length > 0)
         {
             foreach (SimulatedNode ordered in waiting)

@@ -75,10 +75,6 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
             case FaultKind.Directory:
                 _directories.Perform(DrawDown);
                 break;
-            case FaultKind.PartLoss:
-                if (!plan.Faults.RotsEverywhere) node = plan.Faults.RottingNode;
-                if (_losses.MayDamage(node)) _parts.Perform(node, DrawDown);
-                break;
             case FaultKind.GiveUp:
                 _losses.GiveUp(node, ref random);
                 break;
@@ -93,7 +89,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 DrawOfTime(kind, node, duration, ref random);
                 break;
             case FaultKind.CrashAtDisk or FaultKind.DiskHang or FaultKind.DiskFull or FaultKind.WriteError or FaultKind.SyncError or FaultKind.BitRot:
-            case FaultKind.Damage or FaultKind.CrashAtName:
+            case FaultKind.Damage or FaultKind.CrashAtName or FaultKind.PartLoss:
                 DrawOfDisk(kind, node, duration, ref random);
                 break;
             default:
@@ -301,6 +297,10 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 break;
             case FaultKind.Damage:
                 _damage.Perform(node, ref random);
+                break;
+            case FaultKind.PartLoss:
+                if (!plan.Faults.RotsEverywhere) node = plan.Faults.RottingNode;
+                if (_losses.MayDamage(node)) _parts.Perform(node, DrawDown);
                 break;
             case FaultKind.DiskHang:
                 world.Perform(new DiskHangStep(node, duration, plan.Faults.HangsInParts ? (DiskPart)random.Next(3) : DiskPart.Whole));

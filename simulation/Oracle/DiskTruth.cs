@@ -99,7 +99,8 @@ internal sealed class DiskTruth
 
         // What lies behind the last whole record, with each of its bits turned over. Most is told from a record by the mark.
         (int at, long address) = (last.Offset + last.Length, last.Address + last.Length);
-        if (at + RecordHeaderBytes > file.Bytes.Length || BitOperations.PopCount((file.U32(at + 12) >> 16) ^ 0x57A1 ^ (ushort)(address >> 32)) > 1) return false;
+        if (at + RecordHeaderBytes > file.Bytes.Length) return false;
+        if (BitOperations.PopCount((file.U32(at + 12) >> 16) ^ 0x57A1 ^ (ushort)(address >> 32)) > 1) return false;
         byte[] rest = file.Bytes[at..Math.Min(file.Bytes.Length, at + Math.Max(RecordHeaderBytes, _mendBytesMax))];
         for (long bit = 8 * Math.Clamp(LengthOf(rest), RecordHeaderBytes, rest.Length); --bit >= 0;)
         {

@@ -27,7 +27,6 @@ internal static class Phases
     {
         world.Settle();
         string stuck = Recover(world, plan);
-
         if (stuck.Length == 0) return world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, DescribeLoss(world)) : Ending.Passed;
 
         // What is gone can keep a cluster from getting on. It explains no price, no leftover and no damage that stays.
@@ -69,7 +68,8 @@ internal static class Phases
 
         // A snapshot that is on its way may be overtaken by the log before it is there; then another one has to follow (seed 4375). Where leaders take their
         // disks for hanging, each election begins a transfer anew, and brings an entry that may call for the next snapshot (seed 1444).
-        TimeSpan quiet = ((plan.Node.Raft.ElectionTimeoutMax * 20) + BacklogTime(world, plan) + TransferTime(world, plan)) * (ExcuseBook.DisksMayHang(plan) ? 4 : 1);
+        TimeSpan quiet = ((plan.Node.Raft.ElectionTimeoutMax * 20) + BacklogTime(world, plan) + TransferTime(world, plan))
+            * (ExcuseBook.DisksMayHang(plan) ? 4 : 1);
         if (plan.HasAddresses && OrderJudge.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
             return $"LIVE not at rest within {quiet.TotalSeconds:F3} s of quiet: {Describe(world)}";

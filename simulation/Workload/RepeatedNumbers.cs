@@ -41,7 +41,13 @@ internal sealed class RepeatedNumbers(SimulatedWorld world, RunPlan plan, int cl
         var envelope = new SessionEnvelope(used.SessionId, used.Sequence, used.AcknowledgedBelow, command);
         var payload = new byte[envelope.Size];
         envelope.Write(payload);
-        var again = new Request(client, RequestKind.Repetition) { EntryKind = EntryKind.Command, Payload = payload, FirstReply = answer.Reply, FirstEntry = entry };
+        var again = new Request(client, RequestKind.Repetition)
+        {
+            EntryKind = EntryKind.Command,
+            Payload = payload,
+            FirstReply = answer.Reply,
+            FirstEntry = entry,
+        };
         world.SendRequest((int)random.Next(plan.NodeCount), again);
     }
 

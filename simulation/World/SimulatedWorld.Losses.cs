@@ -58,7 +58,7 @@ internal sealed partial class SimulatedWorld
 
     private bool IsServer(SimulatedNode node, Membership members) => members.IsVoter(node.Id) && !members.IsWitness(node.Id) && IsIntact(node.Id, members);
 
-    /// <summary>The order names the nodes that are away, and those that cannot lead by the log of either. The node refuses it if it would give up more.</summary>
+    /// <summary>The order names the nodes that are away, and those that cannot lead by the log of either. It is refused if it would give up more.</summary>
     private void AcceptLoss(SimulatedNode node)
     {
         SimulatedNode[] named = Array.FindAll(_nodes, other => IsAway(other, node) || other.Node!.Raft.IsAbandoned

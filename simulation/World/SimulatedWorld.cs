@@ -55,8 +55,7 @@ internal sealed partial class SimulatedWorld
         Addresses = new SimulatedAddresses(plan);
         Orders = new OrderChecker(this, plan);
         Excuses = new ExcuseBook(this, plan);
-        Branches = new CommittedBranches(plan, Contents);
-        Branches.Forked += OnForked;
+        Branches = new CommittedBranches(plan, Contents) { Forked = OnForked };
         Histories = new BranchHistories(History, Branches);
         Commands = new CommandBooks(Branches);
         Machine = plan.Machine is { } own ? new MachineBooks(own, Branches) : null;

@@ -15,8 +15,8 @@ internal sealed class CommittedBranches(RunPlan plan, RunContents contents)
     private readonly List<CommittedStates> _givenUp = [];
     private readonly Dictionary<ulong, LogPosition> _sessions = [];
 
-    /// <summary>Another branch has become the current one.</summary>
-    public event Action? Forked;
+    /// <summary>Told when another branch has become the current one.</summary>
+    public Action? Forked { get; init; }
 
     /// <summary>The one on which the cluster goes on.</summary>
     public CommittedStates Current { get; private set; } = new(plan, contents);

@@ -95,9 +95,7 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
     private void OnWrite(in DiskOperation write)
     {
         string file = write.File;
-
-        // A segment that is being made is no repair: a full disk may refuse the rest of it.
-        if (_isScrubbing && !file.EndsWith(".new", StringComparison.Ordinal)) _writtenByScrub = file;
+        if (_isScrubbing) _writtenByScrub = file;
         if (_unsynced.TryGetValue(file, out (long Offset, long Bytes) before))
         {
             if (file is CopyOfVote or Identity && before.Offset != write.Offset) throw Broken($"writes one place of {file} while the other one is not synced");

@@ -48,7 +48,8 @@ public sealed class BranchTests
         }
 
         Assert.Equal(
-            isLinearizable, _histories.All.All(history => LinearizabilityChecker.Check(history, LinearizabilityModel.KeyValue).Verdict == Verdict.Linearizable));
+            isLinearizable,
+            _histories.All.All(history => LinearizabilityChecker.Check(history, LinearizabilityModel.KeyValue).Verdict == Verdict.Linearizable));
     }
 
     [Fact]
@@ -74,7 +75,8 @@ public sealed class BranchTests
     [Fact]
     public void The_swarm_gives_up_nodes_that_come_back_and_are_abandoned()
     {
-        IEnumerable<RunPlan> plans = Enumerable.Range(1, 1000).Select(seed => RunPlan.Draw((ulong)seed)).Where(plan => plan.Faults.WeightOf(FaultKind.GiveUp) > 0);
+        IEnumerable<RunPlan> plans =
+            Enumerable.Range(1, 1000).Select(seed => RunPlan.Draw((ulong)seed)).Where(plan => plan.Faults.WeightOf(FaultKind.GiveUp) > 0);
         Assert.Contains(plans.Select(Simulator.Run), run => !run.IsFailure && run.Contents[Quantity.Abandonments] > 0);
     }
 
