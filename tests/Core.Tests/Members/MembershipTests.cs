@@ -57,6 +57,31 @@ public sealed class MembershipTests
     public bool Any_bytes_are_read_or_refused(byte[] bytes) =>
         MembershipFormat.TryRead(bytes) is not { } read || MembershipFormat.Write(read).SequenceEqual(bytes);
 
+    /// <summary>Random bytes end at the version; these get to every field.</summary>
+    [Fact]
+    public void A_configuration_with_one_byte_changed_is_refused_or_is_another_one()
+    {
+        var membership = new Membership([new(Ids[0], MembershipRole.Voter, Address: "a:1"), new(Ids[1], MembershipRole.Joining)], removed: [Ids[2]]);
+        byte[] good = MembershipFormat.Write(membership);
+        foreach ((int at, byte value) in Enumerable.Range(0, good.Length).SelectMany(at => new byte[] { 0, 1, 2, 3, 4, 5, 8, 255 }.Select(value => (at, value))))
+        {
+            if (Changed(good, at, value) is not { } read) continue;
+
+            // The feature level of a life does not tell two lives apart.
+            bool hasLevel = read.Members.ToArray().Any(member => member.Incarnation.Level != default);
+            Assert.Equal(hasLevel || MembershipFormat.Write(read).SequenceEqual(good), read.Equals(membership));
+            Assert.False(read.Level.IsNewer);
+            Assert.Contains(read.Members.ToArray(), member => member.WasVoter);
+            Assert.All(read.Members.ToArray(), member => Assert.True(Enum.IsDefined(member.Role) && !member.Id.IsNone));
+        }
+    }
+
+    [Theory]
+    [InlineData(259, true)]
+    [InlineData(260, false)]
+    public void An_address_is_no_longer_than_a_host_name_and_a_port(int length, bool isRead) => Assert.Equal(
+        isRead, MembershipFormat.TryRead(MembershipFormat.Write(new([new Member(Ids[0], MembershipRole.Voter, Address: new string('a', length))]))) is not null);
+
     [Fact]
     public void Bytes_that_are_no_configuration_are_refused()
     {

@@ -16,6 +16,9 @@ public sealed class OptionsTests
         { "AppendBytesMax", new RaftOptions { AppendBytesMax = 0 } },
         { "InflightMessagesMax", new RaftOptions { InflightMessagesMax = 0 } },
         { "InflightBytesMax", new RaftOptions { InflightBytesMax = 0 } },
+        { "LeaseDuration", new RaftOptions { LeaseDuration = new RaftOptions().LeaseDurationMax } },
+        { "StaleLearnerTimeout", new RaftOptions { StaleLearnerTimeout = TimeSpan.Zero } },
+        { "LearnerLagMax", new RaftOptions { LearnerLagMax = -1 } },
     };
 
     /// <summary>BUGS E15, R10.</summary>
@@ -37,6 +40,7 @@ public sealed class OptionsTests
             AppendBytesMax = 1,
             InflightMessagesMax = 1,
             InflightBytesMax = 1,
+            LearnerLagMax = 0,
         }.Validate();
     }
 }

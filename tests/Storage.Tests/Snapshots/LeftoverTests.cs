@@ -30,6 +30,39 @@ public sealed class LeftoverTests
         Assert.Equal(isKept ? 200 : 0, Assert.IsType<SnapshotResult.Stored>(work.Step()).NextOffset);
     }
 
+    [Theory]
+    [InlineData("download.part")]
+    [InlineData("notes.new")]
+    [InlineData("notes.old")]
+    [InlineData("wal-notes")]
+    [InlineData("wal-0000000000000000.log")]
+    [InlineData("wal-000000000000000A.log")]
+    [InlineData("wal-0000000080000000.log")]
+    [InlineData("wal-000000000000000g.log")]
+    [InlineData("wal-0000000000000009.bak")]
+    [InlineData("snapshot-notes")]
+    [InlineData("snapshot-0000000000000000-0000000000000001.snap")]
+    [InlineData("snapshot-0000000000000009-0000000000000000.snap")]
+    [InlineData("snapshot-000000000000000g-0000000000000001.snap")]
+    [InlineData("snapshot-000000000000000A-0000000000000001.snap")]
+    [InlineData("snapshot-0000000000000009-0000000000000001.copy")]
+    public void A_file_that_only_looks_like_one_of_the_node_is_neither_read_nor_removed(string name)
+    {
+        using var disk = new SimulatedDisk();
+        disk.Create(name).Dispose();
+        Assert.True(SnapshotHarness.Recover(disk).Recovery.Storage is { IsNew: true, Damage: "" });
+        using (var files = new SnapshotFiles(disk))
+        {
+            files.BeginReceive(new SnapshotId(new LogPosition(1, 20), 1000, 7));
+            new SnapshotHarness().ApplyThrough(30).Save(files);
+            files.DropReceivedBefore(30);
+            files.MakeRoom();
+        }
+
+        Assert.Equal(30, SnapshotHarness.Recover(disk).State.Applier.AppliedIndex);
+        Assert.Empty(disk.Peek(name));
+    }
+
     [Fact]
     public void No_more_damaged_snapshots_are_kept_than_whole_ones()
     {

@@ -1,0 +1,61 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Sessions;
+
+namespace DEngine.Core.Tests.StateMachine;
+
+/// <summary>Pieces whose checksum is right and which no node writes. The simulator has none, for it runs one version.</summary>
+public sealed class MalformedSnapshotTests
+{
+    [Theory]
+    [InlineData(true, 1, 2, 1L, 1L, 1L)]
+    [InlineData(true, 3, 0, 1L, 2L, 2L)]
+    [InlineData(true, 0, 3, 1L, 2L, 2L)]
+    [InlineData(false, -1, 2, 1L, 1L, 1L)]
+    [InlineData(false, 1, -1, 1L, 1L, 1L)]
+    [InlineData(false, 2, 2, 1L, 1L, 1L)]
+    [InlineData(false, int.MaxValue, int.MaxValue, 1L, 1L, 1L)]
+    [InlineData(false, 1, 2, 0L, 1L, 1L)]
+    [InlineData(false, 1, 2, 2L, 1L, 1L)]
+    [InlineData(false, 1, 2, 1L, 1L, 0L)]
+    public void A_record_is_read_only_if_it_is_whole_and_each_field_is_in_its_range(bool isRead, int key, int value, long created, long modified, long version)
+    {
+        byte[] bytes = [.. Of(key), .. Of(value), .. Of(created), .. Of(modified), .. Of(version), 1, 2, 3];
+        for (int length = 0; length <= bytes.Length; length++)
+        {
+            ReadOnlySpan<byte> piece = bytes.AsSpan(0, length);
+            Assert.Equal(isRead && length == bytes.Length, RecordCodec.TryRead(ref piece, out _));
+        }
+    }
+
+    [Fact]
+    public void Sessions_are_read_only_if_they_are_whole_in_order_and_within_the_options()
+    {
+        Read(Session(1, 5, Reply(1), Reply(4, commandBytes: 0)), Session(2, 6));
+        Refuse(Session(0, 5));
+        Refuse(Session(1, 0));
+        Refuse(Session(1, 5), Session(2, 5));
+        Refuse(Session(1, 5), Session(1, 6));
+        Refuse(Session(1, 5), Session(2, 6), Session(3, 7));
+        Refuse(Session(1, 5, Reply(1), Reply(1)));
+        Refuse(Session(1, 5, Reply(5)));
+        Refuse(Session(1, 5, Reply(1, commandBytes: -1)));
+        Refuse(Session(1, 5, Reply(1, replyBytes: -1)));
+        byte[] whole = Session(1, 5, Reply(1));
+        for (int length = 1; length < whole.Length; length++) Refuse(whole[..length]);
+        Assert.Throws<InvalidDataException>(() => new SessionTable(new SessionOptions()).ReadFrom(new byte[7]));
+    }
+
+    private static void Read(params byte[][] sessions) =>
+        new SessionTable(new SessionOptions { SessionsMax = 2, RememberedRepliesMax = 4 }).ReadFrom([.. Of(0L), .. sessions.SelectMany(bytes => bytes)]);
+
+    private static void Refuse(params byte[][] sessions) => Assert.Throws<InvalidDataException>(() => Read(sessions));
+
+    private static byte[] Session(long id, long lastUsed, params byte[][] replies) =>
+        [.. Of(id), .. Of(lastUsed), .. Of(1L), .. Of(replies.Length), .. replies.SelectMany(bytes => bytes)];
+
+    private static byte[] Reply(long sequence, int commandBytes = 9, int replyBytes = 2) => [.. Of(sequence), .. Of(commandBytes), .. Of(7), .. Of(replyBytes), 1, 2];
+
+    private static byte[] Of(int number) => BitConverter.GetBytes(number);
+
+    private static byte[] Of(long number) => BitConverter.GetBytes(number);
+}
