@@ -47,9 +47,10 @@ public sealed partial class RaftNode
         if ((IsWitness || Membership.WasRemoved(Id)) && !Leader.IsNone) BecomeFollower(Term, NodeId.None);
         if (_election.IsBound(now)) return;
 
-        // A witness does not campaign, nor does a learner that has not heard of its vote. It may be needed, and an order goes by the answers there too (Y3).
+        // A witness does not campaign, nor does a node that has not heard of its vote, or of being a member. It may be needed, and an order goes by the
+        // answers there too (Y3).
         bool campaigns = MayCampaign || IsNeeded;
-        if (IsRecovering && (campaigns || (IsMember && Membership.IsMember(Id)))) AskAround();
+        if (IsRecovering && (campaigns || (IsMember && !Membership.WasRemoved(Id)))) AskAround();
         if (!campaigns) return;
 
         // A node whose disk hangs would only raise the term, again and again, and disturb a slower candidate.

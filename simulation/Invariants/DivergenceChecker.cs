@@ -39,6 +39,10 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
         if (running.DoubtIndex > 0) throw new ViolationException($"DIG {node.Id} serves although it differs from another node at entry {running.DoubtIndex}, and no majority has decided");
     }
 
+    /// <summary>Beside one voter a wrong learner has no other node to ask, and no process ends on one peer's word (M2): it serves nothing, and stays.</summary>
+    public static bool StaysInDoubt(SimulatedNode node) =>
+        node is { HasGoneWrong: true, Node: { DoubtIndex: > 0, Raft.Membership.Voters: [var only] } } && only != node.Id;
+
     /// <summary>A node stops because its state is wrong.</summary>
     public void OnStopped(SimulatedNode node, string reason)
     {
@@ -55,7 +59,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
         if (!world.CanCompareDigests) return;
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (!world.TakesPart(node) || node.Node is not { } running) continue;
+            if (!world.TakesPart(node) || node.Node is not { } running || StaysInDoubt(node)) continue;
             if ((node.HasGoneWrong || running.DoubtIndex > 0) && cluster.Excuses.WrongStates.ExcusesUndecided()) continue;
             if (node.HasGoneWrong) throw new ViolationException($"DIG {node.Id} goes on with a state that is wrong, at entry {running.AppliedIndex}");
             if (running.DoubtIndex > 0) throw new ViolationException($"DIG {node.Id} still doubts its state at entry {running.DoubtIndex} although a majority is right");

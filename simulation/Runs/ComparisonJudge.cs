@@ -1,4 +1,5 @@
 using DEngine.Core.Nodes;
+using DEngine.Simulation.Invariants;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 
@@ -29,7 +30,7 @@ internal static class ComparisonJudge
         if (leader < 0 || world.Nodes[leader].Node!.Raft.Peers.IsEmpty || !world.CanCompareDigests) return null;
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (node.LacksData || !world.TakesPart(node) || world.Network.IsCut(leader, node.Position)) continue;
+            if (node.LacksData || !world.TakesPart(node) || world.Network.IsCut(leader, node.Position) || DivergenceChecker.StaysInDoubt(node)) continue;
             if (node.Node is { } running && running.ConfirmedDigestIndex < running.AppliedIndex) return running;
         }
 

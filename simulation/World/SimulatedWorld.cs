@@ -355,7 +355,7 @@ internal sealed partial class SimulatedWorld
 
     private void Happen(in SimulationEvent happened)
     {
-        if (++_events > EventsMax) throw new ViolationException($"LIVE {EventsMax} events and no end: time hardly goes on");
+        if (++_events > EventsMax) throw new ViolationException($"LIVE {EventsMax} events and no end: {Runs.Phases.Describe(this)}");
         _trace.Add(happened, Queue.Now);
         Dispatch(happened);
     }
