@@ -18,7 +18,8 @@ internal static class ScorePage
         page.Append(culture, $"**{score.Found} of {score.Results.Count} found ({score.Percent:F1} %), median {score.MedianSeeds} seeds**, ");
         page.Append(culture, $"of at most {options.Seeds} each. The unchanged tree passes all of them.\n\n");
         page.Append("Checkers and draws were made with these in view: [the blind set](blind.md) is the fairer score.\n\n");
-        (string, string, Outcome)[] rows = [.. score.Results.Select(result => (result.Mutant.Edits[0].Path.Split('/')[0], result.Mutant.Id[..1], result.Outcome))];
+        (string, string, Outcome)[] rows =
+            [.. score.Results.Select(result => (result.Mutant.Edits[0].Path.Split('/')[0], result.Mutant.Id[..1], result.Outcome))];
         page.AppendJoin('\n', SeedTable.Write(rows, options.Seeds)).Append("\n\n");
         page.Append("| mutant | found by | seeds |\n|---|---|---:|\n");
         foreach ((Mutant mutant, Outcome outcome) in score.Results)

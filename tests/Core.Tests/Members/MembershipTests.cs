@@ -63,7 +63,8 @@ public sealed class MembershipTests
     {
         var membership = new Membership([new(Ids[0], MembershipRole.Voter, Address: "a:1"), new(Ids[1], MembershipRole.Joining)], removed: [Ids[2]]);
         byte[] good = MembershipFormat.Write(membership);
-        foreach ((int at, byte value) in Enumerable.Range(0, good.Length).SelectMany(at => new byte[] { 0, 1, 2, 3, 4, 5, 8, 255 }.Select(value => (at, value))))
+        byte[] values = [0, 1, 2, 3, 4, 5, 8, 255];
+        foreach ((int at, byte value) in Enumerable.Range(0, good.Length).SelectMany(at => values.Select(value => (at, value))))
         {
             if (Changed(good, at, value) is not { } read) continue;
 
@@ -80,7 +81,8 @@ public sealed class MembershipTests
     [InlineData(259, true)]
     [InlineData(260, false)]
     public void An_address_is_no_longer_than_a_host_name_and_a_port(int length, bool isRead) => Assert.Equal(
-        isRead, MembershipFormat.TryRead(MembershipFormat.Write(new([new Member(Ids[0], MembershipRole.Voter, Address: new string('a', length))]))) is not null);
+        isRead,
+        MembershipFormat.TryRead(MembershipFormat.Write(new([new Member(Ids[0], MembershipRole.Voter, Address: new string('a', length))]))) is not null);
 
     [Fact]
     public void Bytes_that_are_no_configuration_are_refused()

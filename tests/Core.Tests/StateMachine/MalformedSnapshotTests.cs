@@ -53,7 +53,8 @@ public sealed class MalformedSnapshotTests
     private static byte[] Session(long id, long lastUsed, params byte[][] replies) =>
         [.. Of(id), .. Of(lastUsed), .. Of(1L), .. Of(replies.Length), .. replies.SelectMany(bytes => bytes)];
 
-    private static byte[] Reply(long sequence, int commandBytes = 9, int replyBytes = 2) => [.. Of(sequence), .. Of(commandBytes), .. Of(7), .. Of(replyBytes), 1, 2];
+    private static byte[] Reply(long sequence, int commandBytes = 9, int replyBytes = 2) =>
+        [.. Of(sequence), .. Of(commandBytes), .. Of(7), .. Of(replyBytes), 1, 2];
 
     private static byte[] Of(int number) => BitConverter.GetBytes(number);
 

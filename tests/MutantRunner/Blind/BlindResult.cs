@@ -20,7 +20,8 @@ internal sealed record BlindResult(string Id, string Kind, string Path, int Line
     [JsonInclude]
     public int Altered { get; private set; }
 
-    public static BlindResult Of(BlindChange change) => new(change.Id, change.Kind, change.File.Path, change.File.LineOf(change.Span.Start), change.Old, change.New);
+    public static BlindResult Of(BlindChange change) =>
+        new(change.Id, change.Kind, change.File.Path, change.File.LineOf(change.Span.Start), change.Old, change.New);
 
     /// <summary>Whether this seed, or with 0 a test, can improve the outcome. A seed is better than a test, and an earlier seed than a later one.</summary>
     public bool IsOpenAt(long seed) => seed == 0 ? !Outcome.IsFound : Outcome.Seed == 0 || seed < Outcome.Seed;

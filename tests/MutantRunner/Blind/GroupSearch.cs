@@ -5,8 +5,8 @@ namespace DEngine.Mutants.Blind;
 /// <summary>
 /// Finds the changes that a seed or a test fails with, without a run for each. Most changes leave a seed's trace hash as it is, so they are made
 /// together, and only a group that alters the hash is halved. After <see cref="ExactSeeds"/> those that alter it often are made together as well, and their
-/// group is taken apart only if it fails. A change counts as found only by a run in which it is the only one, so groups can lower the score and cannot raise it.
-/// Any thread.
+/// group is taken apart only if it fails. A change counts as found only by a run in which it is the only one, so groups can lower the score
+/// and cannot raise it. Any thread.
 /// </summary>
 /// <param name="results">By the number of the site; other sites are probes.</param>
 internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
@@ -77,7 +77,8 @@ internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
             List<int> group = [];
             double expected = 0;
             ILookup<bool, int> byOften = reached.Where(site => site < results.Count && results[site].IsOpenAt(job.Seed)).OrderBy(ChanceToAlter)
-                .ToLookup(site => job.Seed > ExactSeeds && _seen.GetValueOrDefault((site, acted.Contains(site), false)).Altered >= 3 && ChanceToAlter(site) > Often);
+                .ToLookup(site => job.Seed > ExactSeeds && _seen.GetValueOrDefault((site, acted.Contains(site), false)).Altered >= 3
+                    && ChanceToAlter(site) > Often);
             foreach (int site in byOften[false])
             {
                 if (group.Count > 0 && expected + ChanceToAlter(site) > AlteringPerGroup)

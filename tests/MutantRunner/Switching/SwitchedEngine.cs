@@ -38,7 +38,8 @@ internal sealed class SwitchedEngine : IDisposable
             .ToLookup(pair => pair.File, pair => pair.wrap);
         Mutant all = Mutant.Unnamed("sites", [.. Files.Select(file => new Edit(file.Path, file.Text, Switched(file, wraps[file])))]);
         Directory.CreateDirectory(_copy.TrialsDirectory);
-        (_, string error) = new MutantCompiler(_copy.Root, _copy.ProjectDirectories).Compile(all, _copy.Root, _copy.TrialsDirectory, $"/reference:\"{Reference}\"");
+        (_, string error) = new MutantCompiler(_copy.Root, _copy.ProjectDirectories)
+            .Compile(all, _copy.Root, _copy.TrialsDirectory, $"/reference:\"{Reference}\"");
         if (error.Length > 0) throw new MutantException($"the engine does not compile with its sites: {error}");
     }
 
@@ -84,7 +85,8 @@ internal sealed class SwitchedEngine : IDisposable
         if (!_rooms.TryGetValue(file.Room, out CSharpCompilation? room)) _rooms[file.Room] = room = Load(file.Room);
         SyntaxTree old = room.SyntaxTrees.Single(tree => tree.FilePath == Path.GetFullPath(Path.Combine(_copy.Root, file.Path)));
         SyntaxTree changed = CSharpSyntaxTree.ParseText(Switched(file, wraps), (CSharpParseOptions)old.Options);
-        return room.ReplaceSyntaxTree(old, changed).GetSemanticModel(changed).GetDiagnostics().Count(found => found.DefaultSeverity == DiagnosticSeverity.Error);
+        return room.ReplaceSyntaxTree(old, changed).GetSemanticModel(changed).GetDiagnostics()
+            .Count(found => found.DefaultSeverity == DiagnosticSeverity.Error);
     }
 
     private CSharpCompilation Load(string room)

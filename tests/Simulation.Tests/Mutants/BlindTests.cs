@@ -56,7 +56,8 @@ public sealed class BlindTests
             Assert.Equal(Outputs(Compile(file.Text[..change.Span.Start] + change.New + file.Text[change.Span.End..])), Outputs(switched));
         }
 
-        static object?[] Outputs(MethodInfo method) => [.. from a in Enumerable.Range(0, 4) from b in Enumerable.Range(0, 4) select method.Invoke(null, [a, b])];
+        static object?[] Outputs(MethodInfo method) =>
+            [.. from a in Enumerable.Range(0, 4) from b in Enumerable.Range(0, 4) select method.Invoke(null, [a, b])];
     }
 
     [Fact]
@@ -68,7 +69,8 @@ public sealed class BlindTests
         int runs = 0;
         var search = new GroupSearch(results);
         for (long seed = 1; seed <= 50; seed++) search.Try(new Job(seed), "", Run);
-        Assert.Equal([("7", "CQ", 20L)], results.Where(result => result.Outcome.IsFound).Select(result => (result.Id, result.Outcome.Checker, result.Outcome.Seed)));
+        Assert.Equal(
+            [("7", "CQ", 20L)], results.Where(result => result.Outcome.IsFound).Select(result => (result.Id, result.Outcome.Checker, result.Outcome.Seed)));
         Assert.Equal(50, results[40].Altered);
         Assert.InRange(runs, 50, 50 * results.Length / 3);
 
@@ -94,7 +96,8 @@ public sealed class BlindTests
     {
         string[] references = [typeof(object).Assembly.Location, Assembly.Load("System.Runtime").Location, typeof(Switches).Assembly.Location];
         var compilation = CSharpCompilation.Create(
-            "B", [CSharpSyntaxTree.ParseText(text)], references.Select(path => MetadataReference.CreateFromFile(path)), new(OutputKind.DynamicallyLinkedLibrary));
+            "B", [CSharpSyntaxTree.ParseText(text)], references.Select(path => MetadataReference.CreateFromFile(path)),
+            new(OutputKind.DynamicallyLinkedLibrary));
         using var image = new MemoryStream();
         Assert.DoesNotContain(compilation.Emit(image).Diagnostics, found => found.Severity == DiagnosticSeverity.Error);
         return Assembly.Load(image.ToArray()).GetType("B")!.GetMethod("M")!;
