@@ -89,7 +89,8 @@ internal static class MutantsCommand
         Console.WriteLine("Building a copy of the tree ...");
         using var copy = new WorkingCopy(root, copyDirectory);
         var trial = new Trial(copy, options, mutants);
-        foreach (MutantTest test in mutants.Select(mutant => mutant.Test).OfType<MutantTest>().Distinct()) trial.TestUnchanged(test).RequirePass(test.Filter);
+        foreach (IGrouping<string, MutantTest> project in mutants.Select(mutant => mutant.Test).OfType<MutantTest>().Distinct().GroupBy(test => test.Project))
+            trial.TestUnchanged(new MutantTest(project.Key, string.Join('|', project.Select(test => test.Filter)))).RequirePass(project.Key);
         if (only is null)
         {
             Console.WriteLine($"The unchanged tree, seeds 1-{options.Seeds} ...");

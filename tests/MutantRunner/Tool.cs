@@ -19,6 +19,9 @@ internal static class Tool
         start.Environment["DOTNET_NOLOGO"] = "1";
 
         if (start.ArgumentList.Contains("sweep")) LimitMemory(start);
+
+        // Most trials end before a profile would pay for itself.
+        start.Environment["DOTNET_TieredPGO"] = "0";
         using Process process = Process.Start(start) ?? throw new MutantException($"{program} does not start");
         process.StandardInput.Close();
         var output = new OutputLines();
