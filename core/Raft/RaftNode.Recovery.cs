@@ -261,7 +261,10 @@ public sealed partial class RaftNode
 
         if (!_reports.IsMajorityLost(Membership)) return;
         if (_recovery.IsNews(RecoveryStage.MajorityLost)) TellRecovery(RecoveryStage.MajorityLost);
-        if (_reports.IsComplete(Membership) && Recovery != RecoveryReason.Superseded && !IsHeldByLearner())
+
+        // A node that is no voter by its own log may not know all members (tests/scenarios/outsider-accepts-no-loss-by-itself.scenario).
+        bool mayDecide = Recovery != RecoveryReason.Superseded && (MayCampaign || Membership.IsVoter(Id));
+        if (mayDecide && _reports.IsComplete(Membership) && !IsHeldByLearner())
             AcceptLoss(RecoveryStage.LossAccepted);
     }
 

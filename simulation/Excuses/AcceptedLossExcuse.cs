@@ -19,6 +19,10 @@ internal sealed class AcceptedLossExcuse(SimulatedWorld world)
     private readonly HashSet<long> _termsBefore = [];
     private bool _isOpen;
     private bool _isOrdered;
+    private long _highestTerm;
+
+    /// <summary>The last term that began before a loss was over.</summary>
+    private long _lastTermOfLoss;
 
     /// <summary>The least that was kept when a node accepted; null: everything, each time. What a disk is given later does not help the others.</summary>
     private LogPosition? _kept;
@@ -27,6 +31,7 @@ internal sealed class AcceptedLossExcuse(SimulatedWorld world)
     public void OnAccepted(RaftLog log, bool isOrdered)
     {
         (_isOpen, _isOrdered) = (true, _isOrdered || isOrdered);
+        _lastTermOfLoss = _highestTerm;
         _termsBefore.UnionWith(_termsSince);
         _termsSince.Clear();
         LogPosition kept = Kept(log);
@@ -35,7 +40,10 @@ internal sealed class AcceptedLossExcuse(SimulatedWorld world)
 
     public void OnElected(long term)
     {
-        if (_isOpen) _termsSince.Add(term);
+        _highestTerm = Math.Max(_highestTerm, term);
+        if (!_isOpen) return;
+        _termsSince.Add(term);
+        _lastTermOfLoss = _highestTerm;
     }
 
     public void OnCommitted(LogPosition position)
@@ -61,12 +69,13 @@ internal sealed class AcceptedLossExcuse(SimulatedWorld world)
         && (world.Excuses.Taken.Contains(Excuse.CommittedEntriesLost) || world.Nodes.ToArray().Any(node => node.IsGivenUp)));
 
     /// <summary>Whether a leader may commit beside the cluster's log: it was given up, and counts acknowledgements from before the loss.</summary>
-    public bool ExcusesCommit(NodeId leader) => world.Excuses.Take(Excuse.CommittedEntriesLost, world.Nodes[(int)leader.Value - 1].IsGivenUp);
+    public bool ExcusesCommit(NodeId leader, long term) =>
+        world.Excuses.Take(Excuse.CommittedEntriesLost, term <= _lastTermOfLoss && world.Nodes[(int)leader.Value - 1].IsGivenUp);
 
-    /// <summary>The last committed entry that the disk of a member has, of the members as they are and as a log names them.</summary>
+    /// <summary>The last committed entry that the disk of a member has, of the members as they are; after an order, also as a log names them.</summary>
     private LogPosition Kept(RaftLog log)
     {
-        Membership?[] memberships = [world.Checker.CommittedMembership, world.Checker.MembershipIn(log)?.Membership];
+        Membership?[] memberships = [world.Checker.CommittedMembership, _isOrdered ? world.Checker.MembershipIn(log)?.Membership : null];
         SimulatedNode[] keepers = [.. world.Nodes.ToArray().Where(node => memberships.All(members => members is null || Keeps(node, members)))];
         CommittedStates states = world.States;
         return states.Positions.FindLast(entry => keepers.Any(node => node.Durable.Holds(entry) && !node.Durable.HasRegained(entry)));

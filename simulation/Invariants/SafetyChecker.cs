@@ -343,7 +343,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         RaftNode raft = node.Raft;
         LogPosition last = branches.Current.Last;
         bool isNewer = raft.Term > _committedInTerm[last];
-        if (!(isNewer ? excuses.Losses.ExcusesFork(raft.Term) : excuses.Losses.ExcusesCommit(node.Id)))
+        if (!(isNewer ? excuses.Losses.ExcusesFork(raft.Term) : excuses.Losses.ExcusesCommit(node.Id, raft.Term)))
             throw new ViolationException($"CI {node.Id} committed {position} where {CommittedAt(Math.Min(position.Index, last.Index))} was committed before");
         if (!isNewer) return branches.Aside(branches.Of(previous), previous.Index);
         branches.Fork(branches.Of(previous), previous.Index);

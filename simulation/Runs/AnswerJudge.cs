@@ -28,7 +28,7 @@ internal static class AnswerJudge
             world.RunUntil(world.Queue.Now + (patience * 2), () => pending.Result is not null);
 
             // Slow disks or links may end a term at peace: the answers are those of another leader then.
-            if (world.HighestTerm() != term) return null;
+            if (world.HighestTerm() != term) return world.Excuses.ExcusesElections(world.HighestTerm() - term) ? null : $"{order} has ended term {term}";
             if (pending.Result?.Answer.Status != expected) return $"{order} is answered {pending.Result?.Answer.Status} and not {expected}";
             if (!world.Members.Voters.SequenceEqual(before.Voters)) return $"{order} has changed the voters";
         }

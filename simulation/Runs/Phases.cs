@@ -36,6 +36,7 @@ internal static class Phases
         // No node can go on, by design; what has been answered until then is judged all the same.
         CompareDigests(world);
         world.Machine?.JudgeContexts();
+        world.Restores.JudgeAll();
         string undecided = JudgeHistory(world);
         return undecided.Length > 0 ? Ending.StuckIf(undecided) : new Ending(RunVerdict.Unrecoverable, reason);
     }

@@ -98,7 +98,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         int readable = 0;
         for (int slot = 0; slot < 2; slot++)
         {
-            bool isReadable = TryRead(slots.Slice(slot * SlotBytes, SlotBytes), out Copy found, out _);
+            bool isReadable = TryRead(slots, slot, out Copy found, out _);
             if (!isReadable) continue;
             readable++;
             if (found.Version <= _version) continue;
@@ -287,20 +287,23 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
             return false;
         }
 
-        int newest = (int)(_version & 1) * SlotBytes;
+        int newest = (int)(_version & 1);
         var expected = new Copy(_version, Written, Standing, Reach, owner, life, Committed);
-        return TryRead(slots.Slice(newest, SlotBytes), out Copy found, out bool isWhole) && isWhole && found == expected
-            && TryRead(slots.Slice(SlotBytes - newest, SlotBytes), out _, out isWhole) && isWhole;
+        return TryRead(slots, newest, out Copy found, out bool isWhole) && isWhole && found == expected
+            && TryRead(slots, 1 - newest, out _, out isWhole) && isWhole;
     }
 
-    /// <summary>Reads a place: the newer of its halves that prove themselves.</summary>
-    private static bool TryRead(ReadOnlySpan<byte> place, out Copy copy, out bool isWhole)
+    /// <summary>
+    /// Reads a place: the newer of its halves that prove themselves. Its version says which place it was written to, so a misdirected write is not believed.
+    /// </summary>
+    private static bool TryRead(ReadOnlySpan<byte> slots, int slot, out Copy copy, out bool isWhole)
     {
+        ReadOnlySpan<byte> place = slots.Slice(slot * SlotBytes, SlotBytes);
         bool isFirst = TryReadHalf(place[..HalfBytes], mayTellCommitted: false, out copy);
         bool isSecond = TryReadHalf(place[HalfBytes..], mayTellCommitted: true, out Copy second);
         if (isSecond && (!isFirst || second.Version >= copy.Version)) copy = second;
         isWhole = isFirst && isSecond;
-        return isFirst || isSecond;
+        return (isFirst || isSecond) && (copy.Version & 1) == slot;
     }
 
     private static bool TryReadHalf(ReadOnlySpan<byte> bytes, bool mayTellCommitted, out Copy copy)

@@ -19,6 +19,7 @@ namespace DEngine.Simulation.Invariants.Conduct;
 /// </summary>
 internal sealed class ConductChecker
 {
+    private readonly List<PendingOrder> _orders = [];
     private readonly RaftNode _raft;
     private readonly PeerViews _peers;
     private readonly CampaignChecker _campaigns;
@@ -112,6 +113,8 @@ internal sealed class ConductChecker
         _peers.Refresh(_now);
         _campaigns.OnPass(_stance, _now);
         _reign.OnPass(_stance, _steppedDown, _now);
+        if (_reign.HasOrder) _orders.RemoveAll(order => order.Result is not null);
+        _reign.HasOrder = _orders.Count > 0;
         if (_raft.IsLeader) _traffic.OnPass(_now);
         if (_raft.Term != _stance.Term) _replies.OnNewTerm();
         (_stance, _steppedDown) = (Stance.Of(_raft), null);
@@ -122,7 +125,11 @@ internal sealed class ConductChecker
         _reports.OnPass();
     }
 
-    public void OnOrder() => _reign.HasOrder = true;
+    public void OnOrder(PendingOrder order)
+    {
+        _orders.Add(order);
+        _reign.HasOrder = true;
+    }
 
     public void OnSent(NodeId target, ReadOnlySpan<byte> frame)
     {

@@ -11,7 +11,7 @@ internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait 
 {
     private TimeSpan _transferBegan;
 
-    /// <summary>An operator has given this node an order, which it may serve itself in any pass.</summary>
+    /// <summary>An operator has given this node an order that is not answered yet, and which it may serve itself in any pass.</summary>
     public bool HasOrder { get; set; }
 
     public void OnFrame(in Heard heard, in Stance before, TimeSpan now)

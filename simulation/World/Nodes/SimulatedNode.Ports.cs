@@ -124,7 +124,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public PendingOrder SubmitOrder(MemberOrder order, TimeSpan patience)
     {
         PendingOrder pending = Running.SubmitOrder(order, Now + patience);
-        _conduct!.OnOrder();
+        _conduct!.OnOrder(pending);
         _world.Orders.OnGiven(this, order, pending);
         OnInput();
         return pending;

@@ -50,8 +50,8 @@ internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
                 return true;
             }
 
-            // A test may use threads: it has to fail twice, and pass in between.
-            bool fails = result!.IsFailure && (job.Seed > 0 || (!run(job).IsFailure && run(job with { On = group }).IsFailure));
+            // A busy machine, a test's threads or what another change has left in the worker may be the cause: it has to fail twice, and pass in between.
+            bool fails = result!.IsFailure && !run(job).IsFailure && run(job with { On = group }).IsFailure;
             lock (_lock)
             {
                 foreach (int site in group) Note((site, acted.Contains(site), job.Seed == 0), alters);

@@ -16,9 +16,15 @@ internal sealed class WorkerProcess(IEnumerable<string> directories) : IDisposab
     public string[] ListTests() =>
         JsonSerializer.Deserialize<string[]>(Ask("", Grace * 10, out _) ?? throw new MutantException("the worker does not list the tests"))!;
 
-    public JobResult Do(Job job) => Ask(JsonSerializer.Serialize(job), job.Limit + Grace, out bool isLate) is { } answer
-        ? JsonSerializer.Deserialize<JobResult>(answer)!
-        : new JobResult(isLate ? Hangs : "CRASH the process has ended");
+    public JobResult Do(Job job)
+    {
+        JobResult result = DoOnce(job);
+        if (!result.IsFailure || job.On.Length > 0) return result;
+
+        // An earlier change may have spoiled what is static.
+        Dispose();
+        return DoOnce(job);
+    }
 
     public void Dispose()
     {
@@ -26,6 +32,10 @@ internal sealed class WorkerProcess(IEnumerable<string> directories) : IDisposab
         _process?.Dispose();
         _process = null;
     }
+
+    private JobResult DoOnce(Job job) => Ask(JsonSerializer.Serialize(job), job.Limit + Grace, out bool isLate) is { } answer
+        ? JsonSerializer.Deserialize<JobResult>(answer)!
+        : new JobResult(isLate ? Hangs : "CRASH the process has ended");
 
     private string? Ask(string line, TimeSpan limit, out bool isLate)
     {

@@ -41,6 +41,24 @@ public class HardStateFileTests
         }
     }
 
+    /// <summary>The older place, written over the newer one, proves itself; believed, it would take a vote back.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_place_that_has_the_bytes_of_the_other_one_is_damaged(int from)
+    {
+        var disk = new SimulatedDisk();
+        using var copy = new HardStateFile(disk);
+        copy.Open(new HardState(2, new NodeId(1)), LogStanding.Whole, default);
+        copy.Write(new HardState(3, new NodeId(1)), default);
+        copy.Sync();
+        disk.Poke(HardStateFile.Name, (1 - from) * PlaceBytes, disk.Peek(HardStateFile.Name).AsSpan(from * PlaceBytes, PlaceBytes));
+        using var again = new HardStateFile(disk);
+        Assert.Null(again.Read());
+        Assert.True(copy.Mend());
+        Assert.Equal(3, again.Read()?.Term);
+    }
+
     /// <summary>
     /// Seed 706820: a place that the first process failed to sync can be read, for the system still has it in memory. The second process meets a full disk
     /// before it has written all of that place again.
