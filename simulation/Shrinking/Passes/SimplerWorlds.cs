@@ -62,7 +62,8 @@ internal static class SimplerWorlds
         plan.Node.Snapshots is { IsEnabled: true } policy && (policy.EntriesMax < Plain.EntriesMax || policy.LogBytesMax < Plain.LogBytesMax);
 
     /// <summary>The same world as far as a plain one goes with snapshots: they are on, and none is due within a run. That takes no line to say.</summary>
-    internal static RunPlan WithoutSnapshots(RunPlan plan) => plan with { Node = plan.Node with { Snapshots = Plain } };
+    internal static RunPlan WithoutSnapshots(RunPlan plan) =>
+        plan with { Node = plan.Node with { Snapshots = Plain }, Disk = plan.Disk with { SnapshotsRetained = SnapshotWork.RetainCount } };
 
     private static FaultPlan WithOnly(FaultPlan faults, FaultKind? kind, double mishaps)
     {
