@@ -57,7 +57,7 @@ internal sealed partial class SimulatedWorld
         Node running = node.Node!;
         SimulatedWorld home = node.Truth.Home;
         home.Checker.Check(node.Position, running);
-        if (!running.Gate.Admits(read.Consistency, node.Now)) return;
+        if (!node.ReadThroughGate(read)) return;
 
         // A read of a wrong state that is not known to be wrong yet says nothing against the other nodes.
         if (node.HasGoneWrong) return;

@@ -10,7 +10,7 @@ namespace DEngine.Storage.Wal;
 /// and never within one. One thread.
 /// </summary>
 /// <param name="disk">The directory.</param>
-/// <param name="options.MendBytesMax">The longest record that may be put right.</param>
+/// <param name="options">The log's.</param>
 internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
 {
     private LogAddress _at = new(0, 0);

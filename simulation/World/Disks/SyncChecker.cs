@@ -16,8 +16,8 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
     private const string Identity = "identity";
     private const int SnapshotHeaderBytes = 36;
 
-    /// <summary>Files that have been changed since their last sync, with the place of the last change and the bytes of all.</summary>
-    private readonly SortedDictionary<string, (long Offset, long Bytes)> _unsynced = new(StringComparer.Ordinal);
+    /// <summary>Files that have been changed since their last sync, with the lowest offset of a change.</summary>
+    private readonly SortedDictionary<string, long> _unsynced = new(StringComparer.Ordinal);
 
     /// <summary>The last file that was renamed since the directory was synced.</summary>
     private string? _unsyncedName;
@@ -96,14 +96,13 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
     {
         string file = write.File;
         if (_isScrubbing) _writtenByScrub = file;
-        if (_unsynced.TryGetValue(file, out (long Offset, long Bytes) before))
-        {
-            if (file is CopyOfVote or Identity && before.Offset != write.Offset) throw Broken($"writes one place of {file} while the other one is not synced");
-            if (write.Length > 0 && before.Bytes >= portionBytes + SnapshotHeaderBytes && IsSnapshot(file))
-                throw Broken($"writes on in {file} although {before.Bytes} bytes of it are not synced; a portion has {portionBytes}");
-        }
+        long first = _unsynced.GetValueOrDefault(file, write.Offset);
+        if (file is CopyOfVote or Identity && first != write.Offset) throw Broken($"writes one place of {file} while the other one is not synced");
 
-        _unsynced[file] = (write.Offset, before.Bytes + write.Length);
+        // By offsets: a write that a full disk has refused comes again.
+        if (write.Length > 0 && write.Offset - first >= portionBytes + SnapshotHeaderBytes && IsSnapshot(file))
+            throw Broken($"writes on in {file} although {write.Offset - first} bytes of it are not synced; a portion has {portionBytes}");
+        _unsynced[file] = Math.Min(first, write.Offset);
     }
 
     private static bool IsSnapshot(string file) => file.StartsWith("snapshot", StringComparison.Ordinal);

@@ -1,5 +1,7 @@
+using System.Text;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Scenarios.Steps;
@@ -23,6 +25,16 @@ internal sealed partial class SimulatedNode : IPassPort
     {
         if (read.Point == PassPoint.Rest) _world.ReadOnThread(this, read);
         else _threadRead = read;
+    }
+
+    /// <summary>Whether the gate admits a thread's read. It must give what the store shows; that is judged by the caller.</summary>
+    public bool ReadThroughGate(ThreadReadStep read)
+    {
+        byte[] key = Encoding.UTF8.GetBytes(read.Key);
+        KeyValueStore store = _store!.Inner.Store;
+        if (!Running.Gate.TryGet(store, read.Consistency, Now, key, out KeyValueRecord? given)) return false;
+        store.View().TryGet(key, out KeyValueRecord? shown);
+        return given == shown ? true : throw new ViolationException($"READ the gate of {Id} gives another record for {read.Key} than its store has");
     }
 
     /// <summary>A read in each of so many passes.</summary>
