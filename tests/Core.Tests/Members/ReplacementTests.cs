@@ -117,19 +117,23 @@ public sealed class ReplacementTests
         Assert.False(added.HasBegun);
     }
 
-    [Fact]
-    public void A_replacement_goes_on_when_a_snapshot_has_taken_the_place_of_the_entry_that_removed_the_member()
+    [Theory]
+    [InlineData(2u)]
+    [InlineData(3u)]
+    public void A_replacement_goes_on_when_a_snapshot_has_taken_the_place_of_the_entry_that_removed_the_member(uint voters)
     {
-        Cluster cluster = Formed();
-        cluster[3].Wipe();
-        var replacement = new Replacement(N3, isListed: true);
+        var cluster = new Cluster((int)voters, isForming: true);
+        cluster.Elect(1);
+        var last = new NodeId(voters);
+        cluster[voters].Wipe();
+        var replacement = new Replacement(last, isListed: true);
         while (Step(cluster, 1, replacement).Change != MembershipTarget.Removed) Turn(cluster, 1);
         for (int i = 0; i < 3; i++) Turn(cluster, 1);
         cluster[1].SaveSnapshot();
         cluster[1].Propose(1);
         Turn(cluster, 1);
-        Assert.False(cluster[1].Raft.Membership.IsMember(N3));
-        Assert.Equal(ReplacementStage.Done, Drive(cluster, 1, new Replacement(N3, isListed: true)).Stage);
+        Assert.False(cluster[1].Raft.Membership.IsMember(last));
+        Assert.Equal(ReplacementStage.Done, Drive(cluster, 1, new Replacement(last, isListed: true)).Stage);
     }
 
     [Fact]

@@ -57,6 +57,21 @@ public sealed class LogWorkTests : IDisposable
         Assert.Equal(5000, work.FreeBytes);
     }
 
+    [Theory]
+    [InlineData(true, 5000)]
+    [InlineData(false, 1000)]
+    public void Free_room_is_looked_at_after_so_many_bytes_unless_a_snapshot_is_taking_its_share(bool isBesideSnapshot, long expected)
+    {
+        var room = new LogRoom(_log, new LogWorkOptions { RoomLookBytes = 100 });
+        _log.Room = 5000;
+        room.Look();
+        room.OnAdded(new PersistBatch { IsBesideSnapshot = isBesideSnapshot });
+        room.OnWritten(100);
+        _log.Room = 1000;
+        room.LookIfDue();
+        Assert.Equal(expected, room.FreeBytes);
+    }
+
     [Fact]
     public void A_group_has_a_limit_of_bytes_and_the_rest_is_due_at_once()
     {

@@ -41,4 +41,15 @@ public sealed class ClusterClockTests
         Assert.Equal(leader.Raft.Log.LastIndex, leader.Raft.CommitIndex);
         Assert.Equal(late.Time, leader.Raft.Log[leader.Raft.Log.LastIndex].Stamp.Time);
     }
+
+    [Fact]
+    public void An_entry_is_stamped_with_the_time_of_its_proposal_and_not_of_the_pass_before()
+    {
+        var cluster = new Cluster(1, isForming: true);
+        Member leader = cluster.Elect(1);
+        long first = leader.Propose(1).Index;
+        cluster.Pass(TimeSpan.FromSeconds(5));
+        long second = leader.Propose(2).Index;
+        Assert.Equal(TimeSpan.FromSeconds(5), leader.Raft.Log[second].Stamp.Time - leader.Raft.Log[first].Stamp.Time);
+    }
 }

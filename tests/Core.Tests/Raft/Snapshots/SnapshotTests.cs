@@ -216,6 +216,28 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    public void An_entry_of_an_earlier_term_behind_the_snapshot_is_left_out_of_a_damaged_log_and_stops_a_whole_one()
+    {
+        var damaged = new LogAssembly(new LogPosition(3, 4), isIncomplete: true);
+        damaged.Add(Cluster.Entry(2, 5));
+        Assert.Equal(new LogPosition(3, 4), damaged.Complete(out bool isDiscarded).Last);
+        Assert.True(isDiscarded);
+        Assert.Throws<InvariantViolationException>(() => new LogAssembly(new LogPosition(3, 4)).Add(Cluster.Entry(2, 5)));
+    }
+
+    [Fact]
+    public void Bytes_that_were_read_for_an_earlier_term_are_not_sent()
+    {
+        Cluster cluster = Behind(out Member leader, out SnapshotId snapshot);
+        leader.SnapshotReadsHang = true;
+        cluster.Heal();
+        Settle(cluster);
+        var read = new SnapshotRequest.Read(new NodeId(3), leader.Raft.Term, snapshot, Offset: 0, Length: 100);
+        Assert.False(leader.Raft.MaySendSnapshot(read with { Term = read.Term - 1 }, read.Length, cluster.Now));
+        Assert.True(leader.Raft.MaySendSnapshot(read, read.Length, cluster.Now));
+    }
+
+    [Fact]
     public void A_leader_whose_disk_hangs_hands_over()
     {
         var cluster = new Cluster(3);

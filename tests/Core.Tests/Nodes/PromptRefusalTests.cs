@@ -1,0 +1,51 @@
+using DEngine.Core.Members;
+using DEngine.Core.Nodes;
+using DEngine.Core.Tests.Orders;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Core.Tests.Nodes;
+
+/// <summary>Where waiting does not help, a write is refused at once and with a certain outcome, so that another node can be asked.</summary>
+public sealed class PromptRefusalTests
+{
+    private readonly AddressedCluster _cluster = new(3);
+
+    [Fact]
+    public void A_witness_refuses_an_operation_at_once()
+    {
+        AddressedCluster.Host witness = _cluster.StartLearner(4, MemberAttributes.Witness);
+        _cluster.Run(seconds: 5);
+        Assert.False(witness.Raft.IsOutside);
+        AssertRefusesOperation(witness);
+    }
+
+    [Fact]
+    public void A_node_in_doubt_refuses_an_operation_at_once()
+    {
+        _cluster[1].Node.SubmitCommand(1, EntryKind.RegisterSession, default, _cluster.Now);
+        _cluster.Run(seconds: 0.02);
+        Node follower = _cluster[2].Node;
+        _cluster.Deliver(1, 2, new DigestNotice(follower.Raft.Term, follower.AppliedIndex, follower.Digest ^ 1, ByMajority: false));
+        Assert.True(follower.DoubtIndex > 0);
+        AssertRefusesOperation(_cluster[2]);
+    }
+
+    [Theory]
+    [InlineData(1u)]
+    [InlineData(2u)]
+    public void A_leader_without_links_to_a_quorum_and_a_follower_without_one_to_the_leader_refuse_a_command_at_once(uint id)
+    {
+        AddressedCluster.Host host = _cluster[id];
+        host.IsCutOff = true;
+        host.Node.SubmitCommand(1, EntryKind.RegisterSession, default, _cluster.Now);
+        Assert.Equal([CommandStatus.NoLeader], host.Commands);
+    }
+
+    private void AssertRefusesOperation(AddressedCluster.Host host)
+    {
+        host.Node.SubmitOperation(1, CommandBuffer.Copy([1]), _cluster.Now + TimeSpan.FromSeconds(10), _cluster.Now);
+        Assert.Equal([OperationOutcome.NoLeader], host.Operations);
+    }
+}

@@ -1,0 +1,78 @@
+using DEngine.Core.Members;
+using DEngine.Core.Nodes;
+using DEngine.Core.Orders;
+using DEngine.Core.Tests.Nodes;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.Orders;
+
+/// <summary>An order is carried from any node to the leader, and to the next one (Z12).</summary>
+public sealed class OrderClientTests
+{
+    private static readonly NodeId N1 = new(1);
+
+    [Fact]
+    public void An_order_that_removes_the_leader_is_finished_by_the_next_one()
+    {
+        var cluster = new AddressedCluster(3);
+        OrderResult result = cluster.Order(at: 3, MemberOrder.Change([], [N1]));
+        Assert.Equal((OrderStatus.Done, true), (result.Answer.Status, result.MayHaveActed));
+        Assert.NotEqual(N1, result.Answer.Node);
+        Assert.Equal("n2 n3", cluster[3].Raft.Membership.ToString());
+        Assert.Empty(cluster[1].Events.OfType<ChangeProposed>());
+    }
+
+    [Fact]
+    public void A_step_down_that_names_no_leader_deposes_the_first_one_only()
+    {
+        var cluster = new AddressedCluster(3);
+        long term = cluster[1].Raft.Term;
+        Assert.Equal(OrderStatus.Done, cluster.Order(at: 2, MemberOrder.StepDown(NodeId.None)).Answer.Status);
+        Assert.Equal((false, term + 1), (cluster[1].Raft.IsLeader, cluster[1].Raft.Term));
+    }
+
+    [Fact]
+    public void A_learner_is_promoted_by_order_unless_it_is_never_to_vote()
+    {
+        var cluster = new AddressedCluster(3);
+        cluster.StartLearner(4, MemberAttributes.ReadOnly);
+        cluster.StartLearner(5);
+        cluster.Run(seconds: 5);
+        OrderResult refused = cluster.Order(at: 2, MemberOrder.Change([new(5), new(4)], []));
+        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.ReadOnly, new NodeId(4)), MayHaveActed: false), refused);
+        Assert.Equal("n1 n2 n3 (n4) (n5)", cluster[1].Raft.Membership.ToString());
+        Assert.Equal(OrderStatus.Done, cluster.Order(at: 2, MemberOrder.Change([new(5)], [new(3)])).Answer.Status);
+        Assert.Equal("n1 n2 (n4) n5", cluster[1].Raft.Membership.ToString());
+    }
+
+    [Fact]
+    public void An_idle_node_wakes_for_an_order_for_its_repetition_and_for_its_end()
+    {
+        Node node = new LoneNode().Start(voters: 3);
+        node.Pump(TimeSpan.Zero);
+        TimeSpan deadline = TimeSpan.FromMilliseconds(500);
+        PendingOrder order = node.SubmitOrder(MemberOrder.Transfer(N1), deadline);
+        Assert.Equal(TimeSpan.Zero, node.NextDeadline);
+        TimeSpan now = TimeSpan.Zero;
+        for (int passes = 0; passes < 100 && order.Result is null; passes++)
+        {
+            Assert.True(node.NextDeadline <= now + AddressedCluster.Options.HeartbeatInterval);
+            if (node.NextDeadline > now) now = node.NextDeadline;
+            node.Tick(now);
+            node.Pump(now);
+        }
+
+        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.NoLeader), MayHaveActed: false), order.Result);
+        Assert.InRange(now, deadline, deadline + AddressedCluster.Options.ElectionTimeoutMin);
+    }
+
+    [Fact]
+    public void A_node_carries_sixteen_orders_at_a_time_and_refuses_the_next()
+    {
+        Node node = new LoneNode().Start(voters: 3);
+        for (int i = 0; i < 16; i++) Assert.Null(node.SubmitOrder(MemberOrder.Transfer(N1), TimeSpan.MaxValue).Result);
+        PendingOrder refused = node.SubmitOrder(MemberOrder.Transfer(N1), TimeSpan.MaxValue);
+        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false), refused.Result);
+    }
+}

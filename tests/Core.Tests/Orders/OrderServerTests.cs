@@ -1,0 +1,199 @@
+using DEngine.Core.Members;
+using DEngine.Core.Orders;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Tests.Nodes;
+using DEngine.Core.Tests.Raft;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.Orders;
+
+/// <summary>A leader decides an order by what it has heard since the order came, and acts once on each token (Z12).</summary>
+public sealed class OrderServerTests
+{
+    private static readonly NodeId N1 = new(1);
+    private static readonly NodeId N2 = new(2);
+    private static readonly NodeId N3 = new(3);
+
+    [Fact]
+    public void A_leader_that_was_cut_off_just_before_an_order_decides_nothing()
+    {
+        var desk = new Desk(3);
+        desk.Cluster.Cut(1);
+        Assert.Equal(OrderStatus.Confirming, desk.AskAroundOneRound(MemberOrder.Transfer(N1)));
+        desk.Cluster.Heal();
+        desk.Turn();
+        Assert.Equal(OrderStatus.Done, desk.Ask(MemberOrder.Transfer(N1)));
+    }
+
+    [Fact]
+    public void Leadership_is_not_handed_to_a_node_that_fell_silent_just_before_the_order()
+    {
+        var desk = new Desk(3);
+        desk.Cluster.Cut(2);
+        Assert.Equal(OrderStatus.NotHeard, desk.AskAroundOneRound(MemberOrder.Transfer(N2)));
+        Assert.True(desk.Raft.TransferTarget.IsNone);
+    }
+
+    [Fact]
+    public void One_round_after_the_order_is_enough_for_a_node_to_be_heard()
+    {
+        var desk = new Desk(3);
+        Assert.Equal(OrderStatus.Begun, desk.AskAroundOneRound(MemberOrder.Transfer(N2)));
+        Assert.Equal(N2, desk.Raft.TransferTarget);
+    }
+
+    [Theory]
+    [InlineData(1u)]
+    [InlineData(2u)]
+    public void A_voter_is_not_removed_until_a_quorum_of_those_that_remain_has_answered_since_the_order(uint removed)
+    {
+        var desk = new Desk(3);
+        MemberOrder order = MemberOrder.Change([], [new NodeId(removed)]);
+        desk.Cluster.Cut(3);
+        Assert.Equal(OrderStatus.NoQuorum, desk.AskAroundOneRound(order));
+        Assert.Equal(("n1 n2 n3", NodeId.None), (desk.Raft.Membership.ToString(), desk.Raft.TransferTarget));
+        desk.Cluster.Heal();
+        desk.Turn();
+        Assert.Equal(OrderStatus.Begun, desk.Ask(order));
+    }
+
+    [Fact]
+    public void A_learner_that_fell_silent_just_before_the_order_is_not_promoted()
+    {
+        var desk = new Desk(3, learners: 1);
+        desk.Cluster.Cut(3);
+        Assert.Equal(OrderStatus.NotHeard, desk.AskAroundOneRound(MemberOrder.Change([N3], [])));
+        Assert.False(desk.Raft.Membership.IsVoter(N3));
+    }
+
+    [Fact]
+    public void The_only_voter_neither_steps_down_nor_leaves()
+    {
+        var desk = new Desk(2, learners: 1);
+        Assert.Equal(OrderStatus.LastVoter, desk.AskAroundOneRound(MemberOrder.StepDown(N1)));
+        Assert.Equal(OrderStatus.LastVoter, desk.AskAroundOneRound(MemberOrder.Change([], [N1])));
+    }
+
+    [Fact]
+    public void A_learner_does_not_lead_and_a_stranger_neither_leads_nor_leaves_nor_votes()
+    {
+        var desk = new Desk(3, learners: 1);
+        var stranger = new NodeId(9);
+        Assert.Equal(OrderStatus.NotVoter, desk.AskAroundOneRound(MemberOrder.Transfer(N3)));
+        Assert.Equal(OrderStatus.NotMember, desk.AskAroundOneRound(MemberOrder.Transfer(stranger)));
+        Assert.Equal(OrderStatus.NotMember, desk.AskAroundOneRound(MemberOrder.Change([], [stranger])));
+        Assert.Equal(OrderStatus.NotJoined, desk.AskAroundOneRound(MemberOrder.Change([stranger], [])));
+    }
+
+    [Fact]
+    public void A_token_is_good_once()
+    {
+        var desk = new Desk(3);
+        desk.Ask(MemberOrder.Transfer(N1));
+        ulong token = desk.Token;
+        desk.Turn();
+        Assert.Equal(OrderStatus.Done, desk.Ask(MemberOrder.Transfer(N1)));
+        desk.Token = token;
+        Assert.Equal(OrderStatus.Expired, desk.Ask(MemberOrder.Transfer(N1)));
+    }
+
+    [Fact]
+    public void A_token_from_before_a_change_of_the_members_undoes_nothing()
+    {
+        var desk = new Desk(3);
+        MemberOrder promotion = MemberOrder.Change([N3], []);
+        desk.Ask(promotion);
+        Assert.Equal(MembershipStatus.Proposed, desk.Raft.ChangeMembership([new(N3, MembershipTarget.Learner)], desk.Cluster.Now));
+        desk.Turn();
+        Assert.Equal(desk.Raft.MembershipIndex, desk.Raft.CommitIndex);
+        Assert.Equal(OrderStatus.Busy, desk.Ask(promotion));
+        Assert.False(desk.Raft.Membership.IsVoter(N3));
+    }
+
+    [Fact]
+    public void A_token_ends_with_its_term()
+    {
+        var desk = new Desk(3);
+        desk.Ask(MemberOrder.Transfer(N2));
+        desk.Cluster.Deliver(2, 1, new StaleTerm(desk.Raft.Term + 1));
+        desk.Cluster.Elect(1);
+        desk.Turn();
+        Assert.Equal(OrderStatus.Expired, desk.Ask(MemberOrder.Transfer(N2)));
+    }
+
+    [Theory]
+    [InlineData(255, OrderStatus.Confirming)]
+    [InlineData(256, OrderStatus.Expired)]
+    public void The_oldest_token_is_forgotten_when_too_many_are_out(int later, OrderStatus expected)
+    {
+        var desk = new Desk(3);
+        desk.Ask(MemberOrder.Transfer(N1));
+        ulong oldest = desk.Token;
+        for (int i = 0; i < later; i++)
+        {
+            desk.Token = 0;
+            desk.Ask(MemberOrder.Transfer(N1));
+        }
+
+        desk.Token = oldest;
+        Assert.Equal(expected, desk.Ask(MemberOrder.Transfer(N1)));
+    }
+
+    [Theory]
+    [InlineData(1u, 0)]
+    [InlineData(2u, 1)]
+    public void A_join_under_a_members_number_is_refused_and_reported_unless_the_number_is_the_leaders(uint number, int reports)
+    {
+        var desk = new Desk(3);
+        Assert.Equal(OrderStatus.NumberTaken, desk.AskAroundOneRound(MemberOrder.JoinSelf(new NodeId(number), "other:1")));
+        Assert.Equal(reports, desk.Events.OfType<JoinFailed>().Count());
+    }
+
+    /// <summary>n1 leads and serves orders; each request brings the token of the answer before.</summary>
+    private sealed class Desk
+    {
+        private readonly OrderServer _server;
+
+        public Desk(int nodes, int learners = 0)
+        {
+            Cluster = new Cluster(nodes, learners: learners);
+            Raft = Cluster.Elect(1).Raft;
+            Turn();
+            var network = new LoneNode();
+            _server = new OrderServer(Raft, new AddressBook(Raft, network, TimeSpan.FromMinutes(1)), new MessageSender(Raft, network), firstToken: 100);
+        }
+
+        public Cluster Cluster { get; }
+
+        public RaftNode Raft { get; }
+
+        public ulong Token { get; set; }
+
+        public List<NodeEvent> Events { get; } = [];
+
+        public OrderStatus Ask(MemberOrder order)
+        {
+            OrderResponse response = _server.Serve(new OrderRequest(1, Token, order), Cluster.Now);
+            Token = response.Token;
+            Events.AddRange(Raft.Effects.Events);
+            Cluster[1].Pump();
+            return response.Answer.Status;
+        }
+
+        public OrderStatus AskAroundOneRound(MemberOrder order)
+        {
+            Assert.Equal(OrderStatus.Confirming, Ask(order));
+            Turn();
+            return Ask(order);
+        }
+
+        public void Turn()
+        {
+            Cluster.Beat(1);
+            Cluster.Run();
+        }
+    }
+}

@@ -1,0 +1,90 @@
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Core.Tests.Raft.Recovery;
+
+/// <summary>Fills and targets that come when the recovery has gone on without them (Y1, Y5).</summary>
+public sealed class LateWordTests
+{
+    [Theory]
+    [InlineData(false, "1 1 1")]
+    [InlineData(true, "1")]
+    public void A_damaged_log_is_extended_until_the_loss_is_accepted_and_not_after(bool isAccepted, string expected)
+    {
+        Cluster cluster = Damaged(lost: 2);
+        if (isAccepted) cluster[1].AcceptLoss();
+        cluster[1].Raft.TryExtend([.. Cluster.Entries(2, 1, 1)], cluster.Now);
+        Assert.Equal(expected, Cluster.Terms(cluster[1].Raft));
+    }
+
+    [Theory]
+    [InlineData(false, "1 1 1")]
+    [InlineData(true, "1")]
+    public void A_gap_is_filled_until_the_loss_is_accepted_and_not_after(bool isAccepted, string expected)
+    {
+        Cluster cluster = Damaged(lost: 2);
+        if (isAccepted) cluster[1].AcceptLoss();
+        Assert.Equal(!isAccepted, cluster[1].Raft.TryFill(Cluster.Entries(2, 1), Cluster.Entries(3, 1), cluster.Now));
+        Assert.Equal(expected, Cluster.Terms(cluster[1].Raft));
+    }
+
+    [Fact]
+    public void A_fill_of_which_the_log_holds_everything_ends_the_recovery_and_changes_no_entry()
+    {
+        Cluster cluster = Damaged(lost: 0);
+        Entry[] fills = Cluster.Entries(2, 1);
+        Assert.True(cluster[1].Raft.TryFill(fills, Cluster.Entries(3, 1), cluster.Now));
+        Assert.Equal(("1 1 1", false), (Cluster.Terms(cluster[1].Raft), cluster[1].Raft.IsRecovering));
+    }
+
+    [Theory]
+    [InlineData(0ul)]
+    [InlineData(1ul)]
+    public void A_late_request_of_the_last_recovery_or_of_another_does_not_keep_the_leader_from_counting_the_node(ulong idOffset)
+    {
+        Cluster cluster = Asking(out Letter letter);
+        var request = (RecoveryNotice)letter.Message;
+        for (int i = 0; i < 3; i++)
+        {
+            cluster.Beat(1);
+            cluster.Run();
+        }
+
+        Assert.False(cluster[2].Raft.IsRecovering);
+        cluster.Deliver(2, 1, request with { Id = request.Id + idOffset });
+        Assert.False(cluster[1].Raft.Peers[0].Counts);
+        cluster.Deliver(Assert.Single(cluster.Take<RecoveryNotice>(1, 2)));
+        cluster.Deliver(Assert.Single(cluster.Take<RecoveryNotice>(2, 1)));
+        Assert.True(cluster[1].Raft.Peers[0].Counts);
+    }
+
+    [Fact]
+    public void The_target_of_another_recovery_ends_nothing_and_is_answered_by_a_request_for_this_one()
+    {
+        Cluster cluster = Asking(out Letter letter);
+        var request = (RecoveryNotice)letter.Message;
+        cluster.Deliver(1, 2, request with { Step = RecoveryStep.Target, Id = request.Id + 1 });
+        Assert.Equal(request, cluster.TakeOne<RecoveryNotice>(2, 1));
+        Assert.True(cluster[2].Raft.IsRecovering);
+    }
+
+    private static Cluster Damaged(int lost)
+    {
+        var cluster = new Cluster(3, logs: [[1, 1, 1], [1, 1, 1], [1, 1, 1]]);
+        cluster[1].RestartWithout(lost, RecoveryReason.Damaged);
+        return cluster;
+    }
+
+    /// <summary>n2 recovers and has heard n1, which leads; its request is held back.</summary>
+    private static Cluster Asking(out Letter request)
+    {
+        var cluster = new Cluster(3);
+        cluster.Elect(1);
+        cluster[2].RestartWithout(0);
+        cluster.Beat(1);
+        cluster.Deliver(Assert.Single(cluster.Take<Heartbeat>(1, 2)));
+        request = Assert.Single(cluster.Take<RecoveryNotice>(2, 1));
+        cluster.Mail.Clear();
+        return cluster;
+    }
+}
