@@ -119,6 +119,84 @@ public sealed class RecoveryReportsTests
         Assert.Equal(new LogPosition(5, 210), reports.LongestOfVoters(new Membership(new NodeId(1), new NodeId(2))));
     }
 
+    /// <summary>Every life of a node counts its questions from 1.</summary>
+    [Fact]
+    public void An_answer_to_a_question_of_an_earlier_life_neither_counts_nor_shuts_out_a_real_one()
+    {
+        Add(1, RecoveryReason.UnsyncedLost);
+        Add(2, RecoveryReason.UnsyncedLost);
+        _reports.Add(new NodeId(3), _reports.Question + 1, Said(new LogPosition(1, 2), RecoveryReason.UnsyncedLost));
+        Assert.False(_reports.IsComplete(Three));
+        Add(3, RecoveryReason.None, lastIndex: 9);
+        Assert.True(_reports.IsComplete(Three));
+        Assert.Equal(9, _reports.LongestOfVoters(Three).Index);
+    }
+
+    [Fact]
+    public void An_answer_that_was_overtaken_does_not_replace_the_newer_one()
+    {
+        _reports.Ask();
+        Add(2, RecoveryReason.None, lastIndex: 9);
+        _reports.Add(new NodeId(2), 1, Said(new LogPosition(1, 2), RecoveryReason.None));
+        Assert.Equal(9, _reports.LongestOfVoters(Three).Index);
+    }
+
+    /// <summary>They may have been cut off since, and have committed among themselves.</summary>
+    [Fact]
+    public void Only_fresh_answers_of_a_whole_quorum_prove_that_nothing_was_committed()
+    {
+        HoldsNothing(2);
+        Assert.False(_reports.IsNothingCommitted(Three));
+        HoldsNothing(3);
+        _reports.Ask();
+        Assert.True(_reports.IsNothingCommitted(Three));
+        _reports.Ask();
+        Assert.False(_reports.IsNothingCommitted(Three));
+        HoldsNothing(2);
+        Assert.False(_reports.IsNothingCommitted(Three));
+        HoldsNothing(3);
+        Assert.True(_reports.IsNothingCommitted(Three));
+    }
+
+    [Theory]
+    [InlineData(0, RecoveryReason.UnsyncedLost, false)]
+    [InlineData(0, RecoveryReason.Damaged, false)]
+    [InlineData(0, RecoveryReason.None, true)]
+    [InlineData(1, RecoveryReason.None, false)]
+    public void A_voter_with_a_loss_a_leader_or_an_entry_does_not_prove_that_nothing_was_committed(long last, RecoveryReason reason, bool knowsLeader)
+    {
+        HoldsNothing(2);
+        _reports.Add(new NodeId(3), _reports.Question, Said(new LogPosition(last, last), reason, knowsLeader));
+        Assert.False(_reports.IsNothingCommitted(Three));
+    }
+
+    [Fact]
+    public void The_reports_are_not_complete_with_a_stale_one_among_them()
+    {
+        Add(3, RecoveryReason.None);
+        _reports.Ask();
+        _reports.Ask();
+        Add(1, RecoveryReason.UnsyncedLost);
+        Add(2, RecoveryReason.UnsyncedLost);
+        Assert.False(_reports.IsComplete(Three));
+    }
+
+    [Theory]
+    [InlineData(3, 4, 10, false)]
+    [InlineData(3, 5, 10, false)]
+    [InlineData(3, 6, 9, false)]
+    [InlineData(3, 6, 10, true)]
+    [InlineData(4, 6, 10, false)]
+    public void After_an_accepted_loss_only_a_member_that_is_long_silent_and_holds_more_is_missed(uint node, long last, int unanswered, bool isMissed)
+    {
+        Add(node, RecoveryReason.None, lastIndex: last);
+        for (int question = 0; question < unanswered; question++) _reports.Ask();
+        NodeId[] missed = isMissed ? [new NodeId(node)] : [];
+        Assert.Equal(missed, _reports.FindMissingBeyond(new LogPosition(1, 5), Three));
+    }
+
+    private void HoldsNothing(uint node) => _reports.Add(new NodeId(node), _reports.Question, Said(LogPosition.Origin, RecoveryReason.None));
+
     private void Add(uint node, RecoveryReason reason, bool knowsLeader = false, long lastIndex = 5, bool mayLead = true) =>
         _reports.Add(new NodeId(node), _reports.Question, Said(new LogPosition(1, lastIndex), reason, knowsLeader, mayLead));
 

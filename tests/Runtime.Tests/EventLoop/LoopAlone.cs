@@ -23,7 +23,7 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
 {
     private readonly MonotonicClock _clock = new();
 
-    public LoopAlone(ILogStorage log, NodeLoopOptions? options = null)
+    public LoopAlone(ILogStorage log, NodeLoopOptions? options = null, bool isStarted = true)
     {
         var id = new NodeId(1);
         var raft = new RaftOptions
@@ -38,7 +38,7 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
         snapshots.Open();
         var start = new NodeStart(id, new Membership(id), new NodeOptions { Raft = raft }, default, new RaftLog(), Store);
         Loop = new NodeLoop(start, new NodeLoopPorts(this, log, snapshots, this, _clock, Fatal.Enqueue), options ?? new NodeLoopOptions(), seed: 1);
-        Loop.Start();
+        if (isStarted) Loop.Start();
     }
 
     public NodeLoop Loop { get; }
@@ -47,12 +47,13 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
 
     public ConcurrentQueue<Exception> Fatal { get; } = new();
 
-    public async Task<OperationOutcome> PutAsync(string key, string value)
+    public Task<OperationOutcome> PutAsync(string key, string value) => PutAsync(key, value, new OperationWaiter());
+
+    public async Task<OperationOutcome> PutAsync(string key, string value, OperationWaiter waiter)
     {
         var command = KeyValueCommand.Put(System.Text.Encoding.UTF8.GetBytes(key), System.Text.Encoding.UTF8.GetBytes(value));
         var bytes = new CommandBuffer(command.Size);
         command.Write(bytes.Span);
-        var waiter = new OperationWaiter();
         PostResult posted = Loop.TrySubmitOperation(waiter, bytes, _clock.Now + Patience.Long);
         return posted == PostResult.Accepted ? await waiter.Outcome.Task.WaitAsync(Patience.Long) : OperationOutcome.NoLeader;
     }

@@ -70,6 +70,34 @@ public sealed class SnapshotVerifierTests
         Assert.Contains("no snapshot", Check("this is a text of more than 36 bytes, and no snapshot"u8.ToArray(), 64).Damage[0], StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(0, "This is no snapshot")]
+    [InlineData(36 + 3, "The chunk at offset 36 speaks of")]
+    public void Nothing_more_is_said_of_what_follows_a_place_that_cannot_be_passed(int at, string words)
+    {
+        byte[] bytes = Encode(out _);
+        bytes[at] ^= 0x80;
+        SnapshotVerifier verifier = Check(bytes, 64);
+        Assert.StartsWith(words, Assert.Single(verifier.Damage), StringComparison.Ordinal);
+        Assert.False(verifier.IsWhole);
+    }
+
+    [Theory]
+    [InlineData(0, 8, 0)]
+    [InlineData(2, 8, 2)]
+    [InlineData(1, 4, -1)]
+    public void A_sound_end_that_does_not_count_the_chunks_before_it_is_damage(byte count, int length, long told)
+    {
+        var encoder = new SnapshotEncoder(new LogPosition(3, 17));
+        var output = new ArrayBufferWriter<byte>();
+        encoder.Begin(output);
+        encoder.Write(output, SnapshotSection.State, [1, 2, 3]);
+        encoder.Write(output, SnapshotSection.End, [count, .. new byte[length - 1]]);
+        SnapshotVerifier verifier = Check(output.WrittenSpan.ToArray(), 64);
+        Assert.Equal($"Its end speaks of {told} chunks; there are 1", Assert.Single(verifier.Damage));
+        Assert.False(verifier.IsWhole);
+    }
+
     private static SnapshotVerifier Check(byte[] bytes, int pieceBytes, SnapshotChunkReader? onChunk = null)
     {
         var verifier = new SnapshotVerifier(onChunk);

@@ -107,6 +107,76 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         Assert.Equal(20, LogHarness.Recover(disk).Entries.Count);
     }
 
+    [Fact]
+    public void A_write_gets_the_room_of_segments_that_wait_to_be_used_again()
+    {
+        using var disk = new SimulatedDisk();
+        using (WriteAheadLog log = LogHarness.Open(disk, LogHarness.Tiny with { RecycledSegmentsMax = 4 }))
+        {
+            LogHarness.Append(log, term: 1, firstIndex: 1, count: 150);
+            log.DropBefore(150);
+            disk.CapacityBytes = disk.UsedBytes;
+            LogHarness.Append(log, term: 1, firstIndex: 151, count: 1, payloadBytes: 6000);
+        }
+
+        Assert.Equal([150L, 151L], LogHarness.Recover(disk).Entries.Select(entry => entry.Index));
+    }
+
+    [Theory]
+    [InlineData(0, DiskOperationKind.Write)]
+    [InlineData(0, DiskOperationKind.Rename)]
+    [InlineData(1, DiskOperationKind.Write)]
+    [InlineData(1, DiskOperationKind.Rename)]
+    public void A_segment_that_was_refused_leaves_the_files_as_they_were_and_is_made_later(int spares, DiskOperationKind refused)
+    {
+        using var disk = new SimulatedDisk();
+        var files = new SegmentFiles(disk, LogHarness.Tiny with { RecycledSegmentsMax = spares });
+        var header = new SegmentHeader(1, 1, default, 0, 0, default, IsRecycled: false);
+        files.Create(header).Dispose();
+        files.Drop([1]);
+        IReadOnlyList<string> before = disk.Shown();
+        disk.Faults = new FaultFrom(0, new DiskFault(DiskFaultKind.Full), refused);
+        Assert.Throws<DiskFullException>(() => files.Create(header with { Sequence = 2 }));
+        Assert.Equal(before, disk.Shown());
+        disk.Faults = null;
+        using OpenSegment made = files.Create(header with { Sequence = 2 });
+        Assert.Equal(spares > 0, made.Header.IsRecycled);
+    }
+
+    [Fact]
+    public void A_drop_with_nothing_to_drop_changes_nothing_on_the_disk()
+    {
+        using var disk = new SimulatedDisk();
+        using WriteAheadLog log = LogHarness.Open(disk);
+        LogHarness.Append(log, term: 1, firstIndex: 1, count: 150);
+        log.DropBefore(100);
+        log.Sync();
+        var recorder = new OperationRecorder();
+        disk.Faults = recorder;
+        log.DropBefore(100);
+        log.DropBefore(50);
+        Assert.DoesNotContain(recorder.Operations, operation => operation.IsMutation);
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(4000, false)]
+    [InlineData(20_000, true)]
+    public void A_drop_needs_no_room_and_gives_back_the_open_segment_where_its_successor_fits(int free, bool isGivenBack)
+    {
+        using var disk = new SimulatedDisk();
+        using (WriteAheadLog log = LogHarness.Open(disk, LogHarness.Tiny with { SegmentBytes = 1 << 16 }))
+        {
+            LogHarness.Append(log, term: 1, firstIndex: 1, count: 200);
+            disk.CapacityBytes = disk.UsedBytes + free;
+            log.DropBefore(201);
+            Assert.Equal(isGivenBack, disk.FreeBytes > free);
+        }
+
+        LogHarness.LoseEverythingUnsynced(disk);
+        Assert.Empty(LogHarness.Recover(disk).Entries);
+    }
+
     private static WriteAheadLog? OpenOrRefuse(SimulatedDisk disk)
     {
         try

@@ -1,0 +1,102 @@
+using DEngine.Core.Raft;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Primitives;
+using DEngine.Runtime.EventLoop;
+using DEngine.Runtime.Tests.Disk;
+using DEngine.Runtime.Threads;
+using DEngine.Storage;
+using DEngine.Threads;
+
+namespace DEngine.Runtime.Tests.EventLoop;
+
+/// <summary>What is stopped or cancelled ends, whatever it was at, and says nothing that is no longer true.</summary>
+public sealed class StopAndCancelTests
+{
+    [Fact]
+    public async Task A_loop_that_was_never_started_lets_go_of_its_storage_and_takes_nothing_on()
+    {
+        await using var alone = new LoopAlone(new MemoryLog(), new NodeLoopOptions { ThreadsEnd = Patience.Long }, isStarted: false);
+        await alone.Loop.StopAsync();
+        Assert.True(alone.Loop.StorageReleased.IsCompletedSuccessfully);
+        Assert.Equal(OperationOutcome.NoLeader, await alone.PutAsync("a", "1"));
+        Assert.Empty(alone.Fatal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_loop_that_has_ended_names_no_leader(bool hasFailed)
+    {
+        await using var alone = new LoopAlone(new MemoryLog());
+        Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));
+        await PassesAsync(alone);
+        Assert.Equal((Role.Leader, new NodeId(1)), (alone.Loop.Counters.Role, alone.Loop.Counters.Leader));
+        if (hasFailed) await Assert.ThrowsAsync<ObjectDisposedException>(() => alone.Loop.CallAsync<int>((_, _) => throw new IOException("for the test")));
+        await alone.Loop.StopAsync().WaitAsync(Patience.Long);
+        Assert.Equal((Role.Follower, NodeId.None), (alone.Loop.Counters.Role, alone.Loop.Counters.Leader));
+    }
+
+    [Fact]
+    public async Task An_operation_that_cannot_commit_is_answered_when_it_is_cancelled_and_the_others_go_on()
+    {
+        using var log = new ScriptedLog();
+        await using var alone = new LoopAlone(log);
+        Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));
+        log.Hang();
+        var waiter = new OperationWaiter();
+        Task<OperationOutcome> cancelled = alone.PutAsync("b", "2", waiter);
+        Task<OperationOutcome> other = alone.PutAsync("c", "3");
+        await PassesAsync(alone);
+        alone.Loop.Cancel(waiter);
+        await PassesAsync(alone);
+        bool isAnswered = waiter.Outcome.Task.IsCompleted;
+        log.GoOn();
+        Assert.True(isAnswered);
+        Assert.Equal((OperationOutcome.Unknown, OperationOutcome.Applied), (await cancelled, await other));
+        Assert.Empty(alone.Fatal);
+    }
+
+    [Fact]
+    public async Task To_cancel_what_has_been_answered_touches_no_later_operation()
+    {
+        using var log = new ScriptedLog();
+        await using var alone = new LoopAlone(log);
+        var answered = new OperationWaiter();
+        Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1", answered));
+        log.Hang();
+        Task<OperationOutcome> later = alone.PutAsync("b", "2");
+        alone.Loop.Cancel(answered);
+        await PassesAsync(alone);
+        log.GoOn();
+        Assert.Equal(OperationOutcome.Applied, await later);
+        Assert.Empty(alone.Fatal);
+    }
+
+    [Fact]
+    public async Task A_worker_that_rests_does_not_spin_and_lets_work_and_a_stop_in()
+    {
+        const int Spinning = 1000;
+        var submissions = new Submissions<int, RealThreads>();
+        var resting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        int asked = 0;
+        Task rest = Task.Run(() => submissions.Rest(() =>
+        {
+            resting.TrySetResult();
+            return ++asked < Spinning ? TimeSpan.MaxValue : TimeSpan.Zero;
+        }));
+        await resting.Task.WaitAsync(Patience.Long);
+        submissions.Submit(1);
+        submissions.Stop();
+        submissions.Submit(2);
+        await rest.WaitAsync(Patience.Long);
+        Assert.InRange(asked, 1, Spinning - 1);
+        Assert.Equal(1, Assert.Single(submissions.Take(() => TimeSpan.Zero, out bool isStopping)));
+        Assert.True(isStopping);
+    }
+
+    /// <summary>Until the pass has ended that takes what was posted before.</summary>
+    private static async Task PassesAsync(LoopAlone alone)
+    {
+        for (int pass = 0; pass < 3; pass++) await alone.Loop.CallAsync((_, _) => 0).WaitAsync(Patience.Long);
+    }
+}

@@ -1,0 +1,183 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Storage.Wal.Recovery;
+using DEngine.Testing;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Wal.Replay;
+
+/// <summary>What is found behind a damaged place counts as far as it is proved, and no further.</summary>
+public sealed class BehindDamageTests
+{
+    private static readonly HardState Voted = new(2, new NodeId(3));
+
+    /// <summary>The log is 1:1 to 1:5, 2:6, and four more; the snapshot ends at index 6.</summary>
+    [Theory]
+    [InlineData(6, 2, 2, true)]
+    [InlineData(6, 3, 2, false)]
+    [InlineData(6, 2, 1, false)]
+    [InlineData(4, 3, 2, true)]
+    [InlineData(4, 3, 3, false)]
+    [InlineData(8, 2, 2, false)]
+    public void A_snapshot_makes_up_for_damage_only_if_what_is_behind_it_is_proved_to_follow(long lost, long termBehind, long termOfSnapshot, bool isWhole)
+    {
+        using var disk = new SimulatedDisk();
+        using (WriteAheadLog log = LogHarness.Open(disk, Harm.OneSegment))
+        {
+            LogHarness.Append(log, 1, 1, 5);
+            LogHarness.Append(log, 2, 6, 1);
+            LogHarness.Append(log, termBehind, 7, 4);
+        }
+
+        Harm.Garble(disk, lost);
+        LogRecovery found = Harm.Reopen(disk, out _, new LogPosition(termOfSnapshot, 6));
+        Assert.Equal(isWhole ? (RecoveryReason.None, 10L) : (RecoveryReason.Damaged, lost - 1), (found.Recovery, found.LastPosition.Index));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_vote_behind_the_damage_is_certain_without_the_copy(int place)
+    {
+        using SimulatedDisk disk = VotingAfterEntryTen(Harm.OneSegment, entries: 20);
+        Harm.Garble(disk, 5);
+        Harm.LosePlaceOfCopy(disk, place);
+        LogRecovery found = Harm.Reopen(disk, out List<Entry> entries);
+        Assert.Equal((Voted, RecoveryReason.Damaged, 4, false), (found.HardState, found.Recovery, entries.Count, found.MayBeFilled));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void The_header_of_a_segment_behind_the_damage_makes_the_vote_certain_without_the_copy(int place)
+    {
+        using SimulatedDisk disk = VotingAfterEntryTen(LogHarness.Tiny, entries: 50);
+        Harm.Garble(disk, 15);
+        Harm.LosePlaceOfCopy(disk, place);
+        LogRecovery found = Harm.Reopen(disk, out List<Entry> entries);
+        Assert.Equal((Voted, RecoveryReason.Damaged, 14), (found.HardState, found.Recovery, entries.Count));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Damage_behind_the_last_vote_and_in_the_copy_leaves_a_log_that_is_only_read(int place)
+    {
+        using SimulatedDisk disk = VotingAfterEntryTen(Harm.OneSegment, entries: 20);
+        Harm.Garble(disk, 15);
+        Harm.LosePlaceOfCopy(disk, place);
+        Assert.Throws<StorageDamagedException>(() => Harm.Reopen(disk, out _));
+        LogRecovery found = Harm.Reopen(disk, out List<Entry> entries, isForReading: true);
+        Assert.Equal((RecoveryReason.Damaged, 14), (found.Recovery, entries.Count));
+    }
+
+    [Theory]
+    [InlineData("index")]
+    [InlineData("term")]
+    [InlineData("vote")]
+    [InlineData("life")]
+    [InlineData("chain")]
+    public void A_sound_header_that_contradicts_the_segment_before_it_is_refused(string field)
+    {
+        using SimulatedDisk disk = VotingAfterEntryTen(LogHarness.Tiny, entries: 50);
+        byte[] bytes = disk.Peek(SegmentName.Of(2))[..SegmentHeader.Bytes];
+        Assert.True(SegmentHeader.TryRead(bytes, out SegmentHeader header));
+        SegmentHeader forged = field switch
+        {
+            "index" => header with { NextIndex = header.NextIndex + 1 },
+            "term" => header with { HardState = new HardState(1, Voted.VotedFor) },
+            "vote" => header with { HardState = new HardState(Voted.Term, NodeId.None) },
+            "life" => header with { Life = new LogLife(7, RecoveryReason.None) },
+            _ => header with { PreviousChecksum = ~header.PreviousChecksum },
+        };
+        forged.Write(bytes);
+        disk.Poke(SegmentName.Of(2), 0, bytes);
+        StorageDamagedException error = Assert.Throws<StorageDamagedException>(() => LogHarness.Recover(disk));
+        Assert.Contains("does not continue the segment before it", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_end_of_a_recovery_that_is_older_than_the_damage_takes_no_piece_from_the_peers()
+    {
+        using var disk = new SimulatedDisk();
+        using (WriteAheadLog log = LogHarness.Open(disk, Harm.OneSegment))
+        {
+            LogHarness.Append(log, 1, 1, 20);
+            log.Write(new PersistBatch { Ticket = 1, Recovery = RecoveryReason.UnsyncedLost });
+            log.Write(new PersistBatch { Ticket = 2, TruncateFrom = 15 });
+            log.Write(new PersistBatch { Ticket = 3, Recovery = RecoveryReason.None });
+            log.Sync();
+        }
+
+        Harm.Garble(disk, 5);
+        LogRecovery found = Harm.Reopen(disk, out _);
+        Assert.Equal(RecoveryReason.Damaged, found.Recovery);
+        Assert.Equal([(15L, 20L), (6L, 14L)], found.Pieces!.Select(piece => (piece[0].Index, piece[^1].Index)));
+    }
+
+    [Theory]
+    [InlineData(false, 3)]
+    [InlineData(true, 4)]
+    public void What_overwrites_entries_before_a_gap_follows_them_once_a_fill_has_shown_that_they_were_in_the_log(bool isFilled, int sound)
+    {
+        var log = new SparseLog();
+        for (long index = 1; index <= 5; index++) log.Add(StorageUnderTest.MakeEntry(1, index));
+        log.Doubt();
+        log.IsSeen = false;
+        log.Add(StorageUnderTest.MakeEntry(2, 6));
+        if (isFilled) log.Fill(StorageUnderTest.MakeEntry(1, 6));
+        log.Add(StorageUnderTest.MakeEntry(3, 4));
+        Assert.Equal((sound, isFilled), (log.Sound(1).Length, log.IsWhole(1)));
+    }
+
+    [Fact]
+    public void A_filled_gap_is_forgotten_with_its_last_segment()
+    {
+        var gaps = new FilledGaps();
+        gaps.Open(1);
+        gaps.EndRecovery(3);
+        gaps.Drop(3);
+        Assert.Equal(3, gaps.LastToLeave(1));
+        gaps.Drop(4);
+        Assert.Equal(1, gaps.LastToLeave(1));
+    }
+
+    [Theory]
+    [InlineData(4, "what follows index 4")]
+    [InlineData(5, "what follows index 4")]
+    [InlineData(6, "entries 5 to 6")]
+    public void Damage_is_told_as_a_range_only_where_several_entries_are_known_to_be_in_it(long last, string words) =>
+        Assert.Equal($"file is damaged at offset 9: {words} cannot be read, though it was", LogDamage.Describe("file", 9, 5, last, "it was"));
+
+    [Fact]
+    public void A_damaged_log_is_read_as_often_as_a_whole_one()
+    {
+        using SimulatedDisk whole = VotingAfterEntryTen(LogHarness.Tiny, entries: 80);
+        using SimulatedDisk damaged = whole.Copy();
+        Harm.Garble(damaged, 50);
+        Assert.Equal(ReadsOfFirstSegment(whole), ReadsOfFirstSegment(damaged));
+
+        static int ReadsOfFirstSegment(SimulatedDisk disk)
+        {
+            var recorder = new OperationRecorder();
+            disk.Faults = recorder;
+            LogHarness.Recover(disk);
+            return recorder.Operations.Count(operation => operation.Kind == DiskOperationKind.Read && operation.File == SegmentName.Of(1));
+        }
+    }
+
+    private static SimulatedDisk VotingAfterEntryTen(WriteAheadLogOptions options, int entries)
+    {
+        var disk = new SimulatedDisk();
+        using WriteAheadLog log = LogHarness.Open(disk, options);
+        LogHarness.Append(log, 1, 1, 10);
+        log.Write(new PersistBatch { Ticket = 1, HardState = Voted });
+        LogHarness.Append(log, 2, 11, entries - 10);
+        return disk;
+    }
+}

@@ -1,0 +1,133 @@
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Testing;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Wal.Replay;
+
+/// <summary>The last record of a log, of which nothing says that it was ever synced: it may have been acknowledged all the same (D5).</summary>
+public sealed class TornOrDamagedTests
+{
+    [Theory]
+    [InlineData(40)]
+    [InlineData(700)]
+    [InlineData(1700)]
+    public void A_flipped_bit_in_the_last_record_is_put_right_however_many_sectors_it_has(int payloadBytes)
+    {
+        Entry last = StorageUnderTest.MakeEntry(1, 4, payloadBytes);
+        using SimulatedDisk disk = EndingWith(last);
+        (string file, long offset, long length) = Harm.Find(disk, 4);
+        for (long at = 0; at < length; at += at < RecordHeader.Bytes ? 1 : 37)
+        {
+            using SimulatedDisk copy = disk.Copy();
+            copy.FlipBit(file, offset + at, (int)(at % 8));
+            LogRecovery found = Harm.Reopen(copy, out List<Entry> entries);
+            Assert.Equal((at, 4, 1, 0L, RecoveryReason.None), (at, entries.Count, found.Repairs, found.TornBytes, found.Recovery));
+            Assert.True(StorageUnderTest.Same(last, entries[^1]));
+        }
+    }
+
+    [Fact]
+    public void A_sector_that_was_never_written_is_a_torn_write_though_it_lacks_one_bit_only()
+    {
+        byte[] payload = new byte[700];
+        payload[600] = 1;
+        using SimulatedDisk disk = EndingWith(new Entry(new LogPosition(1, 4), EntryKind.Command, payload));
+        (string file, long offset, _) = Harm.Find(disk, 4);
+        disk.FlipBit(file, offset + RecordHeader.Bytes + 600, 0);
+        LogRecovery found = Harm.Reopen(disk, out List<Entry> entries);
+        Assert.Equal((3, 0, RecoveryReason.None), (entries.Count, found.Repairs, found.Recovery));
+        Assert.True(found.TornBytes > 0);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(8)]
+    [InlineData(9)]
+    [InlineData(600)]
+    public void What_is_torn_is_counted_up_to_the_last_byte_of_the_file(int fromEnd)
+    {
+        using SimulatedDisk disk = EndingWith(StorageUnderTest.MakeEntry(1, 4, 40));
+        (string file, long offset, long length) = Harm.Find(disk, 4);
+        int at = disk.Peek(file).Length - fromEnd;
+        disk.Poke(file, at, [0xA7]);
+        long wordEnd = (at / 8 * 8) + 8;
+        Assert.Equal(wordEnd - offset - length, Harm.Reopen(disk, out List<Entry> entries).TornBytes);
+        Assert.Equal(4, entries.Count);
+        Assert.Equal(0, Harm.Reopen(disk, out _).TornBytes);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_torn_record_is_counted_in_a_new_file_and_in_a_recycled_one(bool isRecycled)
+    {
+        using SimulatedDisk disk = OneRecordInLastSegment(isRecycled, out long last);
+        Harm.Garble(disk, last);
+        LogRecovery found = Harm.Reopen(disk, out _);
+        Assert.Equal((last - 1, RecoveryReason.None), (found.LastPosition.Index, found.Recovery));
+        Assert.True(found.TornBytes > 0);
+    }
+
+    /// <summary>The place that is lost may have said that the record was durable, and the record may have been a vote.</summary>
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    [InlineData(true, 1)]
+    public void What_looks_torn_is_not_dropped_when_part_of_the_copy_is_lost_too(bool isRecycled, int place)
+    {
+        using SimulatedDisk disk = OneRecordInLastSegment(isRecycled, out long last);
+        Harm.Garble(disk, last);
+        Harm.LosePlaceOfCopy(disk, place);
+        Assert.Throws<StorageDamagedException>(() => Harm.Reopen(disk, out _));
+        Assert.Equal(RecoveryReason.Damaged, Harm.Reopen(disk, out _, isForReading: true).Recovery);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void What_a_recycled_file_holds_of_its_former_life_is_not_torn_even_when_part_of_the_copy_is_lost(int place)
+    {
+        using SimulatedDisk disk = OneRecordInLastSegment(isRecycled: true, out long last);
+        Harm.LosePlaceOfCopy(disk, place);
+        LogRecovery found = Harm.Reopen(disk, out _);
+        Assert.Equal((last, 0L, RecoveryReason.None), (found.LastPosition.Index, found.TornBytes, found.Recovery));
+    }
+
+    private static SimulatedDisk EndingWith(Entry last)
+    {
+        var disk = new SimulatedDisk();
+        using (WriteAheadLog log = LogHarness.Open(disk, Harm.OneSegment))
+        {
+            LogHarness.Append(log, 1, 1, 3);
+            log.Write(LogHarness.Batch(last));
+            log.Sync();
+        }
+
+        // With it goes the copy's word of how far the log is durable.
+        LogHarness.LoseEverythingUnsynced(disk);
+        return disk;
+    }
+
+    private static SimulatedDisk OneRecordInLastSegment(bool isRecycled, out long last)
+    {
+        var disk = new SimulatedDisk();
+        last = 0;
+        using (WriteAheadLog log = LogHarness.Open(disk, LogHarness.Tiny with { RecycledSegmentsMax = isRecycled ? 1 : 0 }))
+        {
+            while (log.SegmentCount < 2) LogHarness.Append(log, 1, ++last, 1);
+            log.DropBefore(last);
+            while (log.SegmentCount < 2) LogHarness.Append(log, 1, ++last, 1);
+        }
+
+        LogHarness.LoseEverythingUnsynced(disk);
+        Assert.True(SegmentHeader.TryRead(disk.Peek(SegmentName.Of(3)), out SegmentHeader header));
+        Assert.Equal(isRecycled, header.IsRecycled);
+        return disk;
+    }
+}
