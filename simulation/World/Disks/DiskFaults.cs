@@ -77,7 +77,7 @@ internal sealed class DiskFaults : IDiskFaults
     public DiskFault Before(in DiskOperation operation)
     {
         DiskFault fault = Strike(operation);
-        if (fault.Kind != DiskFaultKind.Full || operation.Kind == DiskOperationKind.Write) Syncs?.Before(operation);
+        if (fault.Kind != DiskFaultKind.Full) Syncs?.Before(operation);
         return fault;
     }
 

@@ -25,7 +25,7 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
     private bool _isScrubbing;
     private bool _isCopyOwed;
 
-    /// <summary>An operation that the disk does, wholly or in part.</summary>
+    /// <summary>An operation for which no lack of room is injected: nothing rests on one that is refused.</summary>
     public void Before(in DiskOperation operation)
     {
         string file = operation.File;

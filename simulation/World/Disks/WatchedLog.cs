@@ -13,6 +13,9 @@ namespace DEngine.Simulation.World.Disks;
 /// </summary>
 internal sealed class WatchedLog(ILogStorage log, SimulatedDisk disk, WriteOrderChecker order, SyncChecker syncs, Action<PersistBatch> onWritten) : ILogStorage
 {
+    /// <summary>The last write that reached the segment had records, and was taken. One that a full disk refuses may leave zeros, which need no sync.</summary>
+    private bool _endsWithRecords;
+
     /// <summary>Entries written and not synced.</summary>
     public int UnsyncedEntries { get; private set; }
 
@@ -33,7 +36,10 @@ internal sealed class WatchedLog(ILogStorage log, SimulatedDisk disk, WriteOrder
     public void Write(PersistBatch batch)
     {
         order.OnWrite(batch);
+        bool hasRecords = batch is not { HardState: null, TruncateFrom: null, Recovery: null, EntryCount: 0, Fills.Count: 0 };
+        _endsWithRecords &= !hasRecords && batch.DropBefore is null;
         log.Write(batch);
+        _endsWithRecords |= hasRecords;
         onWritten(batch);
         if (batch.HardState is not null) syncs.OnVoteWritten();
         UnsyncedEntries += batch.EntryCount;
@@ -60,9 +66,10 @@ internal sealed class WatchedLog(ILogStorage log, SimulatedDisk disk, WriteOrder
 
     private void OnSynced()
     {
-        if (IsDirty && disk.IsLastUnsynced(".log")) throw new ViolationException("DUR a sync of the log has returned, and its last segment is not synced");
+        if (_endsWithRecords && disk.IsLastUnsynced(".log"))
+            throw new ViolationException("DUR a sync of the log has returned, and its last segment is not synced");
         syncs.OnLogSynced();
         UnsyncedEntries = 0;
-        IsDirty = HasUnsyncedPromise = false;
+        IsDirty = HasUnsyncedPromise = _endsWithRecords = false;
     }
 }
