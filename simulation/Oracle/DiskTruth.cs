@@ -61,6 +61,16 @@ internal sealed class DiskTruth
 
     public IEnumerable<DiskPlace> Places => Log.Concat(Copies).Concat(Snapshots.SelectMany(places => places));
 
+    /// <summary>Places of segments that the log has dropped. The file of one stays until the next start where the directory had no room for a name.</summary>
+    public IEnumerable<DiskPlace> Dropped
+    {
+        get
+        {
+            long firstNeeded = Log.FindLast(place => place.Role == PlaceRole.Drop)?.Position.Term ?? 0;
+            return Log.TakeWhile(place => place.Address >> 32 < firstNeeded);
+        }
+    }
+
     /// <summary>Where the newest snapshot ends that a start must be able to read; the origin: there is none.</summary>
     public LogPosition ReadableSnapshot => Snapshots.FindLast(IsReadable)?[0].Position ?? default;
 

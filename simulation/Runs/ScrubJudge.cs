@@ -1,6 +1,7 @@
 using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
+using DEngine.Simulation.World.Disks;
 using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Runs;
@@ -26,9 +27,14 @@ internal static class ScrubJudge
         world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 40));
         foreach (SimulatedNode node in rotten)
         {
-            if (node.Node is not null && node.FindDamage() is { Length: > 0 } left)
+            if (node.Node is null) continue;
+            DiskTruth truth = node.ReadTruth(node.Disk);
+            (DiskFinding finding, string left) = node.TryStart();
+
+            // A start may put a bit right in a dropped segment before it removes the file.
+            if (left.Length > 0 && !(finding == DiskFinding.Whole && truth.Dropped.Any(place => place.WrongBits > 0)))
                 return $"SCRUB {node.Id} has read again all that it has on disk, and there is still: {left}";
-            if (node.Node is not null && node.ReadTruth(node.Disk).Places.FirstOrDefault(place => place.WrongBits > 0) is { } missed)
+            if (truth.Places.Except(truth.Dropped).FirstOrDefault(place => place.WrongBits > 0) is { } missed)
                 return $"SCRUB {node.Id} has read again all that it has on disk, and has missed {missed}";
         }
 
@@ -47,7 +53,7 @@ internal static class ScrubJudge
         DiskTruth truth = sound.ReadTruth(sound.Disk);
         DiskPlace[] ends =
         [
-            .. truth.Log.Where(place => !truth.IsBeyondRepair(place with { WrongBits = 1 }))
+            .. truth.Log.Except(truth.Dropped).Where(place => !truth.IsBeyondRepair(place with { WrongBits = 1 }))
                 .GroupBy(place => place.File).SkipLast(1).Select(segment => segment.Last()),
         ];
         foreach (DiskPlace end in ends) sound.FlipBit(end.File, end.Offset + end.Length - 1, 0);
