@@ -101,6 +101,7 @@ public sealed partial class RaftNode
             return false;
         }
 
+        Effects.Snapshots.Add(new SnapshotRequest.Keep(snapshot));
         LacksData |= lacksData;
         if (last.Index > Snapshot.Last.Index) Snapshot = snapshot;
         bool replaces = last.Index > CommitIndex && !Log.Contains(last);

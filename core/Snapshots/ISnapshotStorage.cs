@@ -57,6 +57,7 @@ public interface ISnapshotStorage : IDisposable
     void DropWrite();
 
     /// <summary>Reads bytes of a snapshot as they travel. What is damaged does not: everything up to their end has been compared with its checksums.</summary>
+    /// <remarks>A read at offset 0, even of no bytes, has them compared anew.</remarks>
     /// <returns>Fewer bytes than asked for at the end; 0 when there is no such snapshot any more.</returns>
     /// <exception cref="StorageDamagedException">It is damaged at or before these bytes.</exception>
     int Read(SnapshotId snapshot, long offset, Span<byte> bytes);

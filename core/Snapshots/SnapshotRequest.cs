@@ -36,6 +36,10 @@ public abstract record SnapshotRequest
     /// <param name="Bytes">Released when they are kept; none: only tell how much there is.</param>
     public sealed record Store(SnapshotId Snapshot, long Offset, SnapshotBytes Bytes) : SnapshotRequest;
 
+    /// <summary>A snapshot that was received is taken over: those before it need not be kept for the log any more. Not answered.</summary>
+    /// <param name="Snapshot">Which.</param>
+    public sealed record Keep(SnapshotId Snapshot) : SnapshotRequest;
+
     /// <summary>Remove a snapshot that was received and is not taken over. Not answered.</summary>
     /// <param name="Snapshot">Which.</param>
     public sealed record Remove(SnapshotId Snapshot) : SnapshotRequest;

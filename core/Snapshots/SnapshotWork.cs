@@ -26,6 +26,12 @@ public sealed class SnapshotWork(
     private readonly Queue<SnapshotRequest> _requests = new();
     private readonly Queue<SnapshotRequest.Save> _captures = new();
     private readonly ArrayBufferWriter<byte> _piece = new();
+
+    /// <summary>Received whole, and the node has not said yet whether it takes them over: its log may go on resting on the one before (K2).</summary>
+    private readonly List<SnapshotId> _undecided = [];
+
+    /// <summary>Peers to which a transfer has begun, and no bytes have been read for it yet.</summary>
+    private readonly List<NodeId> _beginning = [];
     private SnapshotCapture? _saving;
     private bool _mayUseReserve;
     private SnapshotId _receiving;
@@ -43,6 +49,7 @@ public sealed class SnapshotWork(
     public void Add(SnapshotRequest request)
     {
         if (request is SnapshotRequest.Save save) _captures.Enqueue(save);
+        else if (request is SnapshotRequest.Keep keep && _undecided.Count < retainCount) _undecided.Remove(keep.Snapshot);
         else _requests.Enqueue(request);
     }
 
@@ -85,14 +92,27 @@ public sealed class SnapshotWork(
                 // Should the same one come again, it is received again.
                 if (_lastReceived == remove.Snapshot) _lastReceived = default;
                 storage.Remove(remove.Snapshot);
+                _undecided.Remove(remove.Snapshot);
+                return null;
+            case SnapshotRequest.Keep keep:
+                // Takes a step only where more have been kept for its sake than are to be.
+                _undecided.Remove(keep.Snapshot);
+                Retain();
                 return null;
             case SnapshotRequest.MakeRoom:
-                storage.MakeRoom();
+                MakeRoom();
                 return null;
             default:
                 Invariant.Broken($"unknown request {request}");
                 return null;
         }
+    }
+
+    private void Retain() => storage.Retain(Math.Max(retainCount, _undecided.Count + 1));
+
+    private void MakeRoom()
+    {
+        if (_undecided.Count == 0) storage.MakeRoom();
     }
 
     private SnapshotResult? StepSave()
@@ -107,8 +127,8 @@ public sealed class SnapshotWork(
 
                 // A process that ended before it got to this may have left one too many, and this one may need the room (S3).
                 storage.MayUseReserve = _mayUseReserve;
-                if (_mayUseReserve) storage.MakeRoom();
-                else storage.Retain(retainCount);
+                if (_mayUseReserve) MakeRoom();
+                else Retain();
                 storage.BeginWrite(_saving.Last, _saving.Level);
                 return null;
             }
@@ -122,7 +142,7 @@ public sealed class SnapshotWork(
             }
 
             SnapshotId saved = storage.FinishWrite();
-            storage.Retain(retainCount);
+            Retain();
             if (_finishing is null) DropReceivedBefore(saved.Last.Index);
             EndSave();
             return new SnapshotResult.Saved(saved);
@@ -131,7 +151,7 @@ public sealed class SnapshotWork(
         {
             // The next one finds the room of the older ones.
             storage.DropWrite();
-            storage.MakeRoom();
+            MakeRoom();
             EndSave();
             return new SnapshotResult.NotSaved();
         }
@@ -162,7 +182,8 @@ public sealed class SnapshotWork(
         try
         {
             if (!read.InMemory.IsEmpty) read.InMemory.Span.Slice((int)read.Offset, read.Length).CopyTo(bytes.Span);
-            else if (read.Length > 0) bytes.Shorten(storage.Read(read.Snapshot, read.Offset, bytes.Span));
+            else if (read.Length > 0) bytes.Shorten(ReadStored(read, bytes.Span));
+            else if (read.Offset == 0 && !_beginning.Contains(read.Peer)) _beginning.Add(read.Peer);
             return new SnapshotResult.BytesRead(read, bytes);
         }
         catch (StorageDamagedException problem)
@@ -170,6 +191,16 @@ public sealed class SnapshotWork(
             bytes.Release();
             return new SnapshotResult.Damaged(read, problem.Message);
         }
+    }
+
+    /// <summary>
+    /// A new transfer has the snapshot checked from the front, also where the peer has a part of it already (Y4). Not at the question with which it begins:
+    /// that is repeated for as long as a peer is down.
+    /// </summary>
+    private int ReadStored(SnapshotRequest.Read read, Span<byte> bytes)
+    {
+        if (_beginning.Remove(read.Peer) && read.Offset > 0) storage.Read(read.Snapshot, 0, []);
+        return storage.Read(read.Snapshot, read.Offset, bytes);
     }
 
     private SnapshotResult? Store(SnapshotRequest.Store store)
@@ -181,7 +212,7 @@ public sealed class SnapshotWork(
             if (store.Snapshot != _receiving)
             {
                 _receiving = default;
-                storage.Retain(retainCount);
+                Retain();
                 _received = storage.BeginReceive(store.Snapshot);
                 _receiving = store.Snapshot;
             }
@@ -200,7 +231,7 @@ public sealed class SnapshotWork(
         }
         catch (DiskFullException)
         {
-            storage.MakeRoom();
+            MakeRoom();
             return new SnapshotResult.Stored(store.Snapshot, _receiving == store.Snapshot ? _received : 0) { IsFull = true };
         }
 
@@ -231,7 +262,8 @@ public sealed class SnapshotWork(
         if (check == SnapshotCheck.Whole)
         {
             _lastReceived = snapshot;
-            storage.Retain(retainCount);
+            _undecided.Add(snapshot);
+            Retain();
             return new SnapshotResult.Received(snapshot, restore);
         }
 

@@ -66,6 +66,8 @@ internal sealed partial class Member
             case SnapshotRequest.Store store:
                 Store(store);
                 break;
+            case SnapshotRequest.Keep:
+                break;
             case SnapshotRequest.Remove remove:
                 _parts.Remove(remove.Snapshot);
                 if (_snapshot == remove.Snapshot) _snapshot = Raft.Snapshot;
