@@ -48,7 +48,7 @@ public interface ILogStorage : IDisposable
     /// <summary>Bytes that the device has free, as far as can be told.</summary>
     long FreeBytes => long.MaxValue;
 
-    /// <summary>Gives back the room of what is kept for later use: there is little left.</summary>
+    /// <summary>Gives back the room of what is kept for later use, or has been dropped and is still on the device: there is little left.</summary>
     /// <exception cref="IOException">The device failed. The storage must not be used again.</exception>
     void GiveBack()
     {

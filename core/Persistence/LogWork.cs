@@ -196,7 +196,9 @@ public sealed class LogWork
     private void LookForRoom(TimeSpan now)
     {
         _room.LookIfDue();
-        IsFull = _isRefused || _room.IsShort;
+
+        // In this order: a log that has been refused is asked to give back what it can, too.
+        IsFull = _room.IsShort || _isRefused;
         if (IsFull) _retryAt = now + _options.FullRetryInterval;
     }
 

@@ -65,6 +65,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// <inheritdoc/>
     public void GiveBack()
     {
+        DropHeldBack();
         if (!_files.HasSpares) return;
         try
         {
@@ -195,6 +196,32 @@ public sealed partial class WriteAheadLog : ILogStorage
             if (IsDead(segment, index)) DropSegments(Rotate(segment), index);
         }
         catch (IOException error) when (error is not DiskFullException)
+        {
+            Fail();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Segments from a gap on leave only together with the one in which it was closed. Where that is still written to and none of them has anything that is
+    /// needed, it is closed early: a log that is refused commands for want of their room would never fill it (D7).
+    /// </summary>
+    private void DropHeldBack()
+    {
+        if (!_isUsable || _segment is not { } open) return;
+        long first = _extent.First;
+        bool holdsBack = _gaps.FirstToKeep(open.Sequence) < open.Sequence && _gaps.FirstToKeep(open.Sequence + 1) > open.Sequence;
+        if (!holdsBack || first <= 1 || open.HighestIndex >= first || _closed.Exists(closed => HighestNeeded(closed) >= first)) return;
+        if (!_files.HasSpares && _disk.FreeBytes < Math.Min(_options.SegmentBytes, (long)SegmentHeader.Bytes + _options.ZeroAheadBytes)) return;
+        try
+        {
+            DropSegments(Rotate(open), first);
+        }
+        catch (DiskFullException)
+        {
+            // No room for its successor after all: it is tried again as long as room is short.
+        }
+        catch (IOException)
         {
             Fail();
             throw;

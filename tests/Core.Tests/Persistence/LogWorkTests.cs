@@ -356,6 +356,19 @@ public sealed class LogWorkTests : IDisposable
         Assert.Empty(_log.Committed);
     }
 
+    [Fact]
+    public void A_log_that_is_refused_a_command_gives_back_what_it_can()
+    {
+        LogWork work = Begin();
+        (_log.Room, _log.RoomHeldBack) = (1000, 5000);
+        PersistBatch batch = Entries(1, first: 1, count: 1, bytes: 500);
+        batch.LeavesFree = batch.FullBelow = 2000;
+        work.Add(batch);
+        Assert.True(work.Step(_now).Refused);
+        Assert.False(work.Step(_now + Retry).Refused);
+        Assert.Equal(0, work.Waiting);
+    }
+
     public void Dispose() => _log.Dispose();
 
     private static PersistBatch Entries(long ticket, long first, int count, int bytes = 0)
@@ -384,11 +397,15 @@ public sealed class LogWorkTests : IDisposable
 
         public long RoomOfCut { get; set; }
 
+        public long RoomHeldBack { get; set; }
+
         public bool RefusesDrops { get; set; }
 
         public long LargestWrite { get; private set; }
 
         public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default) => new(default, LogPosition.Origin, IsNew: true, TornBytes: 0);
+
+        public void GiveBack() => (Room, RoomHeldBack) = (Room + RoomHeldBack, 0);
 
         public void Write(PersistBatch batch)
         {

@@ -77,6 +77,48 @@ public sealed class FilledGapTests
         Assert.Null(left.Behind);
     }
 
+    /// <summary>A snapshot covers all entries. The fill is in the segment that is written to, and no command comes that would close it.</summary>
+    [Fact]
+    public void Segments_that_wait_for_the_one_with_the_fill_are_given_back_when_room_is_short()
+    {
+        using var disk = new SimulatedDisk();
+        using (WriteAheadLog log = LogHarness.Open(disk, LogHarness.Tiny))
+        {
+            LogHarness.Append(log, 1, 1, 160);
+            log.Finish();
+        }
+
+        var files = new SegmentFiles(disk, LogHarness.Tiny);
+        Garble(disk, new LogPosition(1, 2));
+        using (WriteAheadLog log = Open(disk, LogHarness.Tiny, out LogRecovery found, out int entries))
+        {
+            var fill = new PersistBatch { Ticket = 1, Recovery = RecoveryReason.None, FilledThrough = 160 };
+            for (long index = entries + 1; index < found.Behind![0].Index; index++) fill.Fills.Add(StorageUnderTest.MakeEntry(1, index, 40));
+            log.Write(fill);
+            log.DropBefore(160);
+            List<long> held = files.List();
+            Assert.True(held.Count > 2);
+
+            // An entry is still needed; then there is no room for another segment.
+            log.GiveBack();
+            log.DropBefore(161);
+            disk.CapacityBytes = disk.UsedBytes;
+            log.GiveBack();
+            Assert.Equal(held, files.List());
+
+            disk.CapacityBytes = disk.UsedBytes + LogHarness.Tiny.SegmentBytes;
+            log.GiveBack();
+            Assert.Equal([held[^1] + 1], files.List());
+            LogHarness.Append(log, 1, 161, 1);
+            log.Finish();
+        }
+
+        using var again = new WriteAheadLog(disk, LogHarness.Tiny);
+        List<Entry> left = [];
+        Assert.Equal(RecoveryReason.None, again.Open(left.Add, new LogPosition(1, 160)).Recovery);
+        Assert.Equal(161, Assert.Single(left).Index);
+    }
+
     private static WriteAheadLogOptions MemoryFirst(long boot) => Long with { AcknowledgesUnsynced = true, BootId = boot };
 
     private static WriteAheadLog Open(SimulatedDisk disk, WriteAheadLogOptions options, out LogRecovery found, out int entries)
