@@ -14,17 +14,17 @@ public static class Switches
     private static readonly bool[] IsOn = new bool[CountMax];
     private static readonly bool[] IsReached = new bool[CountMax];
     private static readonly bool[] HasActed = new bool[CountMax];
-    private static ArrayPool<byte> s_pool = ArrayPool<byte>.Create();
-    private static volatile bool s_isOverdue;
+    private static ArrayPool<byte> _pool = ArrayPool<byte>.Create();
+    private static volatile bool _isOverdue;
 
-    internal static bool IsOverdue { get => s_isOverdue; set => s_isOverdue = value; }
+    internal static bool IsOverdue { get => _isOverdue; set => _isOverdue = value; }
 
     /// <summary>Notes that the site is executed, and says whether its change is made.</summary>
     /// <exception cref="TimeoutException">The trial is overdue. This ends a loop without end, and saves the process.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool On(int site)
     {
-        if (s_isOverdue) ThrowOverdue();
+        if (_isOverdue) ThrowOverdue();
         IsReached[site] = true;
         return IsOn[site];
     }
@@ -38,7 +38,7 @@ public static class Switches
     }
 
     /// <summary>Each trial has a pool of its own: a change that returns a buffer twice must not spoil the next trial.</summary>
-    public static ArrayPool<byte> InPlaceOf(ArrayPool<byte> shared) => s_pool;
+    public static ArrayPool<byte> InPlaceOf(ArrayPool<byte> shared) => _pool;
 
     internal static void Begin(IEnumerable<int> on)
     {
@@ -46,8 +46,8 @@ public static class Switches
         Array.Clear(IsReached);
         Array.Clear(HasActed);
         foreach (int site in on) IsOn[site] = true;
-        s_pool = ArrayPool<byte>.Create();
-        s_isOverdue = false;
+        _pool = ArrayPool<byte>.Create();
+        _isOverdue = false;
     }
 
     internal static int[] Reached() => Numbers(IsReached);
