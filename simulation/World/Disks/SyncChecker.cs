@@ -100,10 +100,13 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
         if (file is CopyOfVote or Identity && first != write.Offset) throw Broken($"writes one place of {file} while the other one is not synced");
 
         // By offsets: a write that a full disk has refused comes again.
-        if (write.Length > 0 && write.Offset - first >= portionBytes + SnapshotHeaderBytes && IsSnapshot(file))
+        if (write.Length > 0 && write.Offset - first >= portionBytes + SnapshotHeaderBytes && IsGrowing(file))
             throw Broken($"writes on in {file} although {write.Offset - first} bytes of it are not synced; a portion has {portionBytes}");
         _unsynced[file] = Math.Min(first, write.Offset);
     }
+
+    /// <summary>Into a whole snapshot only repairs are written, single bytes here and there.</summary>
+    private static bool IsGrowing(string file) => IsSnapshot(file) && !file.EndsWith(".snap", StringComparison.Ordinal);
 
     private static bool IsSnapshot(string file) => file.StartsWith("snapshot", StringComparison.Ordinal);
 
