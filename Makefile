@@ -26,7 +26,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test tidy api format bench bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants blind branches rounds limits soak clean help
+.PHONY: build packages test tidy api format bench bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants blind census branches rounds limits soak clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
@@ -81,6 +81,9 @@ mutants: ## puts known bugs in, one at a time; tests/mutants/README.md says whic
 
 blind: ## the same with mistakes that a script makes: tests/mutants/blind.md; an hour; SET=3
 	@$(MAKE) --no-print-directory mutants MUTANTS="--blind 400 --set $(SET)"
+
+census: ## every mistake that the script can make in some files, and which no test or seed notices; FILES=core/Orders
+	@$(MAKE) --no-print-directory mutants MUTANTS="--census $(or $(FILES),core) --seeds 100"
 
 branches: ## a sweep with a probe in each branch; tests/mutants/branches.md lists what it never executes; BRANCH_SEEDS=10000
 	@$(MAKE) --no-print-directory mutants MUTANTS="--branches --seeds $(BRANCH_SEEDS)"

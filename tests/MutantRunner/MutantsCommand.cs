@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Globalization;
+using System.Text.RegularExpressions;
 using DEngine.Mutants.Blind;
 using DEngine.Mutants.Switching;
 
@@ -26,9 +27,11 @@ internal static class MutantsCommand
         var set = new Option<int>("--set") { Description = "Which blind changes; each release takes the next number.", DefaultValueFactory = _ => 1 };
         var branches = new Option<bool>("--branches") { Description = "Instead of the bank, find the branches that no seed executes." };
         var page = new Option<bool>("--page") { Description = "Write the blind set's page from its last results, as after a change of equivalent.txt." };
+        var census = new Option<string?>("--census") { Description = "Instead of the bank, try every change of the script with these paths or ids.", HelpName = "PATHS" };
+        var tests = new Option<string?>("--tests") { Description = "The census runs the tests whose names match, and not all quick ones.", HelpName = "REGEX" };
         var command = new RootCommand("Puts known bugs into a copy of the tree, one at a time, and counts how many a sweep finds.")
         {
-            only, seeds, jobs, limit, copy, shrink, check, blind, set, branches, page, Worker.CreateCommand(),
+            only, seeds, jobs, limit, copy, shrink, check, blind, set, branches, page, census, tests, Worker.CreateCommand(),
         };
         command.SetAction(parsed =>
         {
@@ -41,6 +44,7 @@ internal static class MutantsCommand
                 string root = FindRoot();
                 if (parsed.GetValue(check)) return Check(root);
                 if (parsed.GetValue(page)) BlindPage.Write(root, BlindResults.Load(root));
+                else if (parsed.GetValue(census) is { } paths) Census.Run(root, paths, Pattern(parsed.GetValue(tests)), options, parsed.GetValue(copy));
                 else if (parsed.GetValue(branches)) BranchPage.Write(root, options, parsed.GetValue(copy));
                 else if (parsed.GetValue(blind) <= 0) return Run(root, parsed.GetValue(only), options, parsed.GetValue(copy));
                 else BlindSet.Run(root, new BlindDraw(parsed.GetValue(set), parsed.GetValue(blind), parsed.GetValue(only)), options, parsed.GetValue(copy));
@@ -53,6 +57,18 @@ internal static class MutantsCommand
             }
         });
         return command;
+    }
+
+    private static Regex? Pattern(string? text)
+    {
+        try
+        {
+            return text is null ? null : new Regex(text);
+        }
+        catch (RegexParseException e)
+        {
+            throw new MutantException($"--tests: {e.Message}");
+        }
     }
 
     private static int Check(string root)

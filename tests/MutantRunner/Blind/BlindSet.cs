@@ -23,14 +23,15 @@ internal static class BlindSet
         for (int done = 0; done < options.Seeds;)
         {
             int seeds = Math.Min(SeedsAtOnce, options.Seeds - done);
-            engine.ForEach(Enumerable.Range(done + 1, seeds).Select(seed => new Job(seed)), (job, worker) => search.Try(job, $"seed {job.Seed}", worker.Do));
+            engine.ForEach(
+                Enumerable.Range(done + 1, seeds).Select(seed => new Job(seed)), (job, worker) => search.Try(job, $"seed {job.Seed}", worker.Do(job), worker.Do));
             done += seeds;
             Report(done);
             if (done > SeedsAtOnce || draw.Only is not null) continue;
             string[] tests = engine.ListTests();
             engine.ForEach(tests.Select((_, test) => new Job(0, test)), (job, worker) =>
             {
-                search.Try(job, tests[job.Test], worker.Do);
+                search.Try(job, tests[job.Test], worker.Do(job), worker.Do);
                 if (job.Test % TestsForProgress == TestsForProgress - 1) Console.WriteLine($"{job.Test + 1} of {tests.Length} tests");
             });
             Report(done);

@@ -22,13 +22,16 @@ internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
     private readonly Lock _lock = new();
     private readonly Dictionary<(int Site, bool Acts, bool IsTest), (int Runs, int Altered)> _seen = [];
 
+    /// <summary>That a change which acts in a seed alters it, before anything is known of the change.</summary>
+    public double ChanceOfSeed { get; init; } = 0.5;
+
     /// <param name="job">Without changes.</param>
     /// <param name="name">Of the seed or the test.</param>
+    /// <param name="plain">What has come of <paramref name="job"/>.</param>
     /// <param name="run">Runs a job.</param>
     /// <exception cref="MutantException">It fails without a change.</exception>
-    public void Try(Job job, string name, Func<Job, JobResult> run)
+    public void Try(Job job, string name, JobResult plain, Func<Job, JobResult> run)
     {
-        JobResult plain = run(job);
         if (plain.IsFailure) throw new MutantException($"the unchanged tree does not pass {name}: {plain.Failure}");
         job = job with { Limit = TimeSpan.FromSeconds(10) + (plain.Elapsed * 20) };
         HashSet<int> acted = [.. plain.Acted];
@@ -103,7 +106,7 @@ internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
         double ChanceToAlter(int site)
         {
             (int runs, int altered) = _seen.GetValueOrDefault((site, acted.Contains(site), job.Seed == 0));
-            double atFirst = !acted.Contains(site) ? 0.005 : job.Seed == 0 ? 0.05 : 0.5;
+            double atFirst = !acted.Contains(site) ? 0.005 : job.Seed == 0 ? 0.05 : ChanceOfSeed;
             return (altered + atFirst) / (runs + 1);
         }
     }

@@ -10,6 +10,9 @@ internal sealed record Job(long Seed, int Test = 0)
 
     /// <summary>Wall clock; what takes longer has failed.</summary>
     public TimeSpan Limit { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Executions of sites; what takes more has failed.</summary>
+    public long StepsMax { get; init; } = long.MaxValue;
 }
 
 /// <summary>What a <see cref="Worker"/> answers.</summary>
@@ -20,6 +23,9 @@ internal sealed record JobResult(string Failure, ulong Trace = 0)
     public bool IsFailure => Failure.Length > 0;
 
     public TimeSpan Elapsed { get; init; }
+
+    /// <summary>Executions of sites; only if no change was made.</summary>
+    public long Steps { get; init; }
 
     /// <summary>Sites that were executed; only if no change was made.</summary>
     public int[] Reached { get; init; } = [];

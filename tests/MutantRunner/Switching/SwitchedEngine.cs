@@ -30,6 +30,21 @@ internal sealed class SwitchedEngine : IDisposable
     /// <summary>Whether the site's file compiles with it, and has no more errors than it has without the generators of code.</summary>
     public bool Compiles(ISite site) => CountErrors(site.File, site.Wraps(0)) <= CountErrors(site.File, []);
 
+    /// <summary>The sites that compile. Most do, so those of a file are tried together, and halved if that fails.</summary>
+    public T[] Compiling<T>(IEnumerable<T> sites)
+        where T : ISite
+    {
+        return [.. sites.GroupBy(site => site.File).SelectMany(ofFile => Add([], [.. ofFile], CountErrors(ofFile.Key, [])))];
+
+        // Two sites may compile alone, and not together.
+        T[] Add(T[] taken, T[] more, int errorsMax)
+        {
+            T[] all = [.. taken, .. more];
+            if (CountErrors(all[0].File, all.SelectMany(site => site.Wraps(0))) <= errorsMax) return all;
+            return more.Length == 1 ? taken : Add(Add(taken, more[..(more.Length / 2)], errorsMax), more[(more.Length / 2)..], errorsMax);
+        }
+    }
+
     /// <summary>Compiles the engine; a site's number is its place in the list.</summary>
     public void Compile(IReadOnlyList<ISite> sites)
     {

@@ -16,15 +16,19 @@ public static class Switches
     private static readonly bool[] HasActed = new bool[CountMax];
     private static ArrayPool<byte> _pool = ArrayPool<byte>.Create();
     private static volatile bool _isOverdue;
+    private static long _stepsMax = long.MaxValue;
 
-    internal static bool IsOverdue { get => _isOverdue; set => _isOverdue = value; }
+    internal static bool IsOverdue { get => _isOverdue || Steps > _stepsMax; set => _isOverdue = value; }
+
+    /// <summary>Executions of sites in this trial; threads may lose some.</summary>
+    internal static long Steps { get; private set; }
 
     /// <summary>Notes that the site is executed, and says whether its change is made.</summary>
     /// <exception cref="TimeoutException">The trial is overdue. This ends a loop without end, and saves the process.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool On(int site)
     {
-        if (_isOverdue) ThrowOverdue();
+        if (_isOverdue || ++Steps > _stepsMax) ThrowOverdue();
         IsReached[site] = true;
         return IsOn[site];
     }
@@ -40,14 +44,14 @@ public static class Switches
     /// <summary>Each trial has a pool of its own: a change that returns a buffer twice must not spoil the next trial.</summary>
     public static ArrayPool<byte> InPlaceOf(ArrayPool<byte> shared) => _pool;
 
-    internal static void Begin(IEnumerable<int> on)
+    internal static void Begin(IEnumerable<int> on, long stepsMax)
     {
         Array.Clear(IsOn);
         Array.Clear(IsReached);
         Array.Clear(HasActed);
         foreach (int site in on) IsOn[site] = true;
         _pool = ArrayPool<byte>.Create();
-        _isOverdue = false;
+        (_isOverdue, Steps, _stepsMax) = (false, 0, stepsMax);
     }
 
     internal static int[] Reached() => Numbers(IsReached);

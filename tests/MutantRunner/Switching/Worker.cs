@@ -45,15 +45,16 @@ internal static class Worker
 
     private static JobResult Do(Job job, MethodInfo simulate, Lazy<Suite> suite)
     {
-        Switches.Begin([]);
+        Switches.Begin([], long.MaxValue);
         Suite? tests = job.Seed == 0 ? suite.Value : null;
-        Switches.Begin(job.On);
+        Switches.Begin(job.On, job.StepsMax);
         long started = Stopwatch.GetTimestamp();
         JobResult result;
         using (new Timer(_ => Switches.IsOverdue = true, null, job.Limit, Timeout.InfiniteTimeSpan))
             result = tests is null ? RunSeed(simulate, job.Seed) : new JobResult(tests.Run(job.Test));
         if (Switches.IsOverdue) return new JobResult(WorkerProcess.Hangs);
-        return job.On.Length > 0 ? result : result with { Elapsed = Stopwatch.GetElapsedTime(started), Reached = Switches.Reached(), Acted = Switches.Acted() };
+        if (job.On.Length > 0) return result;
+        return result with { Elapsed = Stopwatch.GetElapsedTime(started), Steps = Switches.Steps, Reached = Switches.Reached(), Acted = Switches.Acted() };
     }
 
     private static JobResult RunSeed(MethodInfo simulate, long seed)

@@ -48,11 +48,11 @@ public sealed class BlindTests
         ISite[] sites = [.. changes, .. Probe.Of(file)];
         MethodInfo switched = Compile(file.With(sites.SelectMany((site, number) => site.Wraps(number))));
         Assert.Equal(5, changes.DistinctBy(change => change.Kind).Count());
-        Switches.Begin([]);
+        Switches.Begin([], long.MaxValue);
         Assert.Equal(Outputs(Compile(file.Text)), Outputs(switched));
         foreach ((int site, BlindChange change) in changes.Index())
         {
-            Switches.Begin([site]);
+            Switches.Begin([site], long.MaxValue);
             Assert.Equal(Outputs(Compile(file.Text[..change.Span.Start] + change.New + file.Text[change.Span.End..])), Outputs(switched));
         }
 
@@ -68,7 +68,7 @@ public sealed class BlindTests
         int[] all = [.. Enumerable.Range(0, results.Length)];
         int runs = 0;
         var search = new GroupSearch(results);
-        for (long seed = 1; seed <= 50; seed++) search.Try(new Job(seed), "", Run);
+        for (long seed = 1; seed <= 50; seed++) search.Try(new Job(seed), "", Run(new Job(seed)), Run);
         Assert.Equal(
             [("7", "CQ", 20L)], results.Where(result => result.Outcome.IsFound).Select(result => (result.Id, result.Outcome.Checker, result.Outcome.Seed)));
         Assert.Equal(50, results[40].Altered);

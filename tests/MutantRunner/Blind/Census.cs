@@ -1,0 +1,74 @@
+using System.Text.RegularExpressions;
+using DEngine.Mutants.Switching;
+
+namespace DEngine.Mutants.Blind;
+
+/// <summary>
+/// Makes every change that the script can make in some files, and lists those that no quick test and no seed notices. It shows an author which tests
+/// are lacking, and is no score: it leaves out slow tests, and takes a run of very many more steps for one without end.
+/// </summary>
+internal static partial class Census
+{
+    private const string ListPath = "artifacts/census.txt";
+    private const int JobsForProgress = 100;
+
+    /// <summary>A seed costs a hundred tests, so its groups are large from the start.</summary>
+    private const double ChanceOfSeed = 0.05;
+
+    private static readonly TimeSpan QuickTestMax = TimeSpan.FromSeconds(0.5);
+
+    /// <param name="root">Of the tree.</param>
+    /// <param name="only">Ids of changes or beginnings of paths, with commas between them.</param>
+    /// <param name="tests">Matches the names of the tests to run, however slow they are; null: all that are quick.</param>
+    /// <param name="options">How many seeds follow the tests.</param>
+    /// <param name="copyDirectory">Null: a temporary one.</param>
+    public static void Run(string root, string only, Regex? tests, TrialOptions options, string? copyDirectory)
+    {
+        using var engine = new SwitchedEngine(root, copyDirectory, options.Jobs);
+        Dictionary<string, string> equivalent = Reasons.Load(root, "equivalent.txt");
+        var draw = new BlindDraw(0, int.MaxValue, only);
+        BlindChange[] changes = engine.Compiling(BlindChange.Draw(engine.Files, draw.Set).Where(draw.Wants).Where(change => !equivalent.ContainsKey(change.Id)));
+        if (changes.Length == 0) throw new MutantException($"there is no change {only}");
+        engine.Compile([.. changes, .. engine.Files.SelectMany(Probe.Of)]);
+        BlindResult[] results = [.. changes.Select(BlindResult.Of)];
+        var search = new GroupSearch(results) { ChanceOfSeed = ChanceOfSeed };
+        string[] names = engine.ListTests();
+        Job[] jobs =
+        [
+            .. Enumerable.Range(0, names.Length).Where(test => tests?.IsMatch(names[test]) ?? true).Select(test => new Job(0, test)),
+            .. Enumerable.Range(1, options.Seeds).Select(seed => new Job(seed)),
+        ];
+        int done = 0;
+        var output = new Lock();
+        engine.ForEach(jobs, (job, worker) =>
+        {
+            JobResult plain = worker.Do(job);
+            if (job.Seed > 0 || tests is not null || plain.IsFailure || plain.Elapsed < QuickTestMax)
+            {
+                Job bounded = job with { StepsMax = (plain.Steps * 20) + 1_000_000 };
+                search.Try(bounded, job.Seed > 0 ? $"seed {job.Seed}" : names[job.Test], plain with { Trace = 0 }, trial => worker.Do(trial) with { Trace = 0 });
+            }
+
+            lock (output)
+            {
+                if (++done % JobsForProgress == 0) Report();
+            }
+        });
+        Report();
+
+        void Report()
+        {
+            BlindResult[] missed = [.. results.Where(result => !result.Outcome.IsFound).OrderBy(result => result.Path, StringComparer.Ordinal).ThenBy(result => result.Line)];
+            Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(root, ListPath))!);
+            File.WriteAllLines(Path.Combine(root, ListPath), missed.Select(Line));
+            Console.WriteLine($"{done} of {jobs.Length} tests and seeds: {missed.Length} of {results.Length} changes are not noticed, see {ListPath}");
+        }
+    }
+
+    private static string Line(BlindResult change) => $"{change.Id} {change.Path}:{change.Line} {change.Kind}: {Short(change.Old)}  ==>  {Short(change.New)}";
+
+    private static string Short(string code) => Spaces().Replace(code, " ") is var line && line.Length <= 200 ? line : line[..200] + "...";
+
+    [GeneratedRegex(@"\s+")]
+    private static partial Regex Spaces();
+}
