@@ -140,6 +140,23 @@ internal sealed partial class LinearizationSearch
         return classes;
     }
 
+    // R3: whether a step can see the state, or what grows from it, before a required step has certainly replaced it.
+    private bool MayBeSeen(int state)
+    {
+        if (_optionalCas > 0)
+            return true;
+        for (int entry = _next[_head]; entry != _tail; entry = _next[entry])
+        {
+            ref readonly SearchStep step = ref _required[entry >> 1];
+            if (IsCompletion(entry) && step.Kind is StepKind.Write or StepKind.Cas)
+                return false;
+            if (step.Kind is StepKind.Read or StepKind.Cas && _values.CanGrowInto(state, step.First))
+                return true;
+        }
+
+        return false;
+    }
+
     // R3 for appends; the ones invoked first come first in the list of classes, so it ends at the first that is too late.
     private void TryOptionalWithAppends(int firstCompletion)
     {
@@ -155,7 +172,7 @@ internal sealed partial class LinearizationSearch
             if (step.Kind == StepKind.Cas && step.First != _state)
                 continue;
             int result = ResultWithAppends(step);
-            if (result == _state || result == ValueTable.Dead || !MayReach(~index, result))
+            if (result == _state || result == ValueTable.Dead || !MayBeSeen(result) || !MayReach(~index, result))
                 continue;
             bool helps = _target >= 0 && _values.CanGrowInto(result, _required[_target].First);
             _moves.Add(new Move(~index, result, @class, helps ? _required[_target].Complete : int.MaxValue));

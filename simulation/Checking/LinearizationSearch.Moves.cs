@@ -8,7 +8,7 @@ namespace DEngine.Simulation.Checking;
 //      the two can change places. Of optional ones that do the same only the first invoked: they have no later bound at all.
 //  R3  An optional step is tried only where it is seen by the very next required step (or by an optional cas that is): take a valid
 //      order with the fewest optional steps; one whose result is replaced unseen could be left out, which would be fewer still.
-//      For a key with appends, "seen" is weaker: its result must be a beginning of some observed string.
+//      For a key with appends, "seen" is weaker: its result must be a beginning of a string that is observed before a required overwrite has completed.
 //  R4  The state is not left while some step still needs to see it and nothing left can bring it back.
 //  R5  A write all of whose readers may come next as well (or that has none) is placed at once, alone, when nothing left needs to see
 //      the present state: in any valid order this write and its reads can be moved up to here together, since the step that follows

@@ -111,6 +111,7 @@ internal static class SweepCommand
         long part = totals.Visited / step;
         if (part <= totals.PartsPrinted) return;
         totals.PartsPrinted = part;
-        output.WriteLine($"{totals.Visited} of {range.Count} seeds, {totals.Failures.Count} failed, {Stopwatch.GetElapsedTime(started).TotalSeconds:F0} s");
+        string which = totals.Failures.Count == 0 ? "" : $" ({string.Join(", ", totals.Failures.Take(FailuresShown).Select(failure => failure.Seed))})";
+        output.WriteLine($"{totals.Visited} of {range.Count} seeds, {totals.Failures.Count} failed{which}, {Stopwatch.GetElapsedTime(started).TotalSeconds:F0} s");
     }
 }

@@ -11,6 +11,8 @@ using DEngine.Simulation.Plans;
 using DEngine.Simulation.Workload;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
+using DEngine.Storage.Disk;
+using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Runs;
 
@@ -292,6 +294,8 @@ internal static class Phases
                 : $"{node.Id} down");
             if (node.Node is { Raft: { IsRecovering: true } lossy }) parts[^1] += $" recovering ({lossy.Recovery}{(lossy.Counts ? ", loss accepted" : "")})";
             if (node.Node is { Raft.IsAbandoned: true }) parts[^1] += " abandoned";
+            if (node.IsWitness) parts[^1] += " witness";
+            if (node.Node is { Raft.IsRoomShort: true } full) parts[^1] += $" short of room (log from {full.Raft.Log.FirstIndex}, {DescribeFiles(node)})";
             if (node.Node is { Raft: { IsLeader: true } raft }) parts[^1] += DescribePeers(raft);
             if (node.Aftermath != Aftermath.Whole) parts[^1] += $" (left {node.Aftermath})";
         }
@@ -301,6 +305,16 @@ internal static class Phases
     }
 
     /// <summary>Those that a leader has not brought up to date, or does not count, and how far it is with them.</summary>
+    private static string DescribeFiles(SimulatedNode node)
+    {
+        using SimulatedDisk copy = node.Disk.Copy();
+        return string.Join(", ", copy.List().Select(name =>
+        {
+            using IDiskFile file = copy.Open(name);
+            return $"{name} {file.Length}";
+        }));
+    }
+
     private static string DescribePeers(RaftNode leader)
     {
         string text = "";

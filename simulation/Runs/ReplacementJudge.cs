@@ -28,9 +28,10 @@ internal static class ReplacementJudge
             bool hasVote = world.Members.IsVoter(node.Id) && world.TakesPart(node);
             if (!hasVote && !node.WasWiped && node.HasOwnDirectory) continue;
 
-            // The witnesses would be a majority in between: an operator has to remove one of them first (seed 2997).
+            // The witnesses would be a majority in between, or with it: an operator has to change the other members first (seeds 2997, 11914).
             NodeId[] others = [.. world.Members.Voters.ToArray().Where(voter => voter != node.Id)];
-            if (2 * others.Count(world.Members.IsWitness) > others.Length) continue;
+            int witnesses = others.Count(world.Members.IsWitness);
+            if (2 * witnesses > others.Length || (node.IsWitness && 2 * (witnesses + 1) > others.Length + 1)) continue;
             if (!node.HasOwnDirectory) world.Empty(node);
             Membership before = world.Members;
             ReplacementStep outcome = Ask(world, node, patience);

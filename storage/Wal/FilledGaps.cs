@@ -1,7 +1,7 @@
 namespace DEngine.Storage.Wal;
 
 /// <summary>
-/// Which segments leave a log only together: one with a gap, and those up to the one with what has filled it, or in which the recovery ended. Both are read in
+/// Which segments leave a log only together: one with a gap, and those up to the one with what has filled it, or at which it was given up. Both are read in
 /// the light of the gap; without it nothing tells whether what is between the two is missing or was given up. Driven by replay and by writing alike.
 /// </summary>
 internal sealed class FilledGaps
@@ -26,6 +26,12 @@ internal sealed class FilledGaps
         Fill(sequence);
         Close();
     }
+
+    /// <summary>
+    /// Peers cannot fill the gap any more, and what is behind it has been given up by the time of this segment. A recovery may last longer than the disk has room
+    /// for its log, so later segments do not wait for its end (D7).
+    /// </summary>
+    public void GiveUp(long sequence) => EndRecovery(sequence);
 
     /// <summary>No fill follows.</summary>
     public void Close() => _open = 0;

@@ -63,6 +63,7 @@ public sealed partial class WriteAheadLog
         bool isCut = isMissed && !IsFillable(standing);
         if (isNews || isVoteNews || firstSegment > 0)
             Begin(life, isVoteNews ? hardState : null, replay.CoveredBefore, Math.Max(firstSegment, replay.CoveredBefore > 0 ? replay.FirstNeeded : 0), isCut);
+        if (!IsFillable(standing)) _gaps.GiveUp(Usable().Sequence);
         _isReachWithheld = false;
         Sync();
 

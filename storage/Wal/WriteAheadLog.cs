@@ -379,6 +379,7 @@ public sealed partial class WriteAheadLog : ILogStorage
 
         // What is behind the gap has been given up, and keeps no segment.
         ForgetFrom(Usable(), _extent.Last + 1);
+        _gaps.GiveUp(Usable().Sequence);
     }
 
     private void Append(OpenSegment segment, bool isNote = false)

@@ -22,8 +22,8 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
     public void OnUpset() => _upsets++;
 
     /// <summary>A request is about to be submitted.</summary>
-    public void OnAsked(ulong token, bool isRead, TimeSpan now) =>
-        _open.Add(new Open(token, isRead, now, _upsets, _raft.IsLeader ? _raft.Term : 0, isRead ? _raft.Round : _raft.Log.LastIndex));
+    public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false) =>
+        _open.Add(new Open(token, isRead, mayUseLease, now, _upsets, _raft.IsLeader ? _raft.Term : 0, isRead ? _raft.Round : _raft.Log.LastIndex));
 
     /// <summary>A request is answered, if it is one that was told of.</summary>
     /// <param name="token">Its token.</param>
@@ -49,7 +49,10 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
             if (request.Term != _raft.Term) continue;
             if (!request.IsRead && node.AppliedIndex > request.After) throw Slow($"has applied entry {request.After + 1}, and not answered its client");
             if (!request.IsRead) continue;
-            if (_raft.Round == request.After && !_raft.IsAlone && now - request.Since > options.Raft.HeartbeatInterval / RoundsPerHeartbeat)
+
+            // A read that the lease has served needs no round, and may still wait for committed entries to be applied (seed 11779).
+            bool needsRound = !_raft.IsAlone && !(request.MayUseLease && node.AppliedIndex < _raft.CommitIndex);
+            if (needsRound && _raft.Round == request.After && now - request.Since > options.Raft.HeartbeatInterval / RoundsPerHeartbeat)
                 throw Slow($"begins no round for a read that has waited {(now - request.Since).TotalMilliseconds} ms");
             bool isCurrent = _raft.HasCommittedInTerm && node.AppliedIndex == _raft.CommitIndex && _raft.MembershipIndex <= _raft.CommitIndex;
             if (isCurrent && IsConfirmed(request.After + 1))
@@ -72,9 +75,10 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
 
     /// <param name="Token">The client's.</param>
     /// <param name="IsRead">A linearizable or a lease read; else a write.</param>
+    /// <param name="MayUseLease">It is a lease read.</param>
     /// <param name="Since">When it came.</param>
     /// <param name="Upsets">How many there had been.</param>
     /// <param name="Term">That the node led then; 0: it did not.</param>
     /// <param name="After">The last round, or the last index, that there was then.</param>
-    private readonly record struct Open(ulong Token, bool IsRead, TimeSpan Since, int Upsets, long Term, long After);
+    private readonly record struct Open(ulong Token, bool IsRead, bool MayUseLease, TimeSpan Since, int Upsets, long Term, long After);
 }

@@ -90,7 +90,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _conduct!.Begin(Now);
         bool isRead = request.Kind is RequestKind.Read or RequestKind.Scan;
         if (isRead ? request.Consistency != ReadConsistency.Eventual : request.Kind != RequestKind.Operation)
-            _conduct.Requests.OnAsked((ulong)number, isRead, Now);
+            _conduct.Requests.OnAsked((ulong)number, isRead, Now, mayUseLease: request.Consistency == ReadConsistency.Lease);
         switch (request.Kind)
         {
             case RequestKind.Command or RequestKind.Repetition:

@@ -104,6 +104,35 @@ public sealed class LongHistoriesTests
         Assert.Equal(Verdict.NotLinearizable, Judge(History.From(events), LinearizabilityModel.KeyValue).Verdict);
     }
 
+    /// <summary>Any subset of them could be tried, in vain, before each write that is answered (seed 10400).</summary>
+    [Fact]
+    public void Writes_of_unknown_outcome_that_take_effect_much_later_are_not_tried_early()
+    {
+        const int Late = 40;
+        List<HistoryEvent> events = [];
+        for (int i = 1; i <= Late; i++) Add(i, HistoryEventType.Invoke, HistoryFunction.Write, $"late {i};");
+        for (int i = 1; i <= Late; i++)
+        {
+            Do(HistoryFunction.Write, $"prompt {i};");
+            Do(HistoryFunction.Append, $"{i};");
+            Do(HistoryFunction.Read, $"late {i};{i};");
+        }
+
+        Assert.Equal(Verdict.Linearizable, Judge(History.From(events), LinearizabilityModel.KeyValue).Verdict);
+        Do(HistoryFunction.Read, "prompt 1;");
+        var few = new LinearizabilityOptions { ConfigurationsMax = 1_000 };
+        Assert.Equal(Verdict.NotLinearizable, LinearizabilityChecker.Check(History.From(events), LinearizabilityModel.KeyValue, few).Verdict);
+
+        void Do(HistoryFunction function, string text)
+        {
+            Add(0, HistoryEventType.Invoke, function, text);
+            Add(0, HistoryEventType.Ok, function, text);
+        }
+
+        void Add(int process, HistoryEventType type, HistoryFunction function, string text) =>
+            events.Add(new HistoryEvent(process, type, function, Script.Key, HistoryValue.From(text), default, events.Count));
+    }
+
     [Fact]
     public void Thousands_of_unknown_outcomes_on_one_key_are_judged()
     {

@@ -135,6 +135,14 @@ public sealed class TrafficConductTests
         checker.OnPass(Now);
     }
 
+    [Fact]
+    public void A_lease_read_that_waits_although_all_is_applied_needs_a_round()
+    {
+        var checker = new RequestChecker(_stage.Node(1), _stage.Plan.Node, _stage[1], _peers);
+        checker.OnAsked(token: 1, isRead: true, Now, mayUseLease: true);
+        Red("WAIT", "begins no round", () => checker.OnPass(Now + Ms(2.6)));
+    }
+
     private void SendAll(params NodeId[] peers)
     {
         foreach (NodeId peer in peers) _traffic.OnAppend(peer, new AppendRequest(1, LogPosition.Origin, 5, 0, EntryCount: 5), Now);

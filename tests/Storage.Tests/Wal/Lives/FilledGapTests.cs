@@ -77,6 +77,43 @@ public sealed class FilledGapTests
         Assert.Null(left.Behind);
     }
 
+    /// <summary>A leader's entries have taken the place of what was behind the gap, and the node is still recovering: it may have far to go (seed 15285).</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_gap_that_was_given_up_keeps_no_segment_while_the_recovery_lasts(bool restarts)
+    {
+        using var disk = new SimulatedDisk();
+        using (WriteAheadLog first = LogHarness.Open(disk, LogHarness.Tiny))
+        {
+            LogHarness.Append(first, 1, 1, 40);
+            first.Finish();
+        }
+
+        var files = new SegmentFiles(disk, LogHarness.Tiny);
+        Garble(disk, new LogPosition(1, 2));
+        WriteAheadLog log = Open(disk, LogHarness.Tiny, out _, out int entries);
+        LogHarness.Append(log, 1, entries + 1, 160 - entries);
+        if (restarts)
+        {
+            log.Dispose();
+            log = Open(disk, LogHarness.Tiny, out _, out _);
+        }
+
+        using (log)
+        {
+            LogHarness.Append(log, 1, 161, 160);
+            log.DropBefore(320);
+            Assert.InRange(files.List().Count, 1, 2);
+        }
+
+        using var again = new WriteAheadLog(disk, LogHarness.Tiny);
+        List<Entry> left = [];
+        LogRecovery found = again.Open(left.Add, new LogPosition(1, 319));
+        Assert.Equal((RecoveryReason.Damaged, 320L), (found.Recovery, Assert.Single(left).Index));
+        Assert.Null(found.Behind);
+    }
+
     /// <summary>A snapshot covers all entries. The fill is in the segment that is written to, and no command comes that would close it.</summary>
     [Fact]
     public void Segments_that_wait_for_the_one_with_the_fill_are_given_back_when_room_is_short()
