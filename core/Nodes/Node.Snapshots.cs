@@ -50,6 +50,9 @@ public sealed partial class Node
                 SendSnapshotBytes(read);
                 read.Bytes.Release();
                 break;
+            case SnapshotResult.ReadGoesOn:
+                _raft.OnSnapshotReadGoesOn(now);
+                break;
             case SnapshotResult.Damaged damaged:
                 _raft.MaySendSnapshot(damaged.Request, 0, now);
                 OnSnapshotDamaged(damaged.Request.Snapshot);
@@ -61,10 +64,16 @@ public sealed partial class Node
                 _isIncomingRefused = stored.IsFull;
                 _raft.OnSnapshotStored(stored.Snapshot, stored.NextOffset, now);
                 break;
+            case SnapshotResult.NotAgreed refused:
+                _isIncomingRefused = false;
+                _raft.OnSnapshotNotAgreed(refused.Snapshot, now);
+                break;
             case SnapshotResult.Received received:
                 _isIncomingRefused = false;
-                if (received.Snapshot.Last.Index >= _damagedThrough) _damagedThrough = -1;
                 Install(received, now);
+
+                // One that is refused replaces nothing (Y4).
+                if (_raft.Snapshot.Last == received.Snapshot.Last) _damagedThrough = -1;
                 break;
             default:
                 Invariant.Broken($"unknown result {result}");
@@ -108,10 +117,10 @@ public sealed partial class Node
         _ports.Snapshots.Submit(new SnapshotRequest.Save(_applier.Capture(_raft.MembershipAt(AppliedIndex)), MayUseReserve: IsRoomShort));
     }
 
-    /// <summary>A damaged snapshot that is not the newest is not needed. The newest is replaced by another one, for the state is all here.</summary>
+    /// <summary>The snapshot on which the log rests is replaced, for the state is all here. An older one is not needed, nor is one that was refused.</summary>
     private void OnSnapshotDamaged(SnapshotId snapshot)
     {
-        if (snapshot.Last.Index >= _raft.Snapshot.Last.Index) _damagedThrough = snapshot.Last.Index;
+        if (snapshot.Last.Index == _raft.Snapshot.Last.Index) _damagedThrough = snapshot.Last.Index;
     }
 
     /// <summary>What is damaged on disk calls for a snapshot, whatever the policy says: of as much as that reached.</summary>

@@ -72,7 +72,7 @@ public sealed partial class RaftNode
         }
 
         if (!_incoming.TryReceive(chunk.Snapshot, Term)) return;
-        Effects.Snapshots.Add(new SnapshotRequest.Store(chunk.Snapshot, chunk.Offset, SnapshotBytes.CopyOf(bytes)));
+        Effects.Snapshots.Add(new SnapshotRequest.Store(chunk.Snapshot, chunk.Offset, SnapshotBytes.CopyOf(bytes)) { MayLackData = MayLackData });
     }
 
     /// <summary>So much of a snapshot has been written here.</summary>
@@ -114,6 +114,13 @@ public sealed partial class RaftNode
         return replaces;
     }
 
+    /// <summary>A snapshot without data has been thrown away. If this node has learned meanwhile that it is a witness, the leader sends it again.</summary>
+    internal void OnSnapshotNotAgreed(SnapshotId snapshot, TimeSpan now)
+    {
+        AdvanceTo(now);
+        if (IsVouchedFor(snapshot) && !IsLeader) RefusesOmitted(Leader);
+    }
+
     /// <summary>
     /// Whether a received snapshot belongs to this log: its last entry is committed here, or the leader of this very term has sent it. One that was still being
     /// checked when the term ended may hold what has been given up since, by an accepted loss.
@@ -129,6 +136,13 @@ public sealed partial class RaftNode
     {
         if (!AcceptFromPeer(from, response.Term, round: 0, response.Follower, now, out PeerProgress? peer)) return;
         if (peer.Transfer is { } transfer && transfer.Snapshot == response.Snapshot) transfer.OnProgress(response.NextOffset, now);
+    }
+
+    /// <summary>The disk has done a part of a long read.</summary>
+    internal void OnSnapshotReadGoesOn(TimeSpan now)
+    {
+        AdvanceTo(now);
+        _sender.OnReadGoesOn(now);
     }
 
     /// <summary>Bytes that were asked for have been read: whether they are still to be sent.</summary>

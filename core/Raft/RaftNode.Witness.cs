@@ -19,6 +19,9 @@ public sealed partial class RaftNode
     /// <summary>An entry or a snapshot without data is in this directory, or has been in this life.</summary>
     internal bool LacksData { get; set; }
 
+    /// <summary>A peer's word alone makes no witness: it may be meant for a node that had this number before.</summary>
+    private bool MayLackData => LacksData || Listed.IsWitness(Id) || (Membership.IsWitness(Id) && IsKnownAs(Id, Identity));
+
     /// <summary>Highest index that a voter with data holds durably.</summary>
     private long HeldByServer
     {
@@ -45,10 +48,9 @@ public sealed partial class RaftNode
         return false;
     }
 
-    /// <summary>A peer's word alone makes no witness: it may be meant for a node that had this number before.</summary>
     private bool RefusesOmitted(NodeId from)
     {
-        if (LacksData || Listed.IsWitness(Id) || (Membership.IsWitness(Id) && IsKnownAs(Id, Identity))) return false;
+        if (MayLackData) return false;
         Effects.Events.Add(new WitnessEvent(WitnessStage.NotAgreed, from));
         return true;
     }

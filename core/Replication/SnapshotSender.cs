@@ -50,6 +50,9 @@ internal sealed class SnapshotSender(SnapshotPolicy policy)
         return true;
     }
 
+    /// <summary>A part of a read is done: what precedes its bytes may be gigabytes, which are checked first.</summary>
+    public void OnReadGoesOn(TimeSpan now) => _readProgressAt = now;
+
     /// <summary>A read has come back.</summary>
     public void EndRead(TimeSpan now)
     {

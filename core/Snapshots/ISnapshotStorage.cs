@@ -12,6 +12,9 @@ namespace DEngine.Core.Snapshots;
 /// </summary>
 public interface ISnapshotStorage : IDisposable
 {
+    /// <summary>What <see cref="Read"/> returns when it has compared a portion of what precedes the bytes, and is to be called again.</summary>
+    const int ReadGoesOn = -1;
+
     /// <summary>What is kept free for the log may be used: the log is full, and nothing but a snapshot makes room for it.</summary>
     bool MayUseReserve
     {
@@ -58,7 +61,7 @@ public interface ISnapshotStorage : IDisposable
 
     /// <summary>Reads bytes of a snapshot as they travel. What is damaged does not: everything up to their end has been compared with its checksums.</summary>
     /// <remarks>A read at offset 0, even of no bytes, has them compared anew.</remarks>
-    /// <returns>Fewer bytes than asked for at the end; 0 when there is no such snapshot any more.</returns>
+    /// <returns>Fewer bytes than asked for at the end; 0 when there is no such snapshot any more; or <see cref="ReadGoesOn"/>.</returns>
     /// <exception cref="StorageDamagedException">It is damaged at or before these bytes.</exception>
     int Read(SnapshotId snapshot, long offset, Span<byte> bytes);
 
@@ -87,6 +90,11 @@ public interface ISnapshotStorage : IDisposable
     /// </summary>
     /// <exception cref="DiskFullException">No room for its name. It may be checked again, from its beginning, with a new restore.</exception>
     SnapshotCheck FinishReceive(SnapshotRestore restore);
+
+    /// <summary>The node has taken a received snapshot over. Until this call or <see cref="Remove"/> its log may rest on the one before (K2).</summary>
+    void Keep(SnapshotId snapshot)
+    {
+    }
 
     /// <summary>Removes what has come of a snapshot that ends before an index. To receive it, it has to be begun again.</summary>
     void DropReceivedBefore(long index);

@@ -29,12 +29,16 @@ public abstract record SnapshotRequest
 
     /// <summary>
     /// Keep a part of a snapshot that the leader has sent. Answered by <see cref="SnapshotResult.Stored"/>, or, when nothing is missing any more, by
-    /// <see cref="SnapshotResult.Received"/>.
+    /// <see cref="SnapshotResult.Received"/> or <see cref="SnapshotResult.NotAgreed"/>.
     /// </summary>
     /// <param name="Snapshot">Which; another one than before replaces what had come of that.</param>
     /// <param name="Offset">Where the bytes go.</param>
     /// <param name="Bytes">Released when they are kept; none: only tell how much there is.</param>
-    public sealed record Store(SnapshotId Snapshot, long Offset, SnapshotBytes Bytes) : SnapshotRequest;
+    public sealed record Store(SnapshotId Snapshot, long Offset, SnapshotBytes Bytes) : SnapshotRequest
+    {
+        /// <summary>The node agrees to be a witness. Otherwise a snapshot without data gets no name, for a start would take it over (W1).</summary>
+        public bool MayLackData { get; init; }
+    }
 
     /// <summary>A snapshot that was received is taken over: those before it need not be kept for the log any more. Not answered.</summary>
     /// <param name="Snapshot">Which.</param>

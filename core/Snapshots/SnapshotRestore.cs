@@ -37,6 +37,9 @@ public sealed class SnapshotRestore : IDisposable
     /// <summary>The snapshot is a witness's: it has a position and members, and no state.</summary>
     public bool LacksData { get; private set; }
 
+    /// <summary>A witness's snapshot is of no use here (W1).</summary>
+    internal bool NeedsData { get; set; }
+
     /// <summary>Why the snapshot is of no use here; null: nothing is known against it.</summary>
     public string? Problem { get; private set; }
 
@@ -58,6 +61,7 @@ public sealed class SnapshotRestore : IDisposable
                 break;
             case SnapshotSection.Omitted:
                 LacksData = true;
+                if (NeedsData) throw new InvalidDataException("The snapshot is for a witness, and this node is none.");
                 break;
             case SnapshotSection.Digest:
                 ReadDigest(piece);

@@ -22,6 +22,9 @@ public abstract record SnapshotResult : NodeEvent
     /// <summary>Bytes for a peer; fewer than asked for when the snapshot is gone or cannot be read. Released when they are sent.</summary>
     public sealed record BytesRead(SnapshotRequest.Read Request, SnapshotBytes Bytes) : SnapshotResult;
 
+    /// <summary>A portion of what precedes the bytes of a read has been checked. The read goes on, and the disk does not hang.</summary>
+    public sealed record ReadGoesOn : SnapshotResult;
+
     /// <summary>What was to be sent is damaged; another one is wanted before anything is sent.</summary>
     /// <param name="Request">What was asked for.</param>
     /// <param name="Damage">What is damaged, with file and offset, for people.</param>
@@ -39,6 +42,9 @@ public abstract record SnapshotResult : NodeEvent
         /// <summary>It has come whole and is of no use, for this reason; null: nothing is wrong with it.</summary>
         public string? Problem { get; init; }
     }
+
+    /// <summary>A snapshot without data has come to a node that is to keep its data; nothing is left of it.</summary>
+    public sealed record NotAgreed(SnapshotId Snapshot) : SnapshotResult;
 
     /// <summary>A snapshot has come whole; it is durable, and what it holds has been built.</summary>
     public sealed record Received(SnapshotId Snapshot, SnapshotRestore Restore) : SnapshotResult;

@@ -49,7 +49,6 @@ public sealed class SnapshotWork(
     public void Add(SnapshotRequest request)
     {
         if (request is SnapshotRequest.Save save) _captures.Enqueue(save);
-        else if (request is SnapshotRequest.Keep keep && _undecided.Count < retainCount) _undecided.Remove(keep.Snapshot);
         else _requests.Enqueue(request);
     }
 
@@ -60,7 +59,10 @@ public sealed class SnapshotWork(
         _isSavesTurn = IsSaving && (!_isSavesTurn || (_finishing is null && _requests.Count == 0));
         if (_isSavesTurn) return StepSave();
         if (_finishing is not null) return StepFinish(_finishing);
-        return _requests.TryDequeue(out SnapshotRequest? request) ? Do(request) : null;
+        if (!_requests.TryPeek(out SnapshotRequest? request)) return null;
+        SnapshotResult? result = Do(request);
+        if (result is not SnapshotResult.ReadGoesOn) _requests.Dequeue();
+        return result;
     }
 
     /// <summary>When the next <see cref="Scrub"/> is due; null: never.</summary>
@@ -95,7 +97,7 @@ public sealed class SnapshotWork(
                 _undecided.Remove(remove.Snapshot);
                 return null;
             case SnapshotRequest.Keep keep:
-                // Takes a step only where more have been kept for its sake than are to be.
+                storage.Keep(keep.Snapshot);
                 _undecided.Remove(keep.Snapshot);
                 Retain();
                 return null;
@@ -108,7 +110,7 @@ public sealed class SnapshotWork(
         }
     }
 
-    private void Retain() => storage.Retain(Math.Max(retainCount, _undecided.Count + 1));
+    private void Retain() => storage.Retain(retainCount + _undecided.Count);
 
     private void MakeRoom()
     {
@@ -181,9 +183,17 @@ public sealed class SnapshotWork(
         SnapshotBytes bytes = SnapshotBytes.Rent(read.Length);
         try
         {
+            int count = read.Length;
             if (!read.InMemory.IsEmpty) read.InMemory.Span.Slice((int)read.Offset, read.Length).CopyTo(bytes.Span);
-            else if (read.Length > 0) bytes.Shorten(ReadStored(read, bytes.Span));
+            else if (read.Length > 0) count = ReadStored(read, bytes.Span);
             else if (read.Offset == 0 && !_beginning.Contains(read.Peer)) _beginning.Add(read.Peer);
+            if (count == ISnapshotStorage.ReadGoesOn)
+            {
+                bytes.Release();
+                return new SnapshotResult.ReadGoesOn();
+            }
+
+            bytes.Shorten(count);
             return new SnapshotResult.BytesRead(read, bytes);
         }
         catch (StorageDamagedException problem)
@@ -235,7 +245,9 @@ public sealed class SnapshotWork(
             return new SnapshotResult.Stored(store.Snapshot, _receiving == store.Snapshot ? _received : 0) { IsFull = true };
         }
 
-        return StepFinish(_finishing = beginRestore());
+        _finishing = beginRestore();
+        _finishing.NeedsData = !store.MayLackData;
+        return StepFinish(_finishing);
     }
 
     /// <summary>What else is asked for waits: it may be about the same snapshot.</summary>
@@ -263,11 +275,11 @@ public sealed class SnapshotWork(
         {
             _lastReceived = snapshot;
             _undecided.Add(snapshot);
-            Retain();
             return new SnapshotResult.Received(snapshot, restore);
         }
 
         restore.Dispose();
+        if (restore is { LacksData: true, NeedsData: true }) return new SnapshotResult.NotAgreed(snapshot);
         return new SnapshotResult.Stored(snapshot, 0) { Problem = restore.Problem };
     }
 }

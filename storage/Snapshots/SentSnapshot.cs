@@ -17,6 +17,10 @@ internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
     /// <summary>Everything before this offset is as it was written.</summary>
     public long Sound => _reader.Sound;
 
+    public SnapshotMark Mark => _reader.Mark;
+
+    public void GoOnFrom(SnapshotMark mark) => _reader.GoOnFrom(mark);
+
     /// <returns>Bytes read; -1 when they, or what precedes them, are not what was written.</returns>
     public int Read(long offset, Span<byte> bytes)
     {
@@ -24,16 +28,29 @@ internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
         try
         {
             int count = file.Read(offset, bytes);
-            while (_reader.Sound < offset + count && _reader.TryRead(out _, out _))
-            {
-                // Only how far it is sound is wanted.
-            }
-
-            return _reader.Sound >= offset + count ? count : -1;
+            return TryCheckBefore(offset + count) ? count : -1;
         }
         catch (IOException)
         {
             return -1;
+        }
+    }
+
+    /// <summary>Follows the checksums up to an offset; false when something before it is not what was written.</summary>
+    public bool TryCheckBefore(long end)
+    {
+        try
+        {
+            while (_reader.Sound < end && _reader.TryRead(out _, out _))
+            {
+                // Only how far it is sound is wanted.
+            }
+
+            return _reader.Sound >= end;
+        }
+        catch (IOException)
+        {
+            return false;
         }
     }
 

@@ -10,6 +10,8 @@ public sealed partial class SnapshotFiles
 {
     private const int CopyBytes = 64 << 10;
 
+    /// <summary>Received whole, and neither kept nor removed yet: the log does not rest on them (K2).</summary>
+    private readonly HashSet<LogPosition> _undecided = [];
     private IDiskFile? _part;
     private SnapshotId _partId;
     private long _partEnd;
@@ -67,7 +69,7 @@ public sealed partial class SnapshotFiles
         }
         catch (InvalidDataException problem)
         {
-            // It is whole, and of another version: by what a leader sends this node does not end (M2).
+            // It is of another version, or for a witness: by what a leader sends this node does not end (M2).
             restore.Refuse(problem.Message);
         }
 
@@ -77,7 +79,8 @@ public sealed partial class SnapshotFiles
             Sync(_part);
             _disk.Rename(SnapshotName.Part(_partId), SnapshotName.Of(_partId.Last));
             SyncDirectory();
-            OnWhole(_partId.Last);
+            Forget(_partId.Last);
+            _undecided.Add(_partId.Last);
         }
 
         _part.Dispose();
@@ -85,6 +88,12 @@ public sealed partial class SnapshotFiles
         if (!isIt) _disk.Delete(SnapshotName.Part(_partId));
         _partId = default;
         return isIt ? SnapshotCheck.Whole : SnapshotCheck.Wrong;
+    }
+
+    /// <inheritdoc/>
+    public void Keep(SnapshotId snapshot)
+    {
+        if (_undecided.Remove(snapshot.Last)) SetAsideDamagedBefore(snapshot.Last);
     }
 
     /// <inheritdoc/>

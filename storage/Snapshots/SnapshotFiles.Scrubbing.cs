@@ -27,7 +27,7 @@ public sealed partial class SnapshotFiles
         EndScrub();
         if (isSound) return new ScrubStep(bytes, EndsPass: false);
         SnapshotId id = Identify(snapshot.Last);
-        bool isNewest = List()[^1] == snapshot.Last;
+        bool isNewest = IsNewest(snapshot.Last);
         StorageDamagedException found = Isolate(snapshot.Last, snapshot.Sound);
         return new ScrubStep(bytes, EndsPass: false, Damage: found.Message, DamagedSnapshot: isNewest ? id : default);
     }
@@ -63,29 +63,23 @@ public sealed partial class SnapshotFiles
     {
         string name = SnapshotName.Of(last);
         _damaged.Add(last);
-        if (_sent?.Id.Last == last) DropSent();
-        if (List()[^1] == last) return LogDamage.NewestSnapshot(name, offset, last.Index);
-        _damaged.Remove(last);
+        DropSent(last);
+        if (_scrubbed?.Last == last) EndScrub();
+        if (IsNewest(last)) return LogDamage.NewestSnapshot(name, offset, last.Index);
         SetAside(new SnapshotId(last, 1, 0));
         return LogDamage.OlderSnapshot(name, offset, last.Index);
     }
 
-    /// <summary>A snapshot has become durable, in place of one of the same position perhaps: those that are damaged are of no use any more.</summary>
-    private void OnWhole(LogPosition last)
+    /// <summary>One that has been received counts as newer only when the node has taken it over.</summary>
+    private bool IsNewest(LogPosition last) => !List().Exists(other => other.Index > last.Index && !_undecided.Contains(other));
+
+    /// <summary>The log rests on a durable snapshot from now on: older ones that are damaged are of no use any more.</summary>
+    private void SetAsideDamagedBefore(LogPosition last)
     {
-        _damaged.Remove(last);
-        if (_scrubbed?.Last == last) EndScrub();
-        if (_sent?.Id.Last == last) DropSent();
         foreach (LogPosition other in List())
         {
-            if (other.Index < last.Index && _damaged.Remove(other)) SetAside(new SnapshotId(other, 1, 0));
+            if (other.Index < last.Index && _damaged.Contains(other)) SetAside(new SnapshotId(other, 1, 0));
         }
-    }
-
-    private void DropSent()
-    {
-        _sent?.Dispose();
-        _sent = null;
     }
 
     /// <summary>Whether what is there is whole, though not what was asked for.</summary>

@@ -23,11 +23,10 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
     private long _newChunks;
     private uint _newChecksum;
     private byte[] _chunk = [];
-    private SentSnapshot? _sent;
 
     /// <summary>
-    /// What is written is synced in portions of so many bytes, and what has come is checked in such. Left to the end, all of a large snapshot would be waiting
-    /// for the device at once, and every sync of the log would wait behind it.
+    /// What is written is synced in portions of so many bytes, and what has come or is to be sent is checked in such. Left to the end, all of a large snapshot
+    /// would be waiting for the device at once, and every sync of the log would wait behind it.
     /// </summary>
     public long PortionBytes { get; init; } = 4 << 20;
 
@@ -114,6 +113,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
     /// <inheritdoc/>
     public void SetAside(SnapshotId snapshot)
     {
+        Forget(snapshot.Last);
         _disk.Rename(SnapshotName.Of(snapshot.Last), SnapshotName.Damaged(snapshot.Last));
         SyncDirectory();
     }
@@ -121,6 +121,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
     /// <inheritdoc/>
     public void Remove(SnapshotId snapshot)
     {
+        Forget(snapshot.Last);
         _disk.Delete(SnapshotName.Of(snapshot.Last));
         SyncDirectory();
     }
@@ -178,7 +179,8 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
         SyncDirectory();
         _new!.Dispose();
         _new = null;
-        OnWhole(_newLast);
+        Forget(_newLast);
+        SetAsideDamagedBefore(_newLast);
         return new SnapshotId(_newLast, _newEnd, _newChecksum);
     }
 
@@ -188,24 +190,6 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
         _new?.Dispose();
         _new = null;
         _disk.Delete(SnapshotName.New);
-    }
-
-    /// <inheritdoc/>
-    public int Read(SnapshotId snapshot, long offset, Span<byte> bytes)
-    {
-        if (_damaged.Contains(snapshot.Last)) return 0;
-        if (_sent is null || _sent.Id != snapshot)
-        {
-            _sent?.Dispose();
-            _sent = null;
-            string name = SnapshotName.Of(snapshot.Last);
-            if (!_disk.Exists(name)) return 0;
-            if (Identify(snapshot.Last) != snapshot) return IsOther(snapshot.Last) ? 0 : throw Isolate(snapshot.Last, 0);
-            _sent = new SentSnapshot(_disk.Open(name), snapshot);
-        }
-
-        int count = _sent.Read(offset, bytes);
-        return count >= 0 ? count : throw Isolate(snapshot.Last, _sent.Sound);
     }
 
     /// <inheritdoc/>
@@ -226,7 +210,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
         for (int i = 0; i < whole.Count - count; i++)
         {
             _disk.Delete(SnapshotName.Of(whole[i]));
-            _damaged.Remove(whole[i]);
+            Forget(whole[i]);
         }
 
         foreach (string name in _disk.List().Where(SnapshotName.IsDamaged).Order(StringComparer.Ordinal).SkipLast(count)) _disk.Delete(name);
@@ -239,6 +223,15 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
         _sent?.Dispose();
         _part?.Dispose();
         _scrubbed?.Dispose();
+    }
+
+    /// <summary>The file of this position leaves, or has been replaced. It is closed: a deleted file keeps its room while it is open (D7).</summary>
+    private void Forget(LogPosition last)
+    {
+        _damaged.Remove(last);
+        _undecided.Remove(last);
+        if (_scrubbed?.Last == last) EndScrub();
+        DropSent(last);
     }
 
     /// <summary>Whole snapshots, oldest first.</summary>

@@ -40,6 +40,8 @@ internal sealed class SnapshotReader
     /// <summary>The end has been read.</summary>
     public bool IsWhole { get; private set; }
 
+    public SnapshotMark Mark => new(Sound, Checksum, Chunks, IsWhole);
+
     private long Chunks { get; set; }
 
     /// <param name="file">Not changed.</param>
@@ -65,6 +67,12 @@ internal sealed class SnapshotReader
             && !(_mayRepair && SnapshotRepair.TryRepairHeader(header[..count], out last, out checksum, out flipped))) return;
         (Last, Sound, Checksum) = (last, SnapshotFormat.HeaderBytes, checksum);
         if (flipped >= 0) _repairs.Add((flipped, header[flipped]));
+    }
+
+    /// <summary>Believes what another reader of the same file has read, unless the header is damaged by now.</summary>
+    public void GoOnFrom(SnapshotMark mark)
+    {
+        if (Sound > 0) (Sound, Checksum, Chunks, IsWhole) = mark;
     }
 
     /// <summary>Reads the next chunk that is not the end.</summary>

@@ -109,6 +109,13 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
 
         if (readable == 2) return Newest;
 
+        // A write that has landed in the other place may be all that is left of a vote (E1).
+        for (int slot = 0; slot < 2; slot++)
+        {
+            bool isOwn = !TryRead(slots, slot, out Copy misplaced, out _) && misplaced.Owner == (owner.IsNone ? Owner : owner);
+            if (isOwn && misplaced.Version > _version) (_version, Newest, Reach) = (misplaced.Version, misplaced.HardState, misplaced.Reach);
+        }
+
         // What cannot be read may have been newer: it may have said that the log lacks more.
         (Standing, Life, Committed) = (LogStanding.Unknown, 0, 0);
         return null;
@@ -294,7 +301,8 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     }
 
     /// <summary>
-    /// Reads a place: the newer of its halves that prove themselves. Its version says which place it was written to, so a misdirected write is not believed.
+    /// Reads a place: the newer of its halves that prove themselves. Its version says which place it was written to, so a misdirected write makes it
+    /// unreadable. Then <paramref name="copy"/> is what has landed there; it is the default where neither half proves itself.
     /// </summary>
     private static bool TryRead(ReadOnlySpan<byte> slots, int slot, out Copy copy, out bool isWhole)
     {
@@ -302,6 +310,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         bool isFirst = TryReadHalf(place[..HalfBytes], mayTellCommitted: false, out copy);
         bool isSecond = TryReadHalf(place[HalfBytes..], mayTellCommitted: true, out Copy second);
         if (isSecond && (!isFirst || second.Version >= copy.Version)) copy = second;
+        if (!isFirst && !isSecond) copy = default;
         isWhole = isFirst && isSecond;
         return (isFirst || isSecond) && (copy.Version & 1) == slot;
     }

@@ -10,6 +10,9 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
 {
     private readonly Queue<string> _spares = [];
 
+    /// <summary>Dropped, and still there under their names.</summary>
+    private readonly SortedSet<long> _stranded = [];
+
     /// <summary>Segments wait to be used again.</summary>
     public bool HasSpares => _spares.Count > 0;
 
@@ -130,10 +133,31 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         }
         catch (DiskFullException)
         {
-            // A directory that has no room for a name: the file stays, and the next opening removes it.
+            // A directory that has no room for a name: the file stays until its room is asked for, or the next opening removes it.
+            _stranded.Add(sequence);
             return;
         }
         _spares.Enqueue(spare);
+    }
+
+    /// <summary>Deletes dropped segments that a full directory has kept; in the order of <see cref="Drop(ReadOnlySpan{long})"/>.</summary>
+    public void DeleteStranded()
+    {
+        while (_stranded.Count > 0)
+        {
+            try
+            {
+                disk.Delete(SegmentName.Of(_stranded.Max));
+            }
+            catch (DiskFullException)
+            {
+                // It is tried again as long as room is short.
+                return;
+            }
+
+            _stranded.Remove(_stranded.Max);
+            SyncDirectory();
+        }
     }
 
     /// <summary>Gives back the room of what waits to be used again.</summary>

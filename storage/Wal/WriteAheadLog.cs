@@ -38,6 +38,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     private bool _isUsable;
     private bool _hasFailed;
     private bool _isReachWithheld;
+    private bool _isDropOwed;
 
     /// <param name="disk">Holds the log's files, and may hold others. Stays the caller's.</param>
     /// <param name="options">Null: the defaults.</param>
@@ -66,10 +67,10 @@ public sealed partial class WriteAheadLog : ILogStorage
     public void GiveBack()
     {
         DropHeldBack();
-        if (!_files.HasSpares) return;
         try
         {
-            _files.DeleteSpares();
+            _files.DeleteStranded();
+            if (_files.HasSpares) _files.DeleteSpares();
         }
         catch (IOException)
         {
@@ -210,22 +211,31 @@ public sealed partial class WriteAheadLog : ILogStorage
     {
         if (!_isUsable || _segment is not { } open) return;
         long first = _extent.First;
-        bool holdsBack = _gaps.FirstToKeep(open.Sequence) < open.Sequence && _gaps.FirstToKeep(open.Sequence + 1) > open.Sequence;
-        if (!holdsBack || first <= 1 || open.HighestIndex >= first || _closed.Exists(closed => HighestNeeded(closed) >= first)) return;
-        if (!_files.HasSpares && _disk.FreeBytes < Math.Min(_options.SegmentBytes, (long)SegmentHeader.Bytes + _options.ZeroAheadBytes)) return;
+        bool isClosed = _isDropOwed && first > 1 && CountDroppable(open, first) > 0;
+        if (!isClosed && !MayCloseEarly(open, first)) return;
         try
         {
-            DropSegments(Rotate(open), first);
+            if (!isClosed) open = Rotate(open);
+            _isDropOwed = true;
+            DropSegments(open, first);
+            _isDropOwed = false;
         }
         catch (DiskFullException)
         {
-            // No room for its successor after all: it is tried again as long as room is short.
+            // No room for its successor after all, or for the note: it is tried again as long as room is short.
         }
         catch (IOException)
         {
             Fail();
             throw;
         }
+    }
+
+    private bool MayCloseEarly(OpenSegment open, long first)
+    {
+        bool holdsBack = _gaps.FirstToKeep(open.Sequence) < open.Sequence && _gaps.FirstToKeep(open.Sequence + 1) > open.Sequence;
+        if (!holdsBack || first <= 1 || open.HighestIndex >= first || _closed.Exists(closed => HighestNeeded(closed) >= first)) return false;
+        return _files.HasSpares || _disk.FreeBytes >= Math.Min(_options.SegmentBytes, (long)SegmentHeader.Bytes + _options.ZeroAheadBytes);
     }
 
     /// <summary>How many of the closed segments hold nothing that is needed when entries before an index are not.</summary>

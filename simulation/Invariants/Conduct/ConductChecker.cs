@@ -169,6 +169,7 @@ internal sealed class ConductChecker
         _saving.OnResult(result, now);
         _intake.OnResult(result);
         if (result is SnapshotResult.BytesRead or SnapshotResult.Damaged) _disk.OnRead();
+        if (result is SnapshotResult.ReadGoesOn) _disk.OnReadGoesOn(now);
         if (result is SnapshotResult.BytesRead read && read.Bytes.Length < read.Request.Length) _traffic.OnSnapshotGone(read.Request);
         if (result is SnapshotResult.Damaged damaged) _traffic.OnSnapshotGone(damaged.Request);
     }

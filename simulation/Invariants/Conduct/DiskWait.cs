@@ -5,6 +5,7 @@ internal sealed class DiskWait
 {
     private readonly Queue<(long Ticket, TimeSpan Since)> _writes = new();
     private readonly Queue<TimeSpan> _reads = new();
+    private TimeSpan? _readWentOnAt;
 
     public bool IsWriting => _writes.Count > 0;
 
@@ -19,7 +20,10 @@ internal sealed class DiskWait
 
     public void OnRead() => _reads.TryDequeue(out _);
 
-    /// <summary>Whether a write, or a read of a snapshot, has waited for so long.</summary>
+    public void OnReadGoesOn(TimeSpan now) => _readWentOnAt = now;
+
+    /// <summary>Whether a write, or a read of a snapshot, has waited for so long without news.</summary>
     public bool HasWaited(TimeSpan time, TimeSpan now) =>
-        (_writes.TryPeek(out (long, TimeSpan Since) write) && now - write.Since >= time) || (_reads.TryPeek(out TimeSpan read) && now - read >= time);
+        (_writes.TryPeek(out (long, TimeSpan Since) write) && now - write.Since >= time)
+        || (_reads.TryPeek(out TimeSpan read) && now - read >= time && !(now - _readWentOnAt < time));
 }

@@ -23,7 +23,7 @@ internal sealed class IntakeChecker(NodeId node, Func<bool> mayBeWrong)
                 _stored = stored.NextOffset < stored.Snapshot.Bytes ? stored : null;
                 break;
             case SnapshotResult.Saved saved when saved.Snapshot.Last.Index > _stored?.Snapshot.Last.Index:
-            case SnapshotResult.Received:
+            case SnapshotResult.Received or SnapshotResult.NotAgreed:
                 _stored = null;
                 break;
         }

@@ -27,7 +27,8 @@ internal sealed class ResumeChecker
     /// <param name="disks">Of all nodes.</param>
     public void OnResult(SnapshotResult result, IEnumerable<SimulatedDisk> disks)
     {
-        if (_name is not { } name || result is not (SnapshotResult.Stored or SnapshotResult.Saved or SnapshotResult.Received)) return;
+        if (result is not (SnapshotResult.Stored or SnapshotResult.Saved or SnapshotResult.Received or SnapshotResult.NotAgreed)) return;
+        if (_name is not { } name) return;
         _name = null;
         if (result is not SnapshotResult.Stored { IsFull: false, Snapshot: var snapshot } stored) return;
         string stem = string.Create(CultureInfo.InvariantCulture, $"snapshot-{snapshot.Last.Index:x16}-{snapshot.Last.Term:x16}");

@@ -32,6 +32,8 @@ internal sealed class DiskFaults : IDiskFaults
 
     public int FailedReads { get; set; }
 
+    public StepReads Reads { get; } = new();
+
     /// <summary>Null: none is to come. It is forgotten when the process ends.</summary>
     public MisdirectedWrite? Misdirected { get; set; }
 
@@ -78,6 +80,7 @@ internal sealed class DiskFaults : IDiskFaults
     {
         DiskFault fault = Strike(operation);
         if (fault.Kind != DiskFaultKind.Full) Syncs?.Before(operation);
+        Reads.Before(operation);
         return fault;
     }
 

@@ -15,8 +15,9 @@ internal sealed class Holdings(NodeId node)
     /// <summary>Captures of the state, and states that are built from a snapshot and have not been taken over.</summary>
     public int States { get; set; }
 
-    public void OnStep(int openFiles)
+    public void OnStep(int openFiles, string? deletedAndOpen)
     {
+        if (deletedAndOpen is not null) throw new ViolationException($"LEAK {node} has deleted {deletedAndOpen} and keeps it open, so its room is not free");
         if (openFiles > FilesMax) throw new ViolationException($"LEAK {node} has {openFiles} files open; {FilesMax} are needed at most");
     }
 

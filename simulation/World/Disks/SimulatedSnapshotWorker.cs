@@ -83,6 +83,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
             if (result is SnapshotResult.NotSaved) world.FaultWatcher?.OnDiskFault(world.Queue.Now, node, DiskFaultKind.Full, DiskOperationKind.Write);
             IsSaving &= result is not (SnapshotResult.Saved or SnapshotResult.NotSaved);
             if (result is SnapshotResult.Received received && received.Snapshot == Incoming) Incoming = default;
+            if (result is SnapshotResult.NotAgreed refused && refused.Snapshot == Incoming) Incoming = default;
             if (result is not null) Announce(result);
             BeginStep();
             return result;

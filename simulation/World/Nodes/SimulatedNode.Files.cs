@@ -28,13 +28,13 @@ internal sealed partial class SimulatedNode
     {
         _storages = [log, snapshots];
         Syncs.OnStarted();
-        Holdings.OnStep(Disk.OpenFiles);
+        Holdings.OnStep(Disk.OpenFiles, Disk.DeletedAndOpen);
     }
 
     private void JudgeDiskStep()
     {
         Syncs.OnStep();
-        Holdings.OnStep(Disk.OpenFiles);
+        Holdings.OnStep(Disk.OpenFiles, Disk.DeletedAndOpen);
     }
 
     /// <summary>As an embedded engine does when it stops: its process goes on.</summary>

@@ -184,7 +184,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public void OnSnapshotStep()
     {
+        Faults.Reads.BeginStep();
         SnapshotResult? result = _snapshots.FinishStep();
+        Faults.Reads.EndStep(Id, result, _plan.Disk.PortionBytes);
         JudgeDiskStep();
         if (result is SnapshotResult.Received) _world.OnMoment(this, Moment.Received);
         if (result is not SnapshotResult.Saved saved) return;

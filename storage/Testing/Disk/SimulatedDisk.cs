@@ -12,6 +12,11 @@ namespace DEngine.Testing.Disk;
 /// <param name="faults">Asked before every operation; null: nothing goes wrong.</param>
 public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
 {
+    /// <summary>One item for each handle of this life that has not been closed.</summary>
+    private readonly List<SimulatedInode> _open = [];
+
+    /// <summary>Deleted or replaced, and still open: as on Linux, their room is free only when the last handle is closed.</summary>
+    private readonly List<SimulatedInode> _unlinked = [];
     private SimulatedDirectory _directory = new();
     private bool _dead;
 
@@ -28,7 +33,10 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     public long Life { get; private set; }
 
     /// <summary>Handles of this life that have not been closed.</summary>
-    internal int OpenFiles { get; set; }
+    internal int OpenFiles => _open.Count;
+
+    /// <summary>A file that this life has deleted or replaced, and keeps open; null: there is none.</summary>
+    internal string? DeletedAndOpen => _unlinked.Count > 0 ? _unlinked[0].Name : null;
 
     /// <summary>Something would be lost by a power loss right now.</summary>
     public bool HasUnsynced
@@ -53,13 +61,14 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         }
     }
 
-    /// <summary>Bytes that are taken, counted by the lengths of files.</summary>
+    /// <summary>Bytes that are taken, counted by the lengths of files. A deleted file counts for as long as it is open.</summary>
     public long UsedBytes
     {
         get
         {
             long used = 0;
             foreach (SimulatedInode inode in _directory.Shown.Values) used += inode.Length;
+            foreach (SimulatedInode inode in _unlinked) used += inode.Length;
             return used;
         }
     }
@@ -73,7 +82,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         var inode = new SimulatedInode(name);
         _directory.Create(name, inode);
         End(fault, DiskOperationKind.Create, name);
-        OpenFiles++;
+        _open.Add(inode);
         return new SimulatedFile(this, inode, Life);
     }
 
@@ -83,7 +92,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         DiskFault fault = Begin(DiskOperationKind.Open, name);
         SimulatedInode inode = Find(name);
         End(fault, DiskOperationKind.Open, name);
-        OpenFiles++;
+        _open.Add(inode);
         return new SimulatedFile(this, inode, Life);
     }
 
@@ -100,6 +109,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         DiskName.Check(newName);
         DiskFault fault = Begin(DiskOperationKind.Rename, oldName);
         Find(oldName);
+        if (newName != oldName) OnUnlinking(newName);
         _directory.Rename(oldName, newName);
         End(fault, DiskOperationKind.Rename, oldName);
     }
@@ -108,6 +118,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     public void Delete(string name)
     {
         DiskFault fault = Begin(DiskOperationKind.Delete, name);
+        OnUnlinking(name);
         if (_directory.Shown.ContainsKey(name)) _directory.Delete(name);
         End(fault, DiskOperationKind.Delete, name);
     }
@@ -135,7 +146,8 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     public void ProcessCrash()
     {
         Life++;
-        OpenFiles = 0;
+        _open.Clear();
+        _unlinked.Clear();
         _dead = false;
     }
 
@@ -276,6 +288,17 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         ThrowIfBefore(fault, DiskOperationKind.Sync, inode.Name);
         inode.Sync();
         End(fault, DiskOperationKind.Sync, inode.Name);
+    }
+
+    internal void Close(SimulatedInode inode)
+    {
+        _open.Remove(inode);
+        if (!_open.Contains(inode)) _unlinked.Remove(inode);
+    }
+
+    private void OnUnlinking(string name)
+    {
+        if (_directory.Shown.TryGetValue(name, out SimulatedInode? inode) && _open.Contains(inode)) _unlinked.Add(inode);
     }
 
     private DiskFault BeginWrite(SimulatedInode inode, long offset, ReadOnlySpan<byte> bytes)

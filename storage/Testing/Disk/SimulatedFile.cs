@@ -42,7 +42,7 @@ internal sealed class SimulatedFile(SimulatedDisk disk, SimulatedInode inode, lo
 
     public void Dispose()
     {
-        if (!_closed && disk.Life == life) disk.OpenFiles--;
+        if (!_closed && disk.Life == life) disk.Close(inode);
         _closed = true;
     }
 

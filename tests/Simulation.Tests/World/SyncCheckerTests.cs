@@ -31,11 +31,12 @@ public sealed class SyncCheckerTests
     public void A_file_or_a_state_that_stays_open_is_noticed()
     {
         var holdings = new Holdings(Node);
-        holdings.OnStep(openFiles: 6);
+        holdings.OnStep(openFiles: 6, deletedAndOpen: null);
         holdings.OnClosed(openFiles: 0);
         holdings.OnIdle();
         holdings.States++;
-        Assert.Throws<ViolationException>(() => holdings.OnStep(openFiles: 7));
+        Assert.Throws<ViolationException>(() => holdings.OnStep(openFiles: 7, deletedAndOpen: null));
+        Assert.Throws<ViolationException>(() => holdings.OnStep(openFiles: 1, deletedAndOpen: "snapshot-new"));
         Assert.Throws<ViolationException>(() => holdings.OnClosed(openFiles: 1));
         Assert.Throws<ViolationException>(holdings.OnIdle);
     }

@@ -1,5 +1,6 @@
 using DEngine.Core.Log;
 using DEngine.Core.Persistence;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Wal;
 using DEngine.Storage.Wal.Format;
@@ -59,6 +60,52 @@ public class HardStateFileTests
         Assert.Equal(3, again.Read()?.Term);
     }
 
+    /// <summary>The log's record of the vote is lost, and its copy has landed in the other place: that is all that is left of the vote (E1).</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_vote_that_has_landed_in_the_wrong_place_is_not_forgotten(int votesBefore)
+    {
+        var disk = new SimulatedDisk();
+        var vote = new HardState(7, new NodeId(2));
+        byte[] segment, before;
+        using (WriteAheadLog log = LogHarness.Open(disk))
+        {
+            for (int term = 1; term <= 1 + votesBefore; term++) Vote(log, new HardState(term, new NodeId(1)));
+            (segment, before) = (disk.Peek(SegmentName.Of(1)), disk.Peek(HardStateFile.Name));
+            Vote(log, vote);
+        }
+
+        disk.Poke(SegmentName.Of(1), 0, segment);
+        Misplace(disk, before);
+        using var copy = new HardStateFile(disk);
+        Assert.Null(copy.Read());
+        Assert.Equal(vote, copy.Newest);
+
+        // The log's end is missed now, and the copy is damaged: the node does not start (D5).
+        Assert.Throws<StorageDamagedException>(() => LogHarness.Recover(disk));
+
+        static void Vote(WriteAheadLog log, HardState vote)
+        {
+            log.Write(new PersistBatch { Ticket = 1, HardState = vote });
+            log.Sync();
+        }
+    }
+
+    [Fact]
+    public void A_vote_of_another_directory_in_the_wrong_place_is_not_believed()
+    {
+        var disk = new SimulatedDisk();
+        var own = new HardState(2, new NodeId(1));
+        using (var copy = new HardStateFile(disk, new NodeIdentity(1))) copy.Open(own, LogStanding.Whole, default);
+        byte[] before = disk.Peek(HardStateFile.Name);
+        using (var other = new HardStateFile(disk, new NodeIdentity(2))) other.Open(new HardState(3, new NodeId(2)), LogStanding.Whole, default);
+        Misplace(disk, before);
+        using var again = new HardStateFile(disk, new NodeIdentity(1));
+        Assert.Null(again.Read());
+        Assert.Equal(own, again.Newest);
+    }
+
     /// <summary>
     /// Seed 706820: a place that the first process failed to sync can be read, for the system still has it in memory. The second process meets a full disk
     /// before it has written all of that place again.
@@ -101,6 +148,15 @@ public class HardStateFileTests
         disk.Poke(HardStateFile.Name, isFirstNewer ? 0 : PlaceBytes, new byte[PlaceBytes]);
         var refused = Assert.Throws<StorageDamagedException>(() => LogHarness.Recover(disk));
         Assert.Contains(HardStateFile.Name, refused.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>The file is as it was before, but for its newest version, which is in the other place.</summary>
+    private static void Misplace(SimulatedDisk disk, byte[] before)
+    {
+        byte[] after = disk.Peek(HardStateFile.Name);
+        int newest = BitConverter.ToInt64(after, 8) > BitConverter.ToInt64(after, PlaceBytes + 8) ? 0 : PlaceBytes;
+        disk.Poke(HardStateFile.Name, 0, before);
+        disk.Poke(HardStateFile.Name, PlaceBytes - newest, after.AsSpan(newest, PlaceBytes));
     }
 
     /// <summary>The n-th operation of a kind goes wrong, counted from 1.</summary>

@@ -156,6 +156,38 @@ public sealed class FilledGapTests
         Assert.Equal(161, Assert.Single(left).Index);
     }
 
+    /// <summary>On some file systems an overwrite needs room, and so does a change of the directory (D7).</summary>
+    [Theory]
+    [InlineData(DiskOperationKind.Write)]
+    [InlineData(DiskOperationKind.Delete)]
+    public void Segments_whose_drop_found_no_room_are_given_back_at_the_next_attempt(DiskOperationKind refused)
+    {
+        using var disk = new SimulatedDisk();
+        using (WriteAheadLog first = LogHarness.Open(disk, LogHarness.Tiny))
+        {
+            LogHarness.Append(first, 1, 1, 160);
+            first.Finish();
+        }
+
+        var files = new SegmentFiles(disk, LogHarness.Tiny);
+        Garble(disk, new LogPosition(1, 2));
+        using WriteAheadLog log = Open(disk, LogHarness.Tiny, out LogRecovery found, out int entries);
+        var fill = new PersistBatch { Ticket = 1, Recovery = RecoveryReason.None, FilledThrough = 160 };
+        for (long index = entries + 1; index < found.Behind![0].Index; index++) fill.Fills.Add(StorageUnderTest.MakeEntry(1, index, 40));
+        log.Write(fill);
+        log.DropBefore(161);
+        List<long> held = files.List();
+        disk.CapacityBytes = disk.UsedBytes + LogHarness.Tiny.SegmentBytes;
+
+        disk.Faults = new FullForSegments(refused);
+        log.GiveBack();
+        log.GiveBack();
+        Assert.Equal([.. held, held[^1] + 1], files.List());
+        disk.Faults = null;
+        log.GiveBack();
+        Assert.Equal([held[^1] + 1], files.List());
+    }
+
     private static WriteAheadLogOptions MemoryFirst(long boot) => Long with { AcknowledgesUnsynced = true, BootId = boot };
 
     private static WriteAheadLog Open(SimulatedDisk disk, WriteAheadLogOptions options, out LogRecovery found, out int entries)
@@ -179,5 +211,12 @@ public sealed class FilledGapTests
         var replay = new LogReplay(disk, default, new WriteAheadLogOptions()) { OnRecord = onRecord };
         replay.Run([1]);
         return replay;
+    }
+
+    /// <summary>Refuses one kind of operation on segments that have their names.</summary>
+    private sealed class FullForSegments(DiskOperationKind kind) : IDiskFaults
+    {
+        public DiskFault Before(in DiskOperation operation) =>
+            operation.Kind == kind && SegmentName.TryParse(operation.File, out _) ? new DiskFault(DiskFaultKind.Full) : DiskFault.None;
     }
 }

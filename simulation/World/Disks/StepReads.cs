@@ -1,0 +1,35 @@
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.World.Disks;
+
+/// <summary>
+/// What one step of the snapshots reads for a peer. Here every step takes the same time; on a real disk one that reads a large snapshot takes so long that the
+/// leader gives up on its disk.
+/// </summary>
+internal sealed class StepReads
+{
+    /// <summary>For the header and the end of a file that is opened.</summary>
+    private const int OpeningBytes = 128;
+
+    private long _bytes;
+    private int _longest;
+
+    public void BeginStep() => (_bytes, _longest) = (0, 0);
+
+    public void Before(in DiskOperation operation)
+    {
+        if (operation.Kind == DiskOperationKind.Read) (_bytes, _longest) = (_bytes + operation.Length, Math.Max(_longest, operation.Length));
+    }
+
+    /// <summary>A portion and the bytes themselves are checked, to the end of a chunk. A chunk's header is read twice, and may be all of it.</summary>
+    public void EndStep(NodeId node, SnapshotResult? result, long portionBytes)
+    {
+        int sent = result is SnapshotResult.BytesRead read ? read.Bytes.Length : 0;
+        if (sent == 0 && result is not SnapshotResult.ReadGoesOn) return;
+        if (_bytes > sent + (2 * (portionBytes + sent)) + _longest + OpeningBytes)
+            throw new ViolationException($"COST {node} reads {_bytes} bytes of a snapshot in one step to send {sent}; a portion has {portionBytes}");
+    }
+}

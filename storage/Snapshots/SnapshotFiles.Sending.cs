@@ -1,0 +1,43 @@
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Storage.Snapshots;
+
+/// <content>Snapshots that are read for peers.</content>
+public sealed partial class SnapshotFiles
+{
+    /// <summary>How far the others have been checked. One file is open; two peers that get different snapshots take turns with it.</summary>
+    private readonly Dictionary<LogPosition, SnapshotMark> _marks = [];
+    private SentSnapshot? _sent;
+
+    /// <inheritdoc/>
+    public int Read(SnapshotId snapshot, long offset, Span<byte> bytes)
+    {
+        if (_damaged.Contains(snapshot.Last)) return 0;
+        if (_sent is null || _sent.Id != snapshot)
+        {
+            if (_sent is not null) _marks[_sent.Id.Last] = _sent.Mark;
+            _sent?.Dispose();
+            _sent = null;
+            string name = SnapshotName.Of(snapshot.Last);
+            if (!_disk.Exists(name)) return 0;
+            if (Identify(snapshot.Last) != snapshot) return IsOther(snapshot.Last) ? 0 : throw Isolate(snapshot.Last, 0);
+            _sent = new SentSnapshot(_disk.Open(name), snapshot);
+            if (_marks.Remove(snapshot.Last, out SnapshotMark mark)) _sent.GoOnFrom(mark);
+        }
+
+        if (offset - _sent.Sound > PortionBytes)
+            return _sent.TryCheckBefore(_sent.Sound + PortionBytes) ? ISnapshotStorage.ReadGoesOn : throw Isolate(snapshot.Last, _sent.Sound);
+        int count = _sent.Read(offset, bytes);
+        return count >= 0 ? count : throw Isolate(snapshot.Last, _sent.Sound);
+    }
+
+    private void DropSent(LogPosition last)
+    {
+        _marks.Remove(last);
+        if (_sent?.Id.Last != last) return;
+        _sent.Dispose();
+        _sent = null;
+    }
+}

@@ -1,0 +1,116 @@
+using System.Buffers;
+using DEngine.Core.Scrub;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Snapshots;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Snapshots;
+
+/// <summary>A snapshot has come whole, and the node may still refuse it: until it is taken over, the log rests on the node's own (K2, Y4, W1).</summary>
+public sealed class UndecidedSnapshotTests : IDisposable
+{
+    private readonly SimulatedDisk _disk = new();
+    private readonly SnapshotFiles _files;
+    private readonly SnapshotWork _work;
+    private readonly SnapshotId _older;
+    private readonly SnapshotId _own;
+
+    public UndecidedSnapshotTests()
+    {
+        _files = new SnapshotFiles(_disk);
+        var state = new SnapshotHarness();
+        _older = state.ApplyThrough(5).Save(_files);
+        _own = state.ApplyThrough(10).Save(_files);
+        _work = new SnapshotWork(_files, 2, state.BeginRestore);
+    }
+
+    public void Dispose()
+    {
+        _files.Dispose();
+        _disk.Dispose();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void As_many_snapshots_are_kept_as_before_whether_it_is_taken_over_or_not(bool isTaken)
+    {
+        SnapshotId sent = Receive();
+        Decide(sent, isTaken);
+        Assert.Equal([SnapshotName.Of((isTaken ? _own : _older).Last), SnapshotName.Of((isTaken ? sent : _own).Last)], _disk.Shown());
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public void Damage_to_the_own_snapshot_is_told_and_that_is_set_aside_only_when_the_other_is_taken_over(bool isFoundBefore, bool isTaken)
+    {
+        _disk.FlipBit(SnapshotName.Of(_own.Last), 50, 1);
+        List<SnapshotId> told = isFoundBefore ? Scrub() : [];
+        SnapshotId sent = Receive();
+        told.AddRange(Scrub());
+        Assert.Equal([_own], told);
+        Decide(sent, isTaken);
+        Assert.Equal((!isTaken, isTaken), (_disk.Exists(SnapshotName.Of(_own.Last)), _disk.Exists(SnapshotName.Damaged(_own.Last))));
+    }
+
+    /// <summary>A start takes the newest snapshot that has a name, and would make a witness of the node.</summary>
+    [Fact]
+    public void A_snapshot_without_data_gets_no_name_on_a_node_that_has_not_agreed()
+    {
+        IReadOnlyList<string> before = _disk.Shown();
+        SnapshotResult? result = Do(WithoutData());
+        Assert.Equal(before, _disk.Shown());
+        Assert.IsType<SnapshotResult.NotAgreed>(result);
+
+        using SnapshotRestore restore = Assert.IsType<SnapshotResult.Received>(Do(WithoutData() with { MayLackData = true })).Restore;
+        Assert.True(restore.LacksData);
+    }
+
+    private static SnapshotRequest.Store WithoutData()
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        var encoder = new SnapshotEncoder(new LogPosition(1, 20), FeatureLevel.First);
+        encoder.Begin(bytes);
+        encoder.Write(bytes, SnapshotSection.Omitted, []);
+        encoder.End(bytes);
+        return new SnapshotRequest.Store(encoder.Id, 0, SnapshotBytes.CopyOf(bytes.WrittenSpan));
+    }
+
+    private SnapshotId Receive()
+    {
+        using var leaders = new SimulatedDisk();
+        using var sender = new SnapshotFiles(leaders);
+        SnapshotId sent = new SnapshotHarness().ApplyThrough(20).Save(sender);
+        var store = new SnapshotRequest.Store(sent, 0, SnapshotBytes.CopyOf(leaders.Peek(SnapshotName.Of(sent.Last))));
+        Assert.IsType<SnapshotResult.Received>(Do(store)).Restore.Dispose();
+        return sent;
+    }
+
+    private void Decide(SnapshotId sent, bool isTaken) => Do(isTaken ? new SnapshotRequest.Keep(sent) : new SnapshotRequest.Remove(sent));
+
+    /// <summary>The snapshots of whose damage one pass tells the node.</summary>
+    private List<SnapshotId> Scrub()
+    {
+        List<SnapshotId> told = [];
+        for (ScrubStep step = _files.Scrub(300); !step.EndsPass; step = _files.Scrub(300))
+        {
+            if (!step.DamagedSnapshot.IsNone) told.Add(step.DamagedSnapshot);
+        }
+
+        return told;
+    }
+
+    private SnapshotResult? Do(SnapshotRequest request)
+    {
+        _work.Add(request);
+        SnapshotResult? result = null;
+        while (_work.HasWork) result = _work.Step() ?? result;
+        return result;
+    }
+}
