@@ -24,6 +24,7 @@ internal static partial class Census
     /// <param name="copyDirectory">Null: a temporary one.</param>
     public static void Run(string root, string only, Regex? tests, TrialOptions options, string? copyDirectory)
     {
+        bool runsSlowTests = tests is not null;
         using var engine = new SwitchedEngine(root, copyDirectory, options.Jobs);
         Dictionary<string, string> equivalent = Reasons.Load(root, "equivalent.txt");
         var draw = new BlindDraw(0, int.MaxValue, only);
@@ -33,6 +34,9 @@ internal static partial class Census
         BlindResult[] results = [.. changes.Select(BlindResult.Of)];
         var search = new GroupSearch(results) { ChanceOfSeed = ChanceOfSeed };
         string[] names = engine.ListTests();
+
+        // An exception on one of the runtime's threads ends the worker, and each start of one costs seconds.
+        tests ??= changes.Any(change => change.File.Room == "runtime") ? null : WithoutThreads();
         Job[] jobs =
         [
             .. Enumerable.Range(0, names.Length).Where(test => tests?.IsMatch(names[test]) ?? true).Select(test => new Job(0, test)),
@@ -43,7 +47,7 @@ internal static partial class Census
         engine.ForEach(jobs, (job, worker) =>
         {
             JobResult plain = worker.Do(job);
-            if (job.Seed > 0 || tests is not null || plain.IsFailure || plain.Elapsed < QuickTestMax)
+            if (job.Seed > 0 || runsSlowTests || plain.IsFailure || plain.Elapsed < QuickTestMax)
             {
                 Job bounded = job with { StepsMax = (plain.Steps * 20) + 1_000_000 };
                 search.Try(bounded, job.Seed > 0 ? $"seed {job.Seed}" : names[job.Test], plain with { Trace = 0 }, trial => worker.Do(trial) with { Trace = 0 });
@@ -68,6 +72,9 @@ internal static partial class Census
     private static string Line(BlindResult change) => $"{change.Id} {change.Path}:{change.Line} {change.Kind}: {Short(change.Old)}  ==>  {Short(change.New)}";
 
     private static string Short(string code) => Spaces().Replace(code, " ") is var line && line.Length <= 200 ? line : line[..200] + "...";
+
+    [GeneratedRegex(@"^(?!DEngine\.Runtime\.)")]
+    private static partial Regex WithoutThreads();
 
     [GeneratedRegex(@"\s+")]
     private static partial Regex Spaces();
