@@ -1,0 +1,251 @@
+using DEngine.Core.Identity;
+using DEngine.Core.Members;
+using DEngine.Core.Raft;
+using DEngine.Core.Tests.Members.Scripted;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using static DEngine.Core.Tests.Members.Scripted.Roster;
+
+namespace DEngine.Core.Tests.Identity;
+
+/// <summary>What a node knows of its own directory, and what follows from that (Z4, Z6).</summary>
+public sealed class OwnDirectoryTests
+{
+    private static readonly HistoryId Foreign = new(0, 8, 8);
+
+    [Theory]
+    [InlineData("1 2 3", "1a 2 3", "n1:1")]
+    [InlineData("1x 2 3", "1a 2 3", null)]
+    [InlineData("1a 2 3", "1 2 3", "n1:1")]
+    public void A_node_gives_the_logs_address_as_its_own_only_on_the_directory_that_the_log_knows(string members, string listed, string? address) =>
+        Assert.Equal(StampOf(1) with { Address = address }, new ScriptedRaft(members, listed).Raft.Stamp);
+
+    [Fact]
+    public void What_a_node_says_of_its_directory_follows_the_members()
+    {
+        var n1 = new ScriptedRaft("new 1 2 3");
+        Assert.Equal(HistoryId.None, n1.Raft.Stamp.History);
+        n1.Append(2, default, 0, Naming(2, 1, "1 2 3"));
+        Assert.Equal(Formed, n1.Raft.Stamp.History);
+    }
+
+    [Theory]
+    [InlineData("2 3", false, true)]
+    [InlineData("2 3", true, false)]
+    [InlineData("1l 2 3", false, false)]
+    public void A_node_is_outside_while_it_is_no_member_and_knows_no_leader(string members, bool hasLeader, bool isOutside)
+    {
+        var n1 = new ScriptedRaft(members);
+        if (hasLeader) n1.Follow(term: 2);
+        Assert.Equal(isOutside, n1.Raft.IsOutside);
+    }
+
+    [Theory]
+    [InlineData("2 3 1!", 0, DirectoryStanding.Member)]
+    [InlineData("2 3 1!", 1, DirectoryStanding.Removed)]
+    [InlineData("2 3", 1, DirectoryStanding.Member)]
+    [InlineData("1x 2 3", 0, DirectoryStanding.Replaced)]
+    [InlineData("1? 2 3", 1, DirectoryStanding.Member)]
+    public void The_log_says_that_a_node_is_replaced_at_once_and_that_it_is_removed_when_that_is_committed(
+        string members, long commitIndex, DirectoryStanding standing)
+    {
+        var n1 = new ScriptedRaft("1 2 3");
+        n1.Append(2, default, commitIndex, Naming(2, 1, members));
+        Assert.Equal(standing, n1.Raft.Standing);
+        Assert.Equal((standing == DirectoryStanding.Member, standing == DirectoryStanding.Replaced), (n1.Raft.IsMember, n1.Raft.IsReplaced));
+        string[] told = standing == DirectoryStanding.Member ? [] : [standing.ToString()];
+        Assert.Equal(told, Stages(n1).Where(stage => stage != MembershipStage.InEffect).Select(stage => stage.ToString()));
+    }
+
+    [Fact]
+    public void A_node_without_a_directory_is_any_member_and_heeds_no_notice()
+    {
+        var n1 = new ScriptedRaft("1 2 3", directory: default(DirectoryStamp));
+        n1.Receive(2, new IdentityNotice(1, OtherDirectory, default, new LogPosition(1, 9)));
+        Assert.Equal(DirectoryStanding.Member, n1.Raft.Standing);
+    }
+
+    [Theory]
+    [InlineData("1 2 3", "1 2 3", false)]
+    [InlineData("1", "1 2 3", true)]
+    [InlineData("1 2 3", "1", true)]
+    public void A_node_yields_to_another_cluster_only_if_its_log_or_its_file_names_it_alone(string members, string listed, bool yields)
+    {
+        var n1 = new ScriptedRaft(members, listed);
+        foreach (NodeId from in (NodeId[])[N2, N3]) n1.Raft.OnGreeting(from, Wiped with { History = Foreign }, n1.Now);
+        Assert.Equal(yields ? DirectoryStanding.OtherCluster : DirectoryStanding.Member, n1.Raft.Standing);
+        Assert.Equal(yields ? [MembershipStage.OtherCluster] : [], Stages(n1));
+        Assert.Equal(!yields, n1.Campaigns());
+        Assert.Equal(1, n1.Raft.Term);
+    }
+
+    [Theory]
+    [InlineData("1", 0, true)]
+    [InlineData("1", 5, false)]
+    [InlineData("1 4 5", 0, false)]
+    public void Unlisted_nodes_count_as_another_cluster_only_for_a_node_that_is_listed_alone_and_was_not_restored(string listed, ulong backup, bool counts)
+    {
+        var cluster = new OtherCluster(Parse(listed));
+        cluster.OnHeard(N2, Foreign, Formed with { Backup = backup });
+        Assert.Equal(counts, cluster.OnHeard(N3, Foreign, Formed with { Backup = backup }));
+    }
+
+    [Fact]
+    public void Nodes_that_are_restored_and_not_formed_are_no_other_cluster()
+    {
+        var cluster = new OtherCluster(Parse("1 2 3"));
+        cluster.OnHeard(N2, new HistoryId(5, 0, 0), Formed);
+        Assert.False(cluster.OnHeard(N3, new HistoryId(5, 0, 0), Formed));
+    }
+
+    [Fact]
+    public void The_latest_word_of_a_node_says_which_cluster_it_belongs_to()
+    {
+        var cluster = new OtherCluster(Parse("1 2 3"));
+        cluster.OnHeard(N2, Foreign, Formed);
+        Assert.True(cluster.OnHeard(N3, Foreign, Formed));
+        Assert.True(cluster.OnHeard(N3, Foreign with { Root = 9 }, Formed));
+        Assert.False(cluster.IsMajority);
+    }
+
+    [Theory]
+    [InlineData("1 2 3", 999, 2, DirectoryStanding.Replaced)]
+    [InlineData("1 2 3", 0, 2, DirectoryStanding.Removed)]
+    [InlineData("1 2 3", 999, 1, DirectoryStanding.Member)]
+    [InlineData("2 3", 0, 1, DirectoryStanding.Removed)]
+    public void A_notice_excludes_a_node_if_it_is_newer_than_its_log_or_that_does_not_name_it(string members, ulong known, long at, DirectoryStanding standing)
+    {
+        var n1 = new ScriptedRaft(members, log: [Noop(1, 1)]);
+        n1.Raft.OnIdentityNotice(N2, new IdentityNotice(1, new NodeIdentity(known), default, new LogPosition(1, at)), n1.Now);
+        Assert.Equal(standing, n1.Raft.Standing);
+        Assert.Equal(standing == DirectoryStanding.Member ? [] : [known], n1.Told<MembershipEvent>().Select(told => told.Known.Value));
+        Assert.Equal(standing == DirectoryStanding.Member, n1.Campaigns());
+    }
+
+    [Fact]
+    public void An_old_notice_does_not_take_the_place_of_a_newer_one()
+    {
+        var n1 = new ScriptedRaft("1 2 3", log: [Noop(1, 1)]);
+        n1.Receive(2, new IdentityNotice(1, OtherDirectory, default, new LogPosition(1, 2)));
+        n1.Receive(3, new IdentityNotice(1, OtherDirectory, default, new LogPosition(1, 1)));
+        Assert.True(n1.Raft.IsReplaced);
+    }
+
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void A_leader_believes_that_it_is_replaced_only_as_of_a_later_term(long term, bool isReplaced)
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        n1.Receive(2, new IdentityNotice(term, OtherDirectory, default, new LogPosition(term, 9)));
+        Assert.Equal(isReplaced, n1.Raft.IsReplaced);
+    }
+
+    [Theory]
+    [InlineData("1 2 3", true)]
+    [InlineData("1? 2 3", false)]
+    public void An_exclusion_ends_when_a_leader_appends_to_a_log_that_knows_this_directory(string members, bool ends)
+    {
+        var n1 = new ScriptedRaft(members);
+        n1.Receive(3, new IdentityNotice(2, OtherDirectory, default, new LogPosition(2, 9)));
+        n1.Append(2, default, 0, Noop(2, 1));
+        Assert.Equal(ends, n1.Raft.IsMember);
+        Assert.Equal(ends ? [MembershipStage.Replaced, MembershipStage.Recognised] : [MembershipStage.Replaced], Stages(n1));
+    }
+
+    [Fact]
+    public void A_node_that_hears_of_a_later_life_steps_down_at_once_and_writes_that_down_on_the_word_of_a_second_node()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        n1.Receive(2, new IdentityNotice(2, DirectoryOf(1), Life(2), new LogPosition(2, 1)));
+        Assert.True(n1.Raft.IsLeader);
+        var notice = new IdentityNotice(2, DirectoryOf(1), Life(3), new LogPosition(2, 1));
+        n1.Raft.OnIdentityNotice(N2, notice, n1.Now);
+        n1.Raft.OnIdentityNotice(N2, notice, n1.Now);
+        Assert.Equal((Role.Follower, DirectoryStanding.OlderImage, null), (n1.Raft.Role, n1.Raft.Standing, n1.Raft.Effects.Persist.Recovery));
+        Assert.Equal([new MembershipEvent(MembershipStage.OlderImage, n1.Raft.Membership, 0, DirectoryOf(1))], n1.Told<MembershipEvent>());
+        n1.Raft.OnIdentityNotice(N3, notice, n1.Now);
+        Assert.Equal(RecoveryReason.Superseded, n1.Raft.Effects.Persist.Recovery);
+    }
+
+    [Fact]
+    public void A_follower_that_hears_of_a_later_life_keeps_its_leader()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Follow(term: 2);
+        n1.Receive(3, new IdentityNotice(2, DirectoryOf(1), Life(3), default));
+        Assert.Equal((N2, DirectoryStanding.OlderImage), (n1.Raft.Leader, n1.Raft.Standing));
+    }
+
+    [Theory]
+    [InlineData("1 2 3", 101, true)]
+    [InlineData("1 2 3", 999, false)]
+    [InlineData("1 2 3", 0, false)]
+    [InlineData("new 1 2 3", 0, true)]
+    [InlineData("new 1 2 3", 999, false)]
+    public void A_node_votes_if_its_directory_is_asked_or_neither_side_knows_one(string members, ulong asked, bool isGranted)
+    {
+        var n1 = new ScriptedRaft(members);
+        n1.Receive(2, new PreVoteRequest(2, default, DirectoryOf(2), new NodeIdentity(asked)));
+        Assert.Equal(isGranted, Assert.Single(n1.Take<PreVoteResponse>()).Message.Granted);
+    }
+
+    [Theory]
+    [InlineData("1 2 3", "1 2 3", 1, true)]
+    [InlineData("1x 2 3", "1x 2 3", 1, false)]
+    [InlineData("1l 2 3", "1l 2 3", 1, false)]
+    [InlineData("1w 2 3", "1w 2 3", 1, false)]
+    [InlineData("1 2 3", "2 3", 0, true)]
+    [InlineData("1 2 3", "2 3", 1, false)]
+    [InlineData("new 1 2 3", "2 3", 0, false)]
+    public void A_node_campaigns_if_its_directory_is_a_voter_by_the_committed_members_or_later_ones(
+        string before, string after, long committed, bool campaigns) =>
+        Assert.Equal(campaigns, new ScriptedRaft(before, log: [Naming(1, 1, after)], committed: committed).Campaigns());
+
+    [Fact]
+    public void The_first_entry_of_a_cluster_names_every_voters_directory_and_life_and_a_history_of_the_same_backup()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("new 1 2 3", directory: StampOf(1) with { History = new HistoryId(5, 0, 0) }).Elect();
+        Assert.Equal(Parse("1 2 3").Members.ToArray(), n1.Raft.Membership.Members.ToArray());
+        Assert.Equal((1, 5UL, true), (n1.Raft.MembershipIndex, n1.Raft.History.Backup, n1.Raft.History.IsFormed));
+    }
+
+    [Theory]
+    [InlineData("new 1 2 3", 9999, false)]
+    [InlineData("new 1 2 3", 10_000, true)]
+    [InlineData("new 1", 10_000, false)]
+    [InlineData("1 2 3", 10_000, false)]
+    public void A_cluster_that_still_forms_after_five_election_timeouts_is_reported_once(string members, int sinceStartMs, bool isTold)
+    {
+        var n1 = new ScriptedRaft(members);
+        n1.Tick(Ms(sinceStartMs) - ScriptedRaft.Options.ElectionTimeoutMin);
+        Assert.Equal(isTold, Stages(n1).Contains(MembershipStage.Forming));
+        n1.Tick(ScriptedRaft.Options.ElectionTimeoutMax);
+        Assert.Equal(sinceStartMs < 10_000, Stages(n1).Contains(MembershipStage.Forming));
+    }
+
+    [Theory]
+    [InlineData(nameof(RaftNode.OnGreeting))]
+    [InlineData(nameof(RaftNode.OnIdentityNotice))]
+    [InlineData(nameof(RaftNode.OnTimeoutNow))]
+    [InlineData(nameof(RaftNode.TransferLeadership))]
+    [InlineData(nameof(RaftNode.ChangeMembership))]
+    [InlineData(nameof(RaftNode.RaiseFeatureLevel))]
+    public void An_input_about_the_members_stops_the_node_if_the_clock_has_gone_back(string input)
+    {
+        var n1 = new ScriptedRaft("1 2 3");
+        TimeSpan before = n1.Now - Ms(1);
+        Action give = input switch
+        {
+            nameof(RaftNode.OnGreeting) => () => n1.Raft.OnGreeting(N2, StampOf(2), before),
+            nameof(RaftNode.OnIdentityNotice) => () => n1.Raft.OnIdentityNotice(N2, default, before),
+            nameof(RaftNode.OnTimeoutNow) => () => n1.Raft.OnTimeoutNow(N2, default, before),
+            nameof(RaftNode.TransferLeadership) => () => n1.Raft.TransferLeadership(N2, before),
+            nameof(RaftNode.ChangeMembership) => () => n1.Raft.ChangeMembership([], before),
+            _ => () => n1.Raft.RaiseFeatureLevel(before, out _),
+        };
+        Assert.Throws<InvariantViolationException>(give);
+    }
+
+    private static MembershipStage[] Stages(ScriptedRaft n1) => [.. n1.Told<MembershipEvent>().Select(told => told.Stage)];
+}

@@ -1,0 +1,223 @@
+using DEngine.Core.Identity;
+using DEngine.Core.Members;
+using DEngine.Core.Replication;
+using DEngine.Core.Tests.Members.Scripted;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+using static DEngine.Core.Tests.Members.Scripted.Roster;
+
+namespace DEngine.Core.Tests.Identity;
+
+/// <summary>What a node makes of the directories that its peers speak from (Z4).</summary>
+public sealed class PeerDirectoryTests
+{
+    private static readonly DirectoryStamp Fork = StampOf(2) with { Incarnation = new Incarnation(2, 99) };
+
+    [Theory]
+    [InlineData(true, MessageKind.HeartbeatResponse, false)]
+    [InlineData(true, MessageKind.RecoveryNotice, false)]
+    [InlineData(true, MessageKind.PreVoteRequest, true)]
+    [InlineData(false, MessageKind.VoteResponse, false)]
+    [InlineData(false, MessageKind.RecoveryNotice, true)]
+    [InlineData(false, MessageKind.Heartbeat, true)]
+    public void Of_another_directory_answers_are_refused_and_at_a_leader_notices_of_a_recovery(bool leads, MessageKind kind, bool isAdmitted)
+    {
+        var n1 = new ScriptedRaft("1 2 3");
+        if (leads) n1.Lead();
+        Assert.Equal(isAdmitted, n1.Admits(2, Wiped, kind));
+        n1.Pump();
+        Assert.Equal(isAdmitted ? 0 : 1, n1.Take<IdentityNotice>().Count);
+        Assert.Equal(leads && !isAdmitted ? 1 : 0, n1.Told<MembershipEvent>().Count);
+    }
+
+    [Fact]
+    public void A_leader_stops_counting_a_member_on_another_directory_tells_people_once_and_the_member_each_time()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        n1.Beat();
+        n1.Stamps[2] = Wiped;
+        n1.Hear(2);
+        n1.Hear(2);
+        PeerProgress peer = n1.Raft.ProgressOf(N2)!;
+        Assert.Equal((true, 0, 2, n1.Raft.Round), (peer.IsReplaced, peer.Match, peer.Next, peer.ReplacedInRound));
+        Assert.Equal([new MembershipEvent(MembershipStage.PeerReplaced, n1.Raft.Membership, 0, DirectoryOf(2), N2)], n1.Told<MembershipEvent>());
+        var notice = new IdentityNotice(2, DirectoryOf(2), Incarnation.None, new LogPosition(2, 1));
+        Assert.Equal([(N2, notice), (N2, notice)], n1.Take<IdentityNotice>());
+        Assert.Equal(DirectoryStanding.Replaced, n1.Raft.StandingOf(peer, n1.Now));
+    }
+
+    [Fact]
+    public void A_member_counts_again_when_its_own_directory_answers_a_later_round()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        n1.Beat();
+        n1.Admits(2, Wiped, MessageKind.HeartbeatResponse);
+        n1.Hear(2);
+        Assert.False(n1.Raft.ProgressOf(N2)!.Counts);
+        n1.Beat(2);
+        Assert.True(n1.Raft.ProgressOf(N2)!.Counts);
+    }
+
+    [Fact]
+    public void Of_a_member_without_a_known_directory_the_first_that_answers_a_round_of_now_is_taken()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l?").Elect();
+        PeerProgress peer = n1.Raft.ProgressOf(N4)!;
+        n1.Acknowledge(4);
+        Assert.Equal((NodeIdentity.None, 0, false), (peer.Identity, peer.Match, peer.IsReplaced));
+        n1.Beat();
+        n1.Acknowledge(4);
+        Assert.Equal((DirectoryOf(4), 1, false), (peer.Identity, peer.Match, peer.IsReplaced));
+        n1.Stamps[4] = Wiped;
+        long round = n1.Raft.Round;
+        n1.Hear(4);
+        n1.Beat(4);
+        Assert.Equal((DirectoryOf(4), 0, 2, true, round), (peer.Identity, peer.Match, peer.Next, peer.IsReplaced, peer.ReplacedInRound));
+    }
+
+    [Fact]
+    public void A_late_answer_of_the_member_changes_nothing_of_what_is_known_of_it()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l?").Elect();
+        n1.Beat();
+        n1.Acknowledge(4);
+        n1.Acknowledge(4);
+        n1.Receive(4, new HeartbeatResponse(2, 0, DirectoryOf(4)));
+        Assert.Equal((1, -1), (n1.Raft.ProgressOf(N4)!.CountedMatch, n1.Raft.ProgressOf(N4)!.ForkedInRound));
+    }
+
+    [Theory]
+    [InlineData("leads", true)]
+    [InlineData("follows", false)]
+    [InlineData("waits", true)]
+    public void A_follower_leaves_it_to_its_leader_to_believe_a_next_life_that_answers_nowhere(string role, bool isAdmitted)
+    {
+        var n1 = new ScriptedRaft("1 2 3");
+        if (role == "leads") n1.Lead();
+        n1.Admits(3, StampOf(3), MessageKind.PreVoteRequest);
+        n1.Pass(ScriptedRaft.Options.ElectionTimeoutMin);
+        if (role == "follows") n1.Follow(term: 2);
+        Assert.Equal(isAdmitted, n1.Raft.Admits(N3, StampOf(3, life: 3), Incarnation.None, MessageKind.PreVoteRequest, n1.Now));
+        Assert.Equal(-1, n1.Raft.ProgressOf(N3)!.ForkedInRound);
+    }
+
+    [Fact]
+    public void A_leader_looks_anew_for_what_a_peer_holds_in_its_next_life_and_not_on_first_contact()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l").Elect();
+        PeerProgress peer = n1.Raft.ProgressOf(N4)!;
+        n1.Admits(4, StampOf(4), MessageKind.HeartbeatResponse);
+        Assert.Equal(1, peer.Next);
+        n1.Acknowledge(4);
+        n1.Hear(4);
+        Assert.Equal(1, peer.Match);
+        Assert.True(n1.Admits(4, StampOf(4, life: 3), MessageKind.HeartbeatResponse));
+        Assert.Equal((0, 2, ReplicationState.Probe), (peer.Match, peer.Next, peer.State));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_leader_forgets_what_a_peer_has_acknowledged_once_for_a_fork_or_a_next_life_that_is_not_believed(bool isFork)
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        PeerProgress peer = n1.Raft.ProgressOf(N2)!;
+        DirectoryStamp stamp = isFork ? Fork : StampOf(2, life: 3);
+        n1.Beat();
+        long round = n1.Raft.Round;
+        Assert.False(n1.Raft.Admits(N2, stamp, Life(2), MessageKind.HeartbeatResponse, n1.Now));
+        Assert.Equal((0, 2, round, false), (peer.Match, peer.Next, peer.ForkedInRound, peer.IsReplaced));
+        n1.Beat();
+        Assert.False(n1.Raft.Admits(N2, stamp, Life(2), MessageKind.HeartbeatResponse, n1.Now));
+        Assert.Equal(round, peer.ForkedInRound);
+        Assert.Equal(isFork ? 2 : 0, Notices(n1).Count);
+    }
+
+    [Fact]
+    public void A_late_frame_of_an_earlier_life_is_answered_with_the_life_that_was_heard_and_undoes_nothing()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Elect();
+        n1.Stamps[2] = StampOf(2, life: 3);
+        n1.Acknowledge(2);
+        Assert.False(n1.Admits(2, StampOf(2, life: 1), MessageKind.HeartbeatResponse));
+        Assert.Equal([(N2, new IdentityNotice(2, DirectoryOf(2), Life(3), new LogPosition(2, 1)))], Notices(n1));
+        Assert.Equal(1, n1.Raft.ProgressOf(N2)!.Match);
+    }
+
+    [Fact]
+    public void A_life_before_the_logged_one_is_told_that_one_unless_it_sends_a_notice_itself()
+    {
+        var n1 = new ScriptedRaft("1 2 3");
+        Assert.False(n1.Admits(2, StampOf(2, life: 1), MessageKind.IdentityNotice));
+        Assert.Empty(Notices(n1));
+        Assert.False(n1.Admits(2, StampOf(2, life: 1), MessageKind.PreVoteRequest));
+        Assert.Equal([(N2, new IdentityNotice(1, DirectoryOf(2), Life(2), LogPosition.Origin))], Notices(n1));
+    }
+
+    [Fact]
+    public void A_node_of_another_history_is_refused_without_a_word()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        Assert.False(n1.Admits(2, Wiped with { History = new HistoryId(0, 8, 8) }, MessageKind.HeartbeatResponse));
+        Assert.Empty(Notices(n1));
+        Assert.Equal(1, n1.Raft.ProgressOf(N2)!.CountedMatch);
+    }
+
+    [Fact]
+    public void A_peer_that_goes_on_speaking_from_an_older_image_is_reported_after_an_election_timeout()
+    {
+        var n1 = new ScriptedRaft("1 2 3");
+        PeerProgress peer = n1.Raft.ProgressOf(N2)!;
+        TimeSpan since = n1.Now;
+        n1.Admits(2, StampOf(2), MessageKind.PreVoteRequest);
+        n1.Admits(2, Fork, MessageKind.PreVoteRequest);
+        Assert.Empty(n1.Told<MembershipEvent>());
+        Assert.Equal((DirectoryStanding.Member, -1), (n1.Raft.StandingOf(peer, since), peer.ForkedInRound));
+        n1.Pass(ScriptedRaft.Options.ElectionTimeoutMax);
+        n1.Admits(2, Fork, MessageKind.PreVoteRequest);
+        Assert.Equal([new MembershipEvent(MembershipStage.PeerOlderImage, n1.Raft.Membership, 0, DirectoryOf(2), N2)], n1.Told<MembershipEvent>());
+        Assert.Equal(DirectoryStanding.OlderImage, n1.Raft.StandingOf(peer, since));
+    }
+
+    [Theory]
+    [InlineData(RecoveryReason.Superseded, DirectoryStanding.OlderImage)]
+    [InlineData(RecoveryReason.Damaged, DirectoryStanding.Member)]
+    public void A_peer_is_an_older_image_if_it_says_so_itself(RecoveryReason reason, DirectoryStanding standing)
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        n1.HearOfRecovery(2, reason);
+        Assert.Equal(standing, n1.Raft.StandingOf(n1.Raft.ProgressOf(N2)!, n1.Now));
+    }
+
+    [Fact]
+    public void A_peer_stands_as_abandoned_only_if_it_has_said_so_after_the_instant()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        n1.Receive(2, new RecoveryNotice(2, RecoveryStep.Abandoned, 0, default, default, true, false, DirectoryOf(2)));
+        Assert.Equal(DirectoryStanding.Abandoned, n1.Raft.StandingOf(n1.Raft.ProgressOf(N2)!, n1.Now - Ms(1)));
+        Assert.Equal(DirectoryStanding.Member, n1.Raft.StandingOf(n1.Raft.ProgressOf(N2)!, n1.Now));
+    }
+
+    [Theory]
+    [InlineData("1 2 3", 102, null)]
+    [InlineData("1 2? 3", 102, null)]
+    [InlineData("1 2x 3", 102, 999)]
+    [InlineData("1 3", 102, 0)]
+    [InlineData("1 3", 0, null)]
+    [InlineData("new 1 3", 102, null)]
+    public void A_directory_is_told_that_it_is_no_member_only_if_the_committed_members_say_so(string members, ulong directory, int? known)
+    {
+        var n1 = new ScriptedRaft(members, log: [Naming(1, 1, "1 3 4")]);
+        n1.Raft.TellIfNoMember(N2, new NodeIdentity(directory));
+        (NodeId, IdentityNotice)[] expected = known is { } value ? [(N2, new IdentityNotice(1, new NodeIdentity((ulong)value), default, default))] : [];
+        Assert.Equal(expected, Notices(n1));
+    }
+
+    private static List<(NodeId To, IdentityNotice Message)> Notices(ScriptedRaft n1)
+    {
+        n1.Pump();
+        return n1.Take<IdentityNotice>();
+    }
+}

@@ -1,0 +1,147 @@
+using DEngine.Core.Identity;
+using DEngine.Protocol.Identity;
+using static DEngine.Core.Tests.Members.Scripted.Roster;
+
+namespace DEngine.Core.Tests.Identity;
+
+/// <summary>What becomes of a frame of n2, by what it says of its directory (Z4). The log knows n2 in its second life.</summary>
+public sealed class PeerGateTests
+{
+    private static readonly DirectoryStamp Fork = StampOf(2) with { Incarnation = new Incarnation(2, 99) };
+
+    private readonly PeerGate _gate = new(silence: Ms(1000));
+
+    [Fact]
+    public void Nothing_is_judged_where_one_side_has_no_directory()
+    {
+        DirectoryStamp foreign = StampOf(2) with { History = new HistoryId(0, 8, 8) };
+        Assert.Equal(SenderVerdict.OtherHistory, Judge(foreign));
+        Assert.Equal(SenderVerdict.Admitted, Judge(foreign with { Directory = default }));
+        Assert.Equal(SenderVerdict.Admitted, _gate.Judge(N2, foreign, StampOf(1) with { Directory = default }, default, false, default, false, default));
+        Assert.Equal((0, default), (_gate.Changes, _gate.StampOf(N2)));
+    }
+
+    [Fact]
+    public void A_life_before_the_logged_or_the_heard_one_is_refused()
+    {
+        Assert.Equal(SenderVerdict.EarlierLife, Judge(StampOf(2, life: 1)));
+        Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2, life: 4)));
+        Assert.Equal(SenderVerdict.EarlierLife, Judge(StampOf(2, life: 3), answering: 3));
+        Assert.Equal(SenderVerdict.EarlierLife, Judge(StampOf(2, life: 2)));
+        Assert.Equal(SenderVerdict.Admitted, Judge(Wiped));
+    }
+
+    [Theory]
+    [InlineData(true, 0, 3, true, true)]
+    [InlineData(true, 999, 0, false, false)]
+    [InlineData(true, 1000, 0, false, true)]
+    [InlineData(true, 1000, 0, true, false)]
+    [InlineData(true, 1000, 2, false, false)]
+    [InlineData(false, 0, 0, true, true)]
+    [InlineData(false, 0, 2, false, false)]
+    public void A_next_life_is_believed_if_it_answers_at_the_address_or_nothing_does_and_the_one_before_is_silent(
+        bool wasHeard, int silentMs, uint answering, bool hasLeader, bool isBelieved)
+    {
+        if (wasHeard) Judge(StampOf(2), at: 5000);
+        SenderVerdict verdict = Judge(StampOf(2, life: 3), 5000 + silentMs, answering, hasLeader);
+        Assert.Equal(isBelieved ? SenderVerdict.Admitted : SenderVerdict.LifeBeforeGoesOn, verdict);
+        Assert.Equal(Life(isBelieved ? 3u : wasHeard ? 2u : 0u), _gate.LifeOf(N2, DirectoryOf(2)));
+    }
+
+    [Fact]
+    public void A_life_that_is_logged_or_was_believed_stays_believed_whatever_answers_at_the_address()
+    {
+        Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2), answering: 9));
+        Judge(StampOf(2, life: 3), answering: 3);
+        Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2, life: 3), answering: 9));
+        Assert.Equal(SenderVerdict.LifeBeforeGoesOn, Judge(StampOf(2, life: 3) with { Directory = OtherDirectory }, answering: 9));
+    }
+
+    [Theory]
+    [InlineData("2", true, false)]
+    [InlineData("2?", true, false)]
+    [InlineData("2x", false, false)]
+    [InlineData("2x", true, true)]
+    public void Only_an_answer_is_refused_for_coming_from_another_directory_than_the_known_one(string member, bool isAnswer, bool isRefused)
+    {
+        SenderVerdict verdict = _gate.Judge(N2, StampOf(2), StampOf(1), Parse(member).Members[0], isAnswer, default, false, default);
+        Assert.Equal(isRefused ? SenderVerdict.OtherDirectory : SenderVerdict.Admitted, verdict);
+        Assert.Equal(StampOf(2), _gate.StampOf(N2));
+    }
+
+    [Fact]
+    public void Only_what_a_peer_says_anew_counts_as_a_change()
+    {
+        Judge(StampOf(2));
+        Judge(StampOf(2));
+        Assert.Equal(1, _gate.Changes);
+        Judge(StampOf(2) with { Address = "moved:1" });
+        Assert.Equal((2, "moved:1"), (_gate.Changes, _gate.StampOf(N2).Address));
+        Assert.Equal(Incarnation.None, _gate.LifeOf(N2, OtherDirectory));
+        Assert.Equal(Incarnation.None, _gate.LifeOf(N3, DirectoryOf(2)));
+    }
+
+    [Fact]
+    public void A_next_life_is_news_once_and_again_after_the_life_before_has_spoken()
+    {
+        Assert.True(_gate.IsFirstOfNextLife(N2, StampOf(2, life: 3)));
+        Assert.False(_gate.IsFirstOfNextLife(N2, StampOf(2, life: 3)));
+        Assert.True(_gate.IsFirstOfNextLife(N2, StampOf(2, life: 4)));
+        Judge(StampOf(2));
+        Assert.True(_gate.IsFirstOfNextLife(N2, StampOf(2, life: 4)));
+    }
+
+    [Fact]
+    public void A_fork_is_a_life_of_the_heard_directory_that_is_not_in_its_past_and_was_not_refused_last()
+    {
+        Assert.False(_gate.IsNewFork(N2, Fork));
+        Judge(StampOf(2));
+        Assert.False(_gate.IsNewFork(N2, StampOf(2, life: 1)));
+        Assert.False(_gate.IsNewFork(N2, Fork with { Directory = OtherDirectory }));
+        Assert.True(_gate.IsNewFork(N2, Fork));
+        IsRefusedForLong(StampOf(2, life: 1), at: 0);
+        Assert.True(_gate.IsNewFork(N2, Fork));
+        IsRefusedForLong(Fork, at: 0);
+        Assert.False(_gate.IsNewFork(N2, Fork));
+    }
+
+    [Fact]
+    public void Refusals_of_one_life_are_told_once_when_they_have_lasted_and_another_life_begins_anew()
+    {
+        Assert.False(IsRefusedForLong(Fork, at: 5000));
+        Assert.False(IsRefusedForLong(Fork, at: 6999));
+        Assert.True(IsRefusedForLong(Fork, at: 7000));
+        Assert.False(IsRefusedForLong(Fork, at: 7001));
+        Assert.False(IsRefusedForLong(StampOf(2, life: 1), at: 8000));
+        Assert.True(IsRefusedForLong(StampOf(2, life: 1), at: 10_000));
+    }
+
+    [Fact]
+    public void A_peer_is_an_older_image_if_its_refusals_have_lasted_and_went_on_after_the_instant()
+    {
+        Assert.False(_gate.IsOlderImage(N2, Ms(0)));
+        IsRefusedForLong(Fork, at: 5000);
+        Assert.False(_gate.IsOlderImage(N2, Ms(0)));
+        IsRefusedForLong(Fork, at: 7000);
+        IsRefusedForLong(Fork, at: 8000);
+        Assert.True(_gate.IsOlderImage(N2, Ms(7999)));
+        Assert.False(_gate.IsOlderImage(N2, Ms(8000)));
+    }
+
+    [Fact]
+    public void A_peer_is_silent_from_the_first_question_until_it_speaks()
+    {
+        Assert.False(_gate.IsSilent(N2, Ms(9000)));
+        _gate.OnAsked(N2, Ms(100));
+        _gate.OnAsked(N2, Ms(200));
+        Assert.False(_gate.IsSilent(N2, Ms(100)));
+        Assert.True(_gate.IsSilent(N2, Ms(101)));
+        Judge(StampOf(2), at: 300);
+        Assert.False(_gate.IsSilent(N2, Ms(9000)));
+    }
+
+    private SenderVerdict Judge(DirectoryStamp sender, int at = 0, uint answering = 0, bool hasLeader = false) =>
+        _gate.Judge(N2, sender, StampOf(1), Parse("2").Members[0], isAnswer: false, Life(answering), hasLeader, Ms(at));
+
+    private bool IsRefusedForLong(DirectoryStamp sender, int at) => _gate.HasBeenRefusedFor(N2, sender, Ms(at), Ms(2000));
+}

@@ -1,0 +1,260 @@
+using DEngine.Core.Members;
+using DEngine.Core.Raft;
+using DEngine.Core.Tests.Members.Scripted;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using static DEngine.Core.Tests.Members.Scripted.Roster;
+
+namespace DEngine.Core.Tests.Members.Changes;
+
+/// <summary>When a leader changes the members, and what follows from a change (Z1, Z2).</summary>
+public sealed class LeaderChangeTests
+{
+    private static readonly MembershipChange AddLearner = new(new NodeId(9), MembershipTarget.Learner);
+    private static readonly MembershipChange Promote = new(N4, MembershipTarget.Voter);
+
+    [Fact]
+    public void A_change_needs_a_leader_that_has_committed_in_its_term_and_has_nothing_else_under_way()
+    {
+        var n1 = new ScriptedRaft("1 2 3");
+        Assert.Equal(MembershipStatus.NotLeader, n1.Change(AddLearner));
+        Assert.Equal(MembershipStatus.NotReady, n1.Elect().Change(AddLearner));
+        n1.Acknowledge(2);
+        Assert.Equal(MembershipStatus.NotMember, n1.Change(Promote));
+        Assert.Equal(MembershipStatus.Unchanged, n1.Change(new MembershipChange(N2, MembershipTarget.Voter)));
+        Assert.Equal(1, n1.Raft.Log.LastIndex);
+        Assert.Equal(MembershipStatus.Proposed, n1.Change(AddLearner));
+        Assert.Equal(MembershipStatus.Busy, n1.Change(AddLearner with { Node = N4 }));
+        n1.Acknowledge(2);
+        Assert.True(n1.Raft.TransferLeadership(N3, n1.Now));
+        Assert.Equal(MembershipStatus.Busy, n1.Change(AddLearner with { Node = N4 }));
+        Assert.Equal("n1 n2 n3 (n9)", n1.Raft.Membership.ToString());
+    }
+
+    [Theory]
+    [InlineData(1, 2, MembershipStatus.Proposed)]
+    [InlineData(1, 3, MembershipStatus.NotCaughtUp)]
+    [InlineData(0, 0, MembershipStatus.NotCaughtUp)]
+    public void A_learner_is_promoted_if_it_holds_something_and_lacks_no_more_than_is_allowed(long held, int more, MembershipStatus status)
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l").Elect();
+        n1.Acknowledge(2);
+        if (held > 0) n1.Acknowledge(4);
+        n1.Propose(more);
+        Assert.Equal(status, n1.Change(Promote));
+        Assert.Equal(status == MembershipStatus.Proposed, n1.Raft.Membership.IsVoter(N4));
+    }
+
+    [Fact]
+    public void A_learner_has_not_caught_up_before_the_log_names_its_directory()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l?").Elect();
+        n1.Beat();
+        n1.Acknowledge(4);
+        Assert.False(n1.Raft.HasCaughtUp(N4));
+        n1.Acknowledge(2);
+        Assert.Equal(Parse("1 2 3 4l"), n1.Raft.Membership);
+        Assert.True(n1.Raft.HasCaughtUp(N4));
+        Assert.False(n1.Raft.HasCaughtUp(new NodeId(9)));
+    }
+
+    [Theory]
+    [InlineData(1999, false, MembershipStatus.Proposed)]
+    [InlineData(2000, false, MembershipStatus.WouldStop)]
+    [InlineData(0, true, MembershipStatus.WouldStop)]
+    public void A_change_is_refused_unless_a_quorum_of_the_next_voters_is_alive_and_counts(int silentMs, bool isRecovering, MembershipStatus status)
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        if (isRecovering) n1.HearOfRecovery(2);
+        n1.Pass(Ms(silentMs));
+        n1.Hear(3);
+        Assert.Equal(status, n1.Change(new MembershipChange(N3, MembershipTarget.Removed)));
+    }
+
+    [Fact]
+    public void A_change_of_the_voters_ends_the_lease_until_a_later_round_is_confirmed_and_a_new_learner_does_not()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l").Lead();
+        n1.Beat(2);
+        n1.Change(AddLearner);
+        Assert.True(n1.Raft.HoldsLeaseAt(n1.Now));
+        n1.Acknowledge(2);
+        Assert.Equal(MembershipStatus.Proposed, n1.Change(Promote));
+        n1.Hear(3);
+        Assert.False(n1.Raft.HoldsLeaseAt(n1.Now));
+        n1.Beat(2, 3);
+        Assert.True(n1.Raft.HoldsLeaseAt(n1.Now));
+    }
+
+    [Fact]
+    public void A_joint_configuration_is_completed_when_it_is_committed_itself()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l").Lead();
+        n1.Propose();
+        n1.Change(Promote, new MembershipChange(N3, MembershipTarget.Removed));
+        n1.AcknowledgeUpTo(2, 2);
+        Assert.Equal((2, "n1 n2 -n3 +n4"), (n1.Raft.CommitIndex, n1.Raft.Membership.ToString()));
+        n1.Acknowledge(2);
+        Assert.Equal((4, "n1 n2 n4"), (n1.Raft.MembershipIndex, n1.Raft.Membership.ToString()));
+    }
+
+    [Fact]
+    public void A_removed_leader_leads_until_that_is_committed_and_then_has_a_voter_campaign()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        n1.Change(new MembershipChange(N1, MembershipTarget.Removed));
+        n1.Acknowledge(2);
+        Assert.True(n1.Raft.IsLeader);
+        n1.Pass(Ms(1));
+        n1.Acknowledge(3);
+        Assert.Equal((Role.Follower, NodeId.None), (n1.Raft.Role, n1.Raft.Leader));
+        Assert.Equal([(N3, new TimeoutNow(2))], n1.Take<TimeoutNow>());
+    }
+
+    [Fact]
+    public void A_learner_that_had_to_be_elected_leads_until_an_entry_of_its_term_is_committed()
+    {
+        var n1 = new ScriptedRaft("1l 2 3", log: [Noop(1, 1)]);
+        n1.Receive(2, new PreVoteRequest(2, default, DirectoryOf(2), DirectoryOf(1)));
+        n1.Elect().Acknowledge(2);
+        Assert.True(n1.Raft.IsLeader);
+        n1.Acknowledge(3);
+        Assert.False(n1.Raft.IsLeader);
+    }
+
+    [Fact]
+    public void Members_are_told_when_they_take_effect_or_are_taken_back_and_not_for_news_of_a_directory()
+    {
+        var n1 = new ScriptedRaft("1 2 3");
+        n1.Append(2, default, 0, Naming(2, 1, "1 2 3 4l?"), Naming(2, 2, "1 2 3 4l"));
+        Assert.Equal([new MembershipEvent(MembershipStage.InEffect, Parse("1 2 3 4l?"), 1)], n1.Told<MembershipEvent>());
+        Assert.NotNull(n1.Raft.ProgressOf(N4));
+        n1.Append(3, default, 0, Noop(3, 1));
+        Assert.Equal([new MembershipEvent(MembershipStage.InEffect, Parse("1 2 3"), 0)], n1.Told<MembershipEvent>());
+        Assert.Null(n1.Raft.ProgressOf(N4));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_leader_enters_the_next_life_of_any_member_once_when_it_may_change_the_members(uint id)
+    {
+        var n1 = new ScriptedRaft("1 2 3", directory: StampOf(1, life: id == 1 ? 3u : 2u));
+        n1.Stamps[id] = StampOf(id, life: 3);
+        Assert.Equal(1, n1.Elect().Raft.Log.LastIndex);
+        n1.Acknowledge(2, 3);
+        Assert.Equal((2, 2, Life(3)), (n1.Raft.Log.LastIndex, n1.Raft.CommitIndex, n1.Raft.Membership.Named(new NodeId(id)).Incarnation));
+    }
+
+    [Fact]
+    public void A_leader_without_a_directory_enters_none()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1? 2?", directory: default(DirectoryStamp)).Elect();
+        n1.Beat();
+        n1.Acknowledge(2);
+        Assert.Equal((1, 1), (n1.Raft.CommitIndex, n1.Raft.Log.LastIndex));
+    }
+
+    [Theory]
+    [InlineData("1 2 3", false)]
+    [InlineData("1 2 3?", false)]
+    [InlineData("1 2 3x", true)]
+    [InlineData("1 2 3l", true)]
+    [InlineData("1 2", true)]
+    public void A_voter_has_taken_a_place_if_it_had_no_vote_or_another_directory_before(string before, bool hasTakenPlace) =>
+        Assert.Equal(hasTakenPlace, new ScriptedRaft(before, log: [Naming(1, 1, "1 2 3")]).Raft.HasTakenPlace(N3));
+
+    [Theory]
+    [InlineData("1 2 9", "1 2 3", false, true)]
+    [InlineData("new 1 2 9", "1 2 3", false, false)]
+    [InlineData("1 2", "1 2", false, false)]
+    [InlineData("1 2", "1 2", true, true)]
+    [InlineData("1", "1", true, true)]
+    [InlineData("1 2 3", "1 2 3", true, false)]
+    public void A_node_may_have_left_if_the_log_names_it_or_is_cut_and_a_voter_seems_to_be_missing(string before, string after, bool isCut, bool mayHaveLeft)
+    {
+        var n1 = new ScriptedRaft(before, log: [Naming(1, isCut ? 2 : 1, after)], snapshot: isCut ? new LogPosition(1, 1) : default);
+        Assert.Equal(mayHaveLeft, n1.Raft.MayHaveLeft(new NodeId(9)));
+    }
+
+    [Theory]
+    [InlineData(1999, MembershipStatus.Proposed)]
+    [InlineData(2000, MembershipStatus.NotCaughtUp)]
+    public void The_feature_level_is_raised_only_if_every_member_has_been_heard_within_an_election_timeout(int silentMs, MembershipStatus status)
+    {
+        ScriptedRaft n1 = new ScriptedRaft(Parse("1 2 3l").With(FeatureLevel.None)).Lead();
+        n1.Pass(Ms(silentMs));
+        n1.Hear(2);
+        Assert.Equal(status, n1.Raft.RaiseFeatureLevel(n1.Now, out FeatureLevel level));
+        FeatureLevel expected = status == MembershipStatus.Proposed ? FeatureLevel.Newest : FeatureLevel.None;
+        Assert.Equal((expected, expected), (level, n1.Raft.Membership.Level));
+    }
+
+    [Theory]
+    [InlineData(1, 1, 0, 0, 2)]
+    [InlineData(1, 1, 0, 1, 3)]
+    [InlineData(1, 1, 1, 0, 2)]
+    [InlineData(2, 1, 0, 1, 2)]
+    [InlineData(1, 2, 1, 0, 3)]
+    public void The_successor_is_the_voter_that_holds_most_and_of_equals_the_one_heard_last(long held2, long held3, int heard2, int heard3, uint successor)
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        n1.Propose();
+        n1.AcknowledgeUpTo(2, held2);
+        n1.AcknowledgeUpTo(3, held3);
+        n1.Pass(Ms(1));
+        if (heard2 > 0) n1.Hear(2);
+        if (heard3 > 0) n1.Hear(3);
+        Assert.Equal(new NodeId(successor), n1.Raft.FindSuccessor());
+        Assert.Equal(new NodeId(5 - successor), n1.Raft.FindSuccessor(peer => peer.Value != successor));
+    }
+
+    [Fact]
+    public void Leadership_goes_to_no_learner_witness_or_voter_that_does_not_count_and_only_from_a_leader()
+    {
+        var n1 = new ScriptedRaft("1 2 3w 4l");
+        Assert.Equal(NodeId.None, n1.Raft.FindSuccessor());
+        Assert.False(n1.Raft.TransferLeadership(N2, n1.Now));
+        n1.Lead().HearOfRecovery(2);
+        for (uint id = 0; id <= 5; id++) Assert.False(n1.Raft.TransferLeadership(new NodeId(id), n1.Now));
+    }
+
+    [Fact]
+    public void Only_the_target_is_told_to_campaign_when_it_holds_the_whole_log_and_the_lease_goes_with_that()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        n1.Propose();
+        Assert.True(n1.Raft.TransferLeadership(N2, n1.Now));
+        Assert.False(n1.Raft.TransferLeadership(N3, n1.Now));
+        n1.Acknowledge(3);
+        Assert.False(n1.Raft.HasForfeitedLease);
+        n1.Acknowledge(2);
+        Assert.Equal([(N2, new TimeoutNow(2))], n1.Take<TimeoutNow>());
+        Assert.True(n1.Raft.HasForfeitedLease);
+    }
+
+    [Theory]
+    [InlineData("1 2 3", RecoveryReason.None, 2, 2, true)]
+    [InlineData("1 2 3", RecoveryReason.None, 3, 2, false)]
+    [InlineData("1 2 3", RecoveryReason.None, 2, 1, false)]
+    [InlineData("1 2 3", RecoveryReason.Damaged, 2, 2, false)]
+    [InlineData("1l 2 3", RecoveryReason.None, 2, 2, false)]
+    [InlineData("1w 2 3", RecoveryReason.None, 2, 2, false)]
+    [InlineData("new 1 2 3", RecoveryReason.None, 2, 2, false)]
+    public void Only_a_voter_that_may_lead_campaigns_at_the_word_of_its_present_leader(
+        string members, RecoveryReason recovery, uint from, long term, bool campaigns)
+    {
+        ScriptedRaft n1 = new ScriptedRaft(members, recovery: recovery).Follow(term: 2);
+        n1.Receive(from, new TimeoutNow(term));
+        Assert.Equal(campaigns ? 3 : 2, n1.Raft.Term);
+    }
+
+    [Fact]
+    public void A_leader_does_not_campaign_at_a_word_in_its_own_name()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
+        n1.Raft.OnTimeoutNow(N1, new TimeoutNow(2), n1.Now);
+        Assert.True(n1.Raft.IsLeader);
+    }
+}

@@ -1,0 +1,62 @@
+using DEngine.Core.Members;
+using DEngine.Protocol.Primitives;
+using static DEngine.Core.Tests.Members.Scripted.Roster;
+
+namespace DEngine.Core.Tests.Members.Changes;
+
+/// <summary>A log whose snapshot at 10 names one voter, with two at 20 and three at 30 (Z2).</summary>
+public sealed class MembershipHistoryTests
+{
+    private readonly MembershipHistory _history = new(10, Parse("1"));
+
+    public MembershipHistoryTests()
+    {
+        _history.Append(Naming(1, 20, "1 2"));
+        _history.Append(Naming(1, 30, "1 2 3"));
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(19, 1)]
+    [InlineData(20, 2)]
+    [InlineData(29, 2)]
+    [InlineData(30, 3)]
+    public void A_configuration_is_in_effect_from_its_entry_on(long index, int voters)
+    {
+        Assert.Equal(voters, _history.At(index).Voters.Length);
+        for (int other = 0; other <= 3; other++) Assert.Equal(other >= voters, _history.IsAnyFrom(index, members => members.Voters.Length == other));
+    }
+
+    [Theory]
+    [InlineData(31, 3, false)]
+    [InlineData(30, 2, true)]
+    [InlineData(20, 1, true)]
+    [InlineData(1, 1, true)]
+    public void What_is_cut_from_the_log_is_taken_back_but_never_the_snapshots(long from, int voters, bool hasChanged)
+    {
+        Assert.Equal(hasChanged, _history.TruncateFrom(from));
+        Assert.Equal((voters, voters * 10L), (_history.Current.Voters.Length, _history.CurrentIndex));
+    }
+
+    [Theory]
+    [InlineData(19, 1)]
+    [InlineData(20, 2)]
+    [InlineData(99, 3)]
+    public void A_snapshot_leaves_the_configuration_at_its_end_and_the_later_ones(long index, int oldest)
+    {
+        _history.ForgetBefore(index);
+        Assert.Equal((oldest, 30), (_history.At(0).Voters.Length, _history.CurrentIndex));
+    }
+
+    [Fact]
+    public void A_log_that_begins_anew_keeps_nothing()
+    {
+        _history.Restart(40, Parse("4"));
+        Assert.Equal((Parse("4"), Parse("4"), 40), (_history.At(20), _history.Current, _history.CurrentIndex));
+        Assert.True(_history.IsCut);
+        Assert.False(new MembershipHistory(0, Parse("1")).IsCut);
+    }
+
+    [Fact]
+    public void An_entry_without_a_configuration_stops_the_node() => Assert.Throws<InvariantViolationException>(() => _history.Append(Noop(1, 40)));
+}

@@ -1,0 +1,134 @@
+using DEngine.Core.Identity;
+using DEngine.Core.Members;
+using DEngine.Core.Tests.Members.Scripted;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Wire;
+using static DEngine.Core.Tests.Members.Scripted.Roster;
+
+namespace DEngine.Core.Tests.Members.Changes;
+
+/// <summary>Each step of a replacement, and each reason to wait or to refuse (Z10).</summary>
+public sealed class ReplacementStepTests
+{
+    private static readonly ReplacementStep Done = new(ReplacementStage.Done);
+
+    [Theory]
+    [InlineData("1 2 3", "1 2", "n1 n2 n3", MemberAttributes.None)]
+    [InlineData("1 2 3", "1 2 3l", "n1 n2 n3", MemberAttributes.None)]
+    [InlineData("1 2 3w", "1 2", "n1 n2 n3", MemberAttributes.Witness)]
+    [InlineData("1 2 3l", "1 2 3lp", "n1 n2 n3", MemberAttributes.None)]
+    [InlineData("1 2 3l", "1 2 3l", "n1 n2 (n3)", MemberAttributes.None)]
+    [InlineData("1 2 3lr", "1 2 3", "n1 n2 (n3)", MemberAttributes.ReadOnly)]
+    public void A_member_leaves_joins_catches_up_and_becomes_what_it_was(string members, string listed, string after, MemberAttributes attributes)
+    {
+        ScriptedRaft n1 = new ScriptedRaft(members, listed).Lead();
+        n1.Stamps[3] = Wiped;
+        n1.Hear(3);
+        var replacement = Replacement.Of(N3, n1.Raft);
+        Assert.False(replacement.HasBegun);
+        Assert.Equal(Made(MembershipTarget.Removed), Advance(n1, replacement));
+        Assert.True(replacement.HasBegun);
+        Assert.Equal(Waits(ReplacementReason.NotCommitted), Advance(n1, replacement));
+        n1.Acknowledge(2);
+        Assert.Equal(Made(MembershipTarget.Learner), Advance(n1, replacement));
+        n1.Acknowledge(2);
+        Assert.Equal(Waits(ReplacementReason.NotHeard), Advance(n1, replacement));
+        n1.Beat(3);
+        n1.Acknowledge(2);
+        Assert.Equal(Waits(ReplacementReason.NotCaughtUp), Advance(n1, replacement));
+        n1.Acknowledge(3);
+        if (after == "n1 n2 n3") Assert.Equal(Made(MembershipTarget.Voter), Advance(n1, replacement));
+        n1.Acknowledge(2, 3);
+
+        // The request knows what it has done, though the log does not any more.
+        n1.Raft.OnSnapshotSaved(new SnapshotId(n1.Raft.Log.Last, 1, 1), n1.Now);
+        Assert.Equal(Done, Advance(n1, replacement));
+        Member member = n1.Raft.Membership.Named(N3);
+        Assert.Equal((after, OtherDirectory, attributes, "n3:1"), (n1.Raft.Membership.ToString(), member.Identity, member.Attributes, member.Address));
+    }
+
+    [Theory]
+    [InlineData(false, true, true, ReplacementReason.Unknown)]
+    [InlineData(true, true, false, ReplacementReason.NeverMember)]
+    [InlineData(true, false, false, ReplacementReason.NotCommitted)]
+    [InlineData(true, true, true, ReplacementReason.NotCommitted)]
+    public void A_stranger_joins_if_it_has_an_address_and_is_to_stay_a_learner_or_may_be_new(
+        bool isListed, bool votes, bool mayBeNew, ReplacementReason reason) =>
+        Assert.Equal(reason, Advance(new ScriptedRaft("1 2 3").Lead(), new Replacement(N4, isListed, votes, mayBeNew)).Reason);
+
+    [Theory]
+    [InlineData(false, ReplacementReason.WasRemoved)]
+    [InlineData(true, ReplacementReason.NotCommitted)]
+    public void A_node_that_was_removed_for_good_joins_only_if_it_may_be_new(bool mayBeNew, ReplacementReason reason) =>
+        Assert.Equal(reason, Advance(new ScriptedRaft("1 2 3 4!").Lead(), new Replacement(N4, true, becomesVoter: false, mayBeNew)).Reason);
+
+    [Theory]
+    [InlineData("1 2", null, null, null)]
+    [InlineData("1 2", "said:1", null, "said:1")]
+    [InlineData("1 2 3w", null, null, "n3:1")]
+    [InlineData("1 2 3w", "said:1", "ordered:1", "ordered:1")]
+    public void A_node_that_has_left_joins_at_the_address_of_the_order_else_its_own_else_the_files(
+        string listed, string? said, string? ordered, string? address)
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3", listed, log: [Naming(1, 1, "1 2")]).Lead();
+        n1.Admits(3, Wiped with { Address = said }, MessageKind.PreVoteRequest);
+        Replacement replacement = ordered is null ? Replacement.Of(N3, n1.Raft) : new Replacement(N3, isListed: true) { Address = ordered };
+        Assert.Equal(address is null ? Refused(ReplacementReason.Unknown) : Made(MembershipTarget.Learner), Advance(n1, replacement));
+        Assert.Equal((address, listed.EndsWith('w')), (n1.Raft.Membership.Named(N3).Address, n1.Raft.Membership.IsWitness(N3)));
+    }
+
+    [Theory]
+    [InlineData("1 2 3", false)]
+    [InlineData("1 2 3l", true)]
+    public void A_voter_that_answers_on_its_directory_is_done_if_it_has_got_its_vote_lately_and_else_refused(string before, bool isDone)
+    {
+        ScriptedRaft n1 = new ScriptedRaft(before, log: [Naming(1, 1, "1 2 3")]).Lead();
+        n1.Beat(3);
+        var replacement = new Replacement(N3, isListed: false);
+        Assert.Equal(Waits(ReplacementReason.NotHeard), Advance(n1, replacement));
+        n1.Beat(3);
+        Assert.Equal(isDone ? Done : Refused(ReplacementReason.NotReplaced), Advance(n1, replacement));
+    }
+
+    [Fact]
+    public void A_request_goes_on_with_a_learner_as_soon_as_it_is_near_enough_and_the_leader_is_free()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3l").Lead();
+        var replacement = new Replacement(N3, isListed: true);
+        Advance(n1, replacement);
+        n1.Propose(3);
+        n1.Beat(3);
+        Assert.Equal(Waits(ReplacementReason.NotCaughtUp), Advance(n1, replacement));
+        n1.Acknowledge(3);
+        n1.Raft.TransferLeadership(N2, n1.Now);
+        Assert.Equal(Waits(ReplacementReason.IsBusy), Advance(n1, replacement));
+        n1.Pass(ScriptedRaft.Options.ElectionTimeoutMax);
+        n1.Hear(2);
+        n1.Beat();
+        Assert.Equal(Made(MembershipTarget.Voter), Advance(n1, replacement));
+    }
+
+    [Fact]
+    public void Only_a_leader_replaces_and_neither_itself_nor_an_older_image()
+    {
+        var n1 = new ScriptedRaft("1 2 3");
+        Assert.Equal(Refused(ReplacementReason.NotLeader), Advance(n1, Replacement.Of(N3, n1.Raft)));
+        Assert.Equal(Refused(ReplacementReason.IsLeader), Advance(n1.Lead(), Replacement.Of(N1, n1.Raft)));
+        n1.HearOfRecovery(3, RecoveryReason.Superseded);
+        Assert.Equal(Refused(ReplacementReason.WrongDirectory) with { Standing = DirectoryStanding.OlderImage }, Advance(n1, Replacement.Of(N3, n1.Raft)));
+    }
+
+    private static ReplacementStep Advance(ScriptedRaft n1, Replacement replacement)
+    {
+        ReplacementStep step = replacement.Advance(n1.Raft, n1.Now);
+        n1.Pump();
+        return step;
+    }
+
+    private static ReplacementStep Made(MembershipTarget target) => new(ReplacementStage.Waits, ReplacementReason.NotCommitted, target);
+
+    private static ReplacementStep Waits(ReplacementReason reason) => new(ReplacementStage.Waits, reason);
+
+    private static ReplacementStep Refused(ReplacementReason reason) => new(ReplacementStage.Refused, reason);
+}

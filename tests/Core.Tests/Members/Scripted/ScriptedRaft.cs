@@ -1,0 +1,230 @@
+using DEngine.Core.Log;
+using DEngine.Core.Members;
+using DEngine.Core.Nodes;
+using DEngine.Core.Output;
+using DEngine.Core.Persistence;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+using static DEngine.Core.Tests.Members.Scripted.Roster;
+
+namespace DEngine.Core.Tests.Members.Scripted;
+
+/// <summary>The <see cref="RaftNode"/> of n1 with any members and any log. The test plays the peers, each on a directory, and moves the clock.</summary>
+internal sealed class ScriptedRaft : INetwork
+{
+    public static readonly RaftOptions Options = new() { LearnerLagMax = 2, StaleLearnerTimeout = TimeSpan.FromSeconds(10) };
+
+    private readonly MessageDecoder _decoder = new();
+    private readonly List<NodeEvent> _events = [];
+    private readonly List<(NodeId To, object Message)> _sent = [];
+
+    public ScriptedRaft(
+        string members, string? listed = null, Entry[]? log = null, long committed = 0, LogPosition snapshot = default, DirectoryStamp? directory = null,
+        RecoveryReason recovery = default)
+        : this(Parse(members), listed, log, committed, snapshot, directory, recovery)
+    {
+    }
+
+    /// <summary>The node has been started an election timeout ago, in the term of its last entry, so it protects no leader.</summary>
+    public ScriptedRaft(
+        Membership members, string? listed = null, Entry[]? log = null, long committed = 0, LogPosition snapshot = default, DirectoryStamp? directory = null,
+        RecoveryReason recovery = default)
+    {
+        var entries = new RaftLog(capacity: 16, start: snapshot);
+        foreach (Entry entry in log ?? []) entries.Append(entry);
+        Raft = new RaftNode(
+            N1, members, Options, new HardState(Math.Max(1, entries.Last.Term), NodeId.None), entries, new DeterministicRandom(1), Now,
+            snapshot == default ? default : new SnapshotId(snapshot, 1000, 1), recovery: recovery,
+            directory: directory ?? (StampOf(1) with { History = members.History }), listed: listed is null ? null : Parse(listed), committed: committed);
+        Pass(Options.ElectionTimeoutMin);
+    }
+
+    public RaftNode Raft { get; }
+
+    public TimeSpan Now { get; set; } = TimeSpan.FromSeconds(100);
+
+    /// <summary>Nothing becomes durable meanwhile.</summary>
+    public bool DiskHangs { get; set; }
+
+    /// <summary>What peers say of their directories, where that is not <see cref="StampOf"/>.</summary>
+    public Dictionary<uint, DirectoryStamp> Stamps { get; } = [];
+
+    public Dictionary<NodeId, string> Connections { get; } = [];
+
+    public IReadOnlyList<PeerRoute> Routes { get; private set; } = [];
+
+    /// <summary>How often the routes have been set.</summary>
+    public int RouteChanges { get; private set; }
+
+    /// <summary>Takes the messages of one kind that have left since they were last taken.</summary>
+    public List<(NodeId To, TMessage Message)> Take<TMessage>()
+    {
+        List<(NodeId, TMessage)> taken = [.. _sent.Where(sent => sent.Message is TMessage).Select(sent => (sent.To, (TMessage)sent.Message))];
+        _sent.RemoveAll(sent => sent.Message is TMessage);
+        return taken;
+    }
+
+    /// <summary>Takes the events of one kind that have been told since they were last taken.</summary>
+    public List<TEvent> Told<TEvent>()
+    {
+        _events.AddRange(Raft.Effects.Events);
+        Raft.Effects.Events.Clear();
+        List<TEvent> told = [.. _events.OfType<TEvent>()];
+        _events.RemoveAll(happened => happened is TEvent);
+        return told;
+    }
+
+    /// <summary>Time passes, and no timer fires.</summary>
+    public void Pass(TimeSpan time)
+    {
+        Now += time;
+        Pump();
+    }
+
+    public void Tick(TimeSpan after)
+    {
+        Raft.Tick(Now += after);
+        Pump();
+    }
+
+    /// <summary>The leader starts a round, which these peers answer.</summary>
+    public void Beat(params ReadOnlySpan<uint> answering)
+    {
+        Tick(Options.HeartbeatInterval);
+        foreach (uint id in answering) Hear(id);
+    }
+
+    /// <summary>Whether the node asks for pre-votes when its election timeout is over.</summary>
+    public bool Campaigns()
+    {
+        Tick(Options.ElectionTimeoutMax);
+        return Take<PreVoteRequest>().Count > 0;
+    }
+
+    /// <summary>The node is elected. Its first entry is not acknowledged yet.</summary>
+    public ScriptedRaft Elect(long? givenUpTerm = null)
+    {
+        Tick(Options.ElectionTimeoutMax);
+        foreach ((NodeId to, PreVoteRequest asked) in Take<PreVoteRequest>()) Receive(to.Value, new PreVoteResponse(asked.Term, true, asked.Candidate));
+        foreach ((NodeId to, VoteRequest asked) in Take<VoteRequest>())
+            Receive(to.Value, new VoteResponse(asked.Term, true, asked.Candidate, Says(to.Value).Directory, givenUpTerm));
+        Assert.True(Raft.IsLeader);
+        return this;
+    }
+
+    /// <summary>The node is elected, and every peer acknowledges its log. What was sent and told is forgotten.</summary>
+    public ScriptedRaft Lead()
+    {
+        Elect();
+        Acknowledge([.. Raft.Peers.ToArray().Select(peer => peer.Id.Value)]);
+        Take<object>();
+        Told<NodeEvent>();
+        return this;
+    }
+
+    /// <summary>The node hears from n2 as the leader of a term.</summary>
+    public ScriptedRaft Follow(long term)
+    {
+        Receive(2, new Heartbeat(term, 0, 0));
+        return this;
+    }
+
+    public void Propose(int entries = 1)
+    {
+        for (int i = 0; i < entries; i++) Assert.True(Raft.Propose(EntryKind.Noop, default, Now, out _));
+        Pump();
+    }
+
+    public MembershipStatus Change(params ReadOnlySpan<MembershipChange> changes)
+    {
+        MembershipStatus status = Raft.ChangeMembership(changes, Now);
+        Pump();
+        return status;
+    }
+
+    /// <summary>Peers acknowledge the whole log.</summary>
+    public void Acknowledge(params ReadOnlySpan<uint> ids)
+    {
+        foreach (uint id in ids) AcknowledgeUpTo(id, Raft.Log.LastIndex);
+    }
+
+    public void AcknowledgeUpTo(uint id, long index) => Receive(id, new AppendAccepted(Raft.Term, Raft.Log[index].Position, Raft.Round, 0, Says(id).Directory));
+
+    /// <summary>A peer answers the latest round.</summary>
+    public void Hear(uint id) => Receive(id, new HeartbeatResponse(Raft.Term, Raft.Round, Says(id).Directory));
+
+    /// <summary>A peer says that it has lost entries.</summary>
+    public void HearOfRecovery(uint id, RecoveryReason reason = RecoveryReason.Damaged) =>
+        Receive(id, new RecoveryNotice(Raft.Term, RecoveryStep.Request, 5, default, reason, true, true, Says(id).Directory));
+
+    /// <summary>n2 appends to the node's log.</summary>
+    public void Append(long term, LogPosition previous, long commitIndex, params ReadOnlySpan<Entry> entries) =>
+        Receive(2, new AppendRequest(term, previous, commitIndex, 0, entries.Length), entries);
+
+    public bool Admits(uint id, DirectoryStamp stamp, MessageKind kind) => Raft.Admits(new NodeId(id), stamp, stamp.Incarnation, kind, Now);
+
+    public void Receive(uint id, object message, params ReadOnlySpan<Entry> entries)
+    {
+        if (Admits(id, Says(id), Enum.Parse<MessageKind>(message.GetType().Name))) Dispatch(new NodeId(id), message, entries);
+        Pump();
+    }
+
+    public void Pump()
+    {
+        Effects effects = Raft.Effects;
+        var sender = new MessageSender(Raft, this);
+        while (true)
+        {
+            Raft.FinishPass(Now);
+            if (!effects.Persist.IsEmpty) Raft.SealPersist();
+            effects.Persist = new PersistBatch();
+            sender.Send(effects.Outbox);
+            sender.Send(effects.AfterPersist);
+            effects.Outbox.Clear();
+            effects.AfterPersist.Clear();
+            if (DiskHangs || Raft.DurableTicket == Raft.LastTicket) return;
+            Raft.OnPersisted(Raft.DurableTicket + 1, Now);
+        }
+    }
+
+    public void Send(NodeId target, ReadOnlySpan<byte> frame)
+    {
+        var handler = new Handler(_sent, target);
+        Assert.Equal(DecodeError.None, _decoder.DecodePeerMessage(frame, ref handler));
+    }
+
+    public void SetRoutes(IReadOnlyList<PeerRoute> routes) => (Routes, RouteChanges) = (routes, RouteChanges + 1);
+
+    public string? ConnectedAt(NodeId peer) => Connections.GetValueOrDefault(peer);
+
+    private DirectoryStamp Says(uint id) => Stamps.GetValueOrDefault(id, StampOf(id) with { History = Raft.History });
+
+    private void Dispatch(NodeId from, object message, ReadOnlySpan<Entry> entries)
+    {
+        switch (message)
+        {
+            case PreVoteRequest m: Raft.OnPreVoteRequest(from, m, Now); break;
+            case PreVoteResponse m: Raft.OnPreVoteResponse(from, m, Now); break;
+            case VoteResponse m: Raft.OnVoteResponse(from, m, Now); break;
+            case TimeoutNow m: Raft.OnTimeoutNow(from, m, Now); break;
+            case AppendRequest m: Raft.OnAppendRequest(from, m, entries, Now); break;
+            case AppendAccepted m: Raft.OnAppendAccepted(from, m, Now); break;
+            case AppendRejected m: Raft.OnAppendRejected(from, m, Now); break;
+            case Heartbeat m: Raft.OnHeartbeat(from, m, Now); break;
+            case HeartbeatResponse m: Raft.OnHeartbeatResponse(from, m, Now); break;
+            case RecoveryNotice m: Raft.OnRecoveryNotice(from, m, Now); break;
+            case IdentityNotice m: Raft.OnIdentityNotice(from, m, Now); break;
+            default: throw new ArgumentException($"no such message: {message}");
+        }
+    }
+
+    private readonly struct Handler(List<(NodeId To, object Message)> sent, NodeId target) : IPeerMessageHandler
+    {
+        public void OnMessage<TMessage>(in TMessage message, in Attachment attachment)
+            where TMessage : struct, IPeerMessage<TMessage> => sent.Add((target, message));
+    }
+}

@@ -1,0 +1,136 @@
+using DEngine.Core.Members;
+using DEngine.Core.Orders;
+using DEngine.Core.Replication;
+using DEngine.Core.Tests.Members.Scripted;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using static DEngine.Core.Tests.Members.Scripted.Roster;
+
+namespace DEngine.Core.Tests.Orders;
+
+/// <summary>What a leader does about promotable learners by itself (Z13). They may lack two entries, and are stale after ten seconds.</summary>
+public sealed class LearnerPromotionTests
+{
+    [Theory]
+    [InlineData("1 2lp 3l", 100, "n1 n2 (n3)")]
+    [InlineData("1 2lp 3l", 101, "n1 (n2) (n3)")]
+    [InlineData("1 2lp 3lp", 0, "n1 +n2 +n3")]
+    [InlineData("1 2lpw", 0, "n1 (n2)")]
+    [InlineData("1 2lp 3lpw", 0, "n1 +n2 +n3")]
+    [InlineData("1 2lp 3lpw 4lpw", 0, "n1 n2 (n3) (n4)")]
+    public void Learners_heard_within_a_heartbeat_are_promoted_together_and_witnesses_only_as_a_minority(string members, int silentMs, string after)
+    {
+        var watch = new Watch(members);
+        Membership before = watch.Leader.Raft.Membership;
+        Assert.Equal(after, watch.Tick(silentMs));
+        Assert.Equal(after == before.ToString() ? [] : [before], watch.Leader.Told<ChangeProposed>().Select(told => told.Before));
+    }
+
+    [Fact]
+    public void A_learner_is_promoted_only_when_it_holds_the_present_members()
+    {
+        var watch = new Watch("1 2lp");
+        watch.Leader.Change(new MembershipChange(N3, MembershipTarget.Learner));
+        Assert.Equal("n1 (n2) (n3)", watch.Tick(0));
+        watch.Leader.Acknowledge(2);
+        Assert.Equal("n1 n2 (n3)", watch.Tick(0));
+    }
+
+    [Fact]
+    public void A_promotion_that_has_to_wait_is_made_and_told_once_when_it_can_be()
+    {
+        var watch = new Watch("1 2 3lp");
+        watch.Leader.Change(new MembershipChange(N4, MembershipTarget.Learner));
+        watch.Leader.Acknowledge(3);
+        Assert.Equal("n1 n2 (n3) (n4)", watch.Tick(0));
+        watch.Leader.Acknowledge(2);
+        Assert.Equal("n1 n2 n3 (n4)", watch.Tick(0));
+        Assert.Equal([new MembershipChange(N3, MembershipTarget.Voter)], Assert.Single(watch.Leader.Told<ChangeProposed>()).Changes);
+    }
+
+    [Fact]
+    public void A_learner_that_answers_and_stays_behind_is_reported_once_after_half_of_its_time_and_removed_after_all()
+    {
+        var watch = new Watch("1 2lp");
+        watch.Leader.Propose(3);
+        watch.Tick(0);
+        watch.Tick(4999, heard: 2);
+        Assert.Empty(watch.Leader.Told<LearnerStalls>());
+        watch.Tick(1, heard: 2);
+        Assert.Equal([new LearnerStalls(N2, 3)], watch.Leader.Told<LearnerStalls>());
+        Assert.Equal("n1 (n2)", watch.Tick(4999, heard: 2));
+        Assert.Equal("n1", watch.Tick(1, heard: 2));
+        Assert.Empty(watch.Leader.Told<LearnerStalls>());
+        Assert.True(watch.Leader.Raft.Membership.WasRemoved(N2));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Less_lag_or_more_bytes_of_a_snapshot_give_a_learner_its_whole_time_again(bool isSnapshot)
+    {
+        var watch = new Watch("1 2lp");
+        watch.Leader.Propose(9);
+        watch.Tick(0);
+        watch.Tick(9000);
+        if (isSnapshot)
+        {
+            PeerProgress peer = watch.Leader.Raft.ProgressOf(N2)!;
+            peer.BeginTransfer(new SnapshotId(new LogPosition(2, 5), 1000, 1));
+            peer.Transfer!.OnProgress(100, watch.Leader.Now);
+        }
+        else
+        {
+            watch.Leader.AcknowledgeUpTo(2, 2);
+        }
+
+        watch.Tick(0);
+        Assert.Equal("n1 (n2)", watch.Tick(9999));
+        Assert.Equal(2, watch.Leader.Told<LearnerStalls>().Count);
+        Assert.Equal("n1", watch.Tick(1));
+    }
+
+    [Fact]
+    public void A_witness_that_waits_for_servers_is_not_stale_and_a_silent_one_beside_it_is()
+    {
+        var watch = new Watch("1 2lpw 3lpw");
+        watch.Tick(0);
+        Assert.Equal("n1 (n2)", watch.Tick(10_000, heard: 2));
+        Assert.Equal("n1 (n2)", watch.Tick(9999));
+    }
+
+    [Fact]
+    public void A_follower_watches_no_learner_and_each_leader_counts_the_time_anew()
+    {
+        var watch = new Watch("1 2 3lp");
+        watch.Tick(101);
+        watch.Leader.Follow(term: 3);
+        watch.Tick(6000);
+        watch.Leader.Elect().Acknowledge(2);
+        watch.Tick(0);
+        Assert.Equal("n1 n2 (n3)", watch.Tick(4999, heard: 2));
+        Assert.Empty(watch.Leader.Told<LearnerStalls>());
+    }
+
+    private sealed class Watch
+    {
+        private readonly LearnerPromotion _promotion;
+
+        public Watch(string members)
+        {
+            Leader = new ScriptedRaft(members).Lead();
+            _promotion = new LearnerPromotion(Leader.Raft, ScriptedRaft.Options);
+        }
+
+        public ScriptedRaft Leader { get; }
+
+        /// <returns>The members afterwards.</returns>
+        public string Tick(int afterMs, uint? heard = null)
+        {
+            Leader.Now += Ms(afterMs);
+            if (heard is { } id) Leader.Hear(id);
+            _promotion.Tick(Leader.Now);
+            return Leader.Raft.Membership.ToString();
+        }
+    }
+}
