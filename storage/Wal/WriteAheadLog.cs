@@ -90,7 +90,16 @@ public sealed partial class WriteAheadLog : ILogStorage
         catch (DiskFullException) when (_files.HasSpares)
         {
             // What waits to be used again takes room that is needed now.
-            _files.DeleteSpares();
+            try
+            {
+                _files.DeleteSpares();
+            }
+            catch (IOException error) when (error is not DiskFullException)
+            {
+                Fail();
+                throw;
+            }
+
             WriteOnce(batch);
         }
     }

@@ -1,0 +1,126 @@
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Core.Tests.Persistence;
+
+/// <summary>The margin is 200 bytes, the next snapshot needs 1000, and the log is full below 2000.</summary>
+public sealed class LogRoomTests : IDisposable
+{
+    private static readonly PersistBatch Command = Batches.Only("Command");
+
+    private readonly RoomyLog _log = new();
+    private readonly LogRoom _room;
+
+    public LogRoomTests() => _room = new LogRoom(_log, new LogWorkOptions { RoomMarginBytes = 200, RoomLookBytes = 500 });
+
+    [Theory]
+    [InlineData("Command", 1400, true)]
+    [InlineData("Command", 1399, false)]
+    [InlineData("Noop", 0, true)]
+    public void A_command_leaves_the_snapshot_its_room_and_half_of_the_margin(string part, long free, bool isAdmitted)
+    {
+        _log.Room = free;
+        Add();
+        Assert.Equal(isAdmitted, _room.Admits(Batches.Only(part), 300));
+    }
+
+    [Theory]
+    [InlineData(2200, 50, false, 50)]
+    [InlineData(2199, 0, true, 0)]
+    [InlineData(2199, 1, false, 0)]
+    public void Room_is_short_within_the_margin_unless_the_log_can_give_some_back(long free, long heldBack, bool isShort, long heldBackAfter)
+    {
+        (_log.Room, _log.RoomHeldBack) = (free, heldBack);
+        Add();
+        Assert.Equal((isShort, heldBackAfter), (_room.IsShort, _log.RoomHeldBack));
+    }
+
+    [Fact]
+    public void Where_no_snapshot_needs_room_the_device_is_not_asked()
+    {
+        _log.Room = 0;
+        Assert.Equal((true, false, 0), (_room.Admits(Command, 300), _room.IsShort, _log.Looks));
+    }
+
+    /// <summary>The command takes 300 bytes and 100 of the margin.</summary>
+    [Theory]
+    [InlineData(2500, 100, false, 0)]
+    [InlineData(2499, 100, false, 1)]
+    [InlineData(2499, 100, true, 0)]
+    [InlineData(1500, 0, false, 0)]
+    public void Within_twice_what_is_kept_free_the_device_is_asked_after_each_write(long free, long written, bool isBesideSnapshot, int looks)
+    {
+        Look(free, isBesideSnapshot);
+        if (written > 0) Write(written);
+        Assert.True(_room.Admits(Command, 300));
+        Assert.Equal(1 + looks, _log.Looks);
+    }
+
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(101, false)]
+    public void Beside_a_snapshot_only_what_the_log_has_written_counts(long written, bool isAdmitted)
+    {
+        Look(1500, isBesideSnapshot: true);
+        _log.Room = 0;
+        Write(written);
+        Assert.Equal(isAdmitted, _room.Admits(Command, 300));
+    }
+
+    [Theory]
+    [InlineData(true, false, 1)]
+    [InlineData(true, true, 0)]
+    [InlineData(false, false, 0)]
+    [InlineData(false, true, 0)]
+    public void The_device_is_asked_once_when_a_snapshot_has_ended(bool wasBeside, bool isBeside, int looks)
+    {
+        Look(9000, wasBeside);
+        Add(isBeside);
+        Add(isBeside);
+        Assert.True(_room.Admits(Command, 300));
+        Assert.True(_room.Admits(Command, 300));
+        Assert.Equal(1 + looks, _log.Looks);
+    }
+
+    [Theory]
+    [InlineData(499, false, 0)]
+    [InlineData(500, false, 1)]
+    [InlineData(500, true, 0)]
+    public void A_look_is_due_once_after_so_many_bytes(long written, bool isBesideSnapshot, int looks)
+    {
+        Add(isBesideSnapshot);
+        _room.LookIfDue();
+        Write(written);
+        _room.LookIfDue();
+        _room.LookIfDue();
+        Assert.Equal(1 + looks, _log.Looks);
+    }
+
+    [Theory]
+    [InlineData(false, 100, 100)]
+    [InlineData(true, 100, 5000)]
+    [InlineData(true, 4900, 5000)]
+    [InlineData(true, 4901, 4901)]
+    public void Beside_a_snapshot_a_later_look_counts_only_if_it_finds_more_than_expected(bool isBesideSnapshot, long found, long counted)
+    {
+        Look(5000, isBesideSnapshot);
+        Write(100);
+        _log.Room = found;
+        _room.LookAgain();
+        Assert.Equal(counted, _room.FreeBytes);
+    }
+
+    public void Dispose() => _log.Dispose();
+
+    private void Add(bool isBesideSnapshot = false) =>
+        _room.OnAdded(new PersistBatch { LeavesFree = 1000, FullBelow = 2000, IsBesideSnapshot = isBesideSnapshot });
+
+    private void Look(long free, bool isBesideSnapshot)
+    {
+        _log.Room = free;
+        Add(isBesideSnapshot);
+        _room.Look();
+    }
+
+    private void Write(long bytes) => _room.OnWritten(bytes - Entry.HeaderSize);
+}

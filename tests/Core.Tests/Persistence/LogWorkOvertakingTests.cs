@@ -1,0 +1,106 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Core.Tests.Persistence;
+
+/// <summary>Which cuts and drops overtake a batch that finds no room (D7, D9).</summary>
+public sealed class LogWorkOvertakingTests : IDisposable
+{
+    private const int TooLong = 1000;
+
+    private readonly RoomyLog _log = new() { Room = 500 };
+    private readonly LogWork _work;
+
+    public LogWorkOvertakingTests() => _work = new LogWork(_log, new LogWorkOptions { RoomMarginBytes = 0 }, TimeSpan.Zero);
+
+    [Theory]
+    [InlineData(5, "cut 5 | cut 5 | sync")]
+    [InlineData(6, "cut 6 | cut 6 | sync")]
+    [InlineData(7, "")]
+    public void A_cut_overtakes_only_batches_of_which_it_leaves_nothing(long from, string calls) =>
+        Assert.Equal(calls, Step(Stuck(), new PersistBatch { TruncateFrom = from }));
+
+    [Fact]
+    public void The_furthest_cut_overtakes_with_the_newest_vote_that_precedes_it()
+    {
+        string calls = Step(
+            new PersistBatch { HardState = new HardState(2, default) }.With(6, size: TooLong),
+            new PersistBatch { HardState = new HardState(3, default), TruncateFrom = 6 },
+            new PersistBatch { TruncateFrom = 1, RestartsBehind = 9 },
+            new PersistBatch { HardState = new HardState(4, default) });
+        Assert.Equal("term 3, cut 1, anew behind 9 | cut 1, anew behind 9 | term 4 | sync", calls);
+    }
+
+    [Fact]
+    public void No_cut_overtakes_a_fill() => Assert.Equal("", Step(Stuck(), new PersistBatch().WithFills(3), new PersistBatch { TruncateFrom = 1 }));
+
+    [Fact]
+    public void No_cut_overtakes_the_end_of_a_recovery() =>
+        Assert.Equal("", Step(Stuck(), new PersistBatch { Recovery = RecoveryReason.None }, new PersistBatch { TruncateFrom = 1 }));
+
+    [Fact]
+    public void A_cut_that_finds_no_room_either_leaves_every_batch_waiting()
+    {
+        _log.RefusesCuts = true;
+        Assert.Equal("", Step(Stuck(), new PersistBatch { TruncateFrom = 1 }));
+        Assert.Equal(2, _work.Waiting);
+    }
+
+    [Theory]
+    [InlineData(6, "drop 5 | drop 5, cut 6 | cut 6 | sync")]
+    [InlineData(5, "drop 5 | drop 5, cut 5 | cut 5 | sync")]
+    [InlineData(4, "drop 5 | cut 4 | cut 4 | sync")]
+    public void A_cut_takes_along_the_drop_of_a_batch_that_it_overtakes_unless_that_is_beyond_it(long from, string calls) =>
+        Assert.Equal(calls, Step(Stuck(), new PersistBatch { DropBefore = 5 }, new PersistBatch { TruncateFrom = from }));
+
+    [Theory]
+    [InlineData(6, "drop 6")]
+    [InlineData(7, "drop 6 | cut 6 | drop 7 | sync")]
+    public void The_cut_of_the_first_batch_goes_ahead_only_to_let_a_drop_go_further(long drop, string calls) =>
+        Assert.Equal(calls, Step(new PersistBatch { TruncateFrom = 6 }.With(31, size: TooLong), new PersistBatch { DropBefore = drop }));
+
+    [Fact]
+    public void A_drop_overtakes_no_fill_of_what_it_drops() =>
+        Assert.Equal("drop 3", Step(new PersistBatch().WithFills(3).With(6, size: TooLong), new PersistBatch { DropBefore = 9 }));
+
+    [Fact]
+    public void The_furthest_drop_overtakes_and_the_room_that_it_makes_is_known_at_once()
+    {
+        _log.RoomOfDrop = 100;
+        Assert.Equal("drop 5", Step(Stuck(), new PersistBatch { DropBefore = 5 }, new PersistBatch { DropBefore = 3 }));
+        Assert.Equal((5, 600), (_work.DroppedBefore, _work.FreeBytes));
+    }
+
+    [Fact]
+    public void A_drop_that_is_refused_has_dropped_nothing()
+    {
+        _log.RefusesDrops = true;
+        Assert.Equal("", Step(Stuck(), new PersistBatch { DropBefore = 5 }));
+        Assert.Equal(0, _work.DroppedBefore);
+    }
+
+    [Fact]
+    public void A_batch_that_makes_no_room_does_not_hasten_the_next_attempt()
+    {
+        Step(Stuck());
+        _work.Add(new PersistBatch { Ticket = 2 }.With(7));
+        Assert.False(_work.IsDue(TimeSpan.Zero));
+    }
+
+    public void Dispose() => _log.Dispose();
+
+    private static PersistBatch Stuck() => new PersistBatch().With(6, size: TooLong);
+
+    private string Step(params PersistBatch[] batches)
+    {
+        for (int i = 0; i < batches.Length; i++)
+        {
+            batches[i].Ticket = i + 1;
+            _work.Add(batches[i]);
+        }
+
+        _work.Step(TimeSpan.Zero);
+        return string.Join(" | ", _log.Calls);
+    }
+}

@@ -1,0 +1,86 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.Scrub;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.Persistence;
+
+/// <summary>Has so much room, and remembers what was asked of it.</summary>
+internal sealed class RoomyLog : ILogStorage
+{
+    public List<string> Calls { get; } = [];
+
+    /// <summary>What each write that was taken has said of it.</summary>
+    public List<long> Committed { get; } = [];
+
+    public long Room { get; set; } = long.MaxValue / 2;
+
+    public long FreeBytes
+    {
+        get
+        {
+            Looks++;
+            return IsBoundless ? long.MaxValue : Room;
+        }
+    }
+
+    /// <summary>How often it was asked for <see cref="FreeBytes"/>.</summary>
+    public int Looks { get; private set; }
+
+    /// <summary>It cannot tell how much room it has.</summary>
+    public bool IsBoundless { get; set; }
+
+    public long RoomOfDrop { get; set; }
+
+    public long RoomOfCut { get; set; }
+
+    public long RoomHeldBack { get; set; }
+
+    public bool RefusesDrops { get; set; }
+
+    public bool RefusesCuts { get; set; }
+
+    public bool RefusesFinish { get; set; }
+
+    public long LargestWrite { get; private set; }
+
+    public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default) => new(default, LogPosition.Origin, IsNew: true, TornBytes: 0);
+
+    public void GiveBack() => (Room, RoomHeldBack) = (Room + RoomHeldBack, 0);
+
+    public void Write(PersistBatch batch)
+    {
+        long bytes = batch.Fills.Sum(fill => (long)fill.Size);
+        foreach (ref readonly Entry entry in batch.Entries) bytes += entry.Size;
+        if (bytes > Room || (batch.DropBefore is not null && RefusesDrops)) throw new DiskFullException("no room");
+        if (batch.TruncateFrom is not null && RefusesCuts) throw new DiskFullException("no room");
+        LargestWrite = Math.Max(LargestWrite, bytes);
+        Room -= bytes;
+        if (batch.DropBefore is not null) Room += RoomOfDrop;
+        if (batch.TruncateFrom is not null) Room += RoomOfCut;
+        Committed.Add(batch.Committed);
+        Calls.Add(string.Join(", ", Parts(batch)));
+    }
+
+    public void Sync() => Calls.Add("sync");
+
+    public void Finish() => Calls.Add(RefusesFinish ? throw new DiskFullException("no room") : "stop");
+
+    public ScrubStep Scrub(int bytesMax) => new(bytesMax, EndsPass: false);
+
+    public void Dispose()
+    {
+    }
+
+    public static IEnumerable<string> Parts(PersistBatch batch)
+    {
+        if (batch.DropBefore is { } before) yield return $"drop {before}";
+        if (batch.HardState is { } hardState) yield return $"term {hardState.Term}";
+        if (batch.Fills.Count > 0) yield return $"fill {batch.Fills[0].Index}..{batch.Fills[^1].Index}";
+        if (batch.TruncateFrom is { } from) yield return $"cut {from}";
+        if (batch.RestartsBehind > 0) yield return $"anew behind {batch.RestartsBehind}";
+        if (batch.EntryCount > 0) yield return $"{batch.Entries[0].Index}..{batch.Entries[^1].Index}";
+        if (batch.Recovery is RecoveryReason.None) yield return "recovered";
+    }
+}

@@ -1,0 +1,168 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Messages;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Wal.Calls;
+
+/// <summary>Which segments leave the log, and when (D7).</summary>
+public sealed class DropTests : IDisposable
+{
+    private readonly LogBench _bench = new();
+
+    [Fact]
+    public void The_note_of_a_drop_is_durable_before_a_segment_goes_and_a_spare_goes_when_room_is_asked_for()
+    {
+        _bench.Begin(40);
+        var journal = new DiskJournal(_bench.Disk);
+        _bench.Log.GiveBack();
+        _bench.Log.DropBefore(33);
+        _bench.Log.GiveBack();
+        Assert.Equal("write 2.log, sync 2.log, rename 1.log, sync ., delete 1.old, sync .", $"{journal}");
+    }
+
+    [Theory]
+    [InlineData("vote")]
+    [InlineData("opening")]
+    [InlineData("recovery")]
+    public void A_segment_stays_for_its_last_entry_and_no_longer(string then)
+    {
+        _bench.Begin(32);
+        _bench.Commit(then == "recovery" ? new PersistBatch { Recovery = RecoveryReason.Damaged } : new PersistBatch { HardState = new HardState(2, default) });
+        if (then == "opening") _bench.Open();
+        _bench.Log.DropBefore(32);
+        Assert.Equal("1 2", _bench.Segments);
+        _bench.Log.DropBefore(33);
+        Assert.Equal("2", _bench.Segments);
+    }
+
+    [Theory]
+    [InlineData(32, 10, "1 2")]
+    [InlineData(32, 11, "2")]
+    [InlineData(33, 10, "1 2")]
+    [InlineData(33, 11, "2")]
+    public void Entries_that_were_cut_keep_no_segment(int entries, long dropBefore, string left)
+    {
+        _bench.Begin(entries);
+        _bench.Commit(new PersistBatch { TruncateFrom = 11 });
+        _bench.Commit(LogBench.Entry(11));
+        _bench.Log.DropBefore(dropBefore);
+        Assert.Equal(left, _bench.Segments);
+    }
+
+    [Fact]
+    public void The_same_drop_again_takes_a_segment_that_has_been_closed_since()
+    {
+        _bench.Begin(32);
+        _bench.Log.DropBefore(33);
+        _bench.Commit(LogBench.Entry(33));
+        _bench.Log.DropBefore(33);
+        Assert.Equal("2", _bench.Segments);
+    }
+
+    /// <summary>A successor takes 4608 bytes. With a payload of 8560 bytes the segment has twice that, the note of the drop included.</summary>
+    [Theory]
+    [InlineData(8568, 3, 9217, "2")]
+    [InlineData(8568, 3, (4 << 16) - 1, "2")]
+    [InlineData(8568, 3, 4 << 16, "1")]
+    [InlineData(8568, 3, 9216, "1")]
+    [InlineData(8568, 2, 9217, "1")]
+    [InlineData(8560, 3, 9217, "1")]
+    public void The_open_segment_goes_if_it_is_long_and_not_needed_and_room_is_short_but_enough(int payloadBytes, long dropBefore, long free, string left)
+    {
+        _bench.Options = LogHarness.Tiny with { SegmentBytes = 1 << 16 };
+        _bench.Open();
+        _bench.Commit(LogBench.Entry(1, payloadBytes: 0));
+        _bench.Commit(LogBench.Entry(2, payloadBytes));
+        _bench.LeaveFree(free);
+        _bench.Log.DropBefore(dropBefore);
+        Assert.Equal(left, _bench.Segments);
+    }
+
+    [Theory]
+    [InlineData(150, 151, 4096, "6")]
+    [InlineData(150, 151, 4095, null)]
+    [InlineData(150, 150, 4096, null)]
+    [InlineData(160, 160, 4096, null)]
+    [InlineData(160, 161, 4096, "7")]
+    public void The_segment_with_a_fill_is_closed_early_if_nothing_is_needed_and_its_successor_fits(int entries, long dropBefore, long free, string? left)
+    {
+        _bench.BeginWithFill(entries, lost: 2);
+        _bench.Log.DropBefore(dropBefore);
+        _bench.LeaveFree(free);
+        if (left is null)
+        {
+            AssertNothingIsGivenBack();
+            return;
+        }
+
+        _bench.Log.GiveBack();
+        Assert.Equal(left, _bench.Segments);
+    }
+
+    [Fact]
+    public void A_spare_is_room_enough_for_the_successor_of_the_segment_with_a_fill()
+    {
+        _bench.BeginWithFill(150, lost: 40);
+        _bench.Log.DropBefore(151);
+        Assert.Equal("2 3 4 5", _bench.Segments);
+        _bench.LeaveFree(0);
+        _bench.Log.GiveBack();
+        Assert.Equal("hard-state 6.log", DiskJournal.FilesOf(_bench.Disk));
+    }
+
+    [Fact]
+    public void A_segment_that_holds_back_no_other_is_not_closed_early()
+    {
+        _bench.Begin(10);
+        _bench.Log.DropBefore(11);
+        AssertNothingIsGivenBack();
+    }
+
+    [Fact]
+    public void No_segment_is_closed_early_while_the_gap_is_open()
+    {
+        _bench.BeginWithGap(150, lost: 2);
+        _bench.Log.DropBefore(151);
+        AssertNothingIsGivenBack();
+    }
+
+    [Fact]
+    public void No_segment_is_closed_early_in_a_log_that_rests_on_no_snapshot()
+    {
+        _bench.BeginWithFill(150, lost: 2);
+        _bench.Commit(new PersistBatch { TruncateFrom = 1 });
+        AssertNothingIsGivenBack();
+    }
+
+    [Fact]
+    public void No_segment_is_closed_early_in_a_log_that_has_failed()
+    {
+        _bench.BeginWithFill(150, lost: 2);
+        _bench.Log.DropBefore(151);
+        DiskJournal.Failing(_bench.Disk, "write", DiskFaultKind.IoError);
+        Assert.Throws<IOException>(() => _bench.Log.Write(LogBench.Entry(151)));
+        AssertNothingIsGivenBack();
+    }
+
+    [Fact]
+    public void Once_the_held_segments_are_gone_others_wait_for_a_drop_again()
+    {
+        _bench.Options = LogHarness.Tiny with { RecycledSegmentsMax = 0 };
+        _bench.BeginWithFill(150, lost: 2);
+        _bench.Log.DropBefore(151);
+        _bench.Log.GiveBack();
+        _bench.Commit(LogBench.Entry(151, payloadBytes: 3000));
+        Assert.Equal("6 7", _bench.Segments);
+        AssertNothingIsGivenBack();
+    }
+
+    public void Dispose() => _bench.Dispose();
+
+    private void AssertNothingIsGivenBack()
+    {
+        var journal = new DiskJournal(_bench.Disk);
+        _bench.Log.GiveBack();
+        Assert.Empty(journal.Changes);
+    }
+}

@@ -1,0 +1,102 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Tests.Wal.Replay;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Testing;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Wal.Calls;
+
+/// <summary>A log on a disk of its own, one process after another. An entry takes 88 bytes, so 32 of them fill a segment up to its room for notes.</summary>
+internal sealed class LogBench : IDisposable
+{
+    private WriteAheadLog? _log;
+
+    public SimulatedDisk Disk { get; } = new();
+
+    public WriteAheadLogOptions Options { get; set; } = LogHarness.Tiny;
+
+    public WriteAheadLog Log => _log!;
+
+    /// <summary>The numbers of the segments that are there.</summary>
+    public string Segments => string.Join(' ', new SegmentFiles(Disk, Options).List());
+
+    public static WriteAheadLogOptions MemoryFirst(long boot) => LogHarness.Tiny with { AcknowledgesUnsynced = boot != 0, BootId = boot };
+
+    public static PersistBatch Entry(long index, int payloadBytes = 40) => LogHarness.Batch(StorageUnderTest.MakeEntry(1, index, payloadBytes));
+
+    /// <summary>Ends the process that has the log open, if there is one, and opens the log.</summary>
+    public LogRecovery Open(long snapshot = 0)
+    {
+        _log?.Dispose();
+        _log = new WriteAheadLog(Disk, Options);
+        return _log.Open(_ => { }, snapshot == 0 ? default : new LogPosition(1, snapshot));
+    }
+
+    /// <summary>A new log with so many entries, synced.</summary>
+    public void Begin(int entries)
+    {
+        Open();
+        LogHarness.Append(Log, 1, 1, entries);
+    }
+
+    public void Commit(PersistBatch batch)
+    {
+        Log.Write(batch);
+        Log.Sync();
+    }
+
+    /// <summary>A log of which one entry was lost, opened again.</summary>
+    public void BeginWithGap(int entries, long lost)
+    {
+        Begin(entries);
+        Harm.Garble(Disk, lost);
+        Assert.True(Open().MayBeFilled);
+    }
+
+    /// <summary>A log of which one entry was lost, and has been given back.</summary>
+    public void BeginWithFill(int entries, long lost, RecoveryReason? recovery = RecoveryReason.None)
+    {
+        BeginWithGap(entries, lost);
+        Commit(new PersistBatch { Recovery = recovery, FilledThrough = entries, Fills = { StorageUnderTest.MakeEntry(1, lost, 40) } });
+    }
+
+    /// <summary>What the copy of term and vote says now, or would say after a loss of power.</summary>
+    public HardStateFile Copy(bool isDurable = false)
+    {
+        SimulatedDisk image = Disk.Copy();
+        if (isDurable) LogHarness.LoseEverythingUnsynced(image);
+        var copy = new HardStateFile(image);
+        copy.Read();
+        return copy;
+    }
+
+    /// <summary>The process ends, and the copy says something else.</summary>
+    public void ChangeCopy(HardState? vote = null, LogStanding? standing = null, long? committed = null)
+    {
+        _log?.Dispose();
+        using var copy = new HardStateFile(Disk);
+        copy.Read();
+        copy.Open(vote ?? copy.Newest, standing ?? copy.Standing, copy.Reach, committed ?? copy.Committed);
+        Disk.SyncDirectory();
+    }
+
+    /// <summary>The kinds of the records that are no entries, in order.</summary>
+    public string Notes()
+    {
+        List<RecordKind> kinds = [];
+        LogInspection.Read(Disk, (in LoggedRecord record) => kinds.Add(record.Header.Kind));
+        return string.Join(' ', kinds.Where(kind => kind != RecordKind.Entry));
+    }
+
+    public void LeaveFree(long bytes) => Disk.CapacityBytes = Disk.UsedBytes + bytes;
+
+    public void Dispose()
+    {
+        _log?.Dispose();
+        Disk.Dispose();
+    }
+}

@@ -1,0 +1,244 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Tests.Wal.Replay;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Wal.Calls;
+
+/// <summary>What an opening refuses, what it puts right, and what is durable when it returns.</summary>
+public sealed class OpeningTests : IDisposable
+{
+    private const string Leftover = "wal-0000000000000007.old";
+
+    private static readonly string First = SegmentName.Of(1);
+
+    private readonly LogBench _bench = new();
+
+    private SimulatedDisk Disk => _bench.Disk;
+
+    [Fact]
+    public void A_log_is_opened_once_and_before_it_is_used()
+    {
+        using var log = new WriteAheadLog(Disk, LogHarness.Tiny);
+        Assert.Throws<InvariantViolationException>(log.Sync);
+        log.Open(_ => { });
+        Assert.Throws<InvariantViolationException>(() => log.Open(_ => { }));
+    }
+
+    [Theory]
+    [InlineData(Leftover)]
+    [InlineData(LossNote.Name)]
+    public void A_first_opening_removes_durably_what_is_left_of_an_earlier_log(string name)
+    {
+        Disk.Create(name).Dispose();
+        Disk.SyncDirectory();
+        _bench.Open();
+        LogHarness.LoseEverythingUnsynced(Disk);
+        Assert.Equal("hard-state 1.log", DiskJournal.FilesOf(Disk));
+    }
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(0, 600)]
+    public void A_copy_that_knows_of_a_term_or_of_a_record_is_refused_without_a_segment(long term, long reach)
+    {
+        using (var copy = new HardStateFile(Disk)) copy.Open(new HardState(term, default), LogStanding.Whole, reach == 0 ? default : new LogAddress(1, reach));
+        Assert.Throws<StorageDamagedException>(() => _bench.Open());
+    }
+
+    [Fact]
+    public void A_log_that_never_had_a_record_is_new_even_without_its_copy()
+    {
+        _bench.Open();
+        Disk.Delete(HardStateFile.Name);
+        Assert.True(_bench.Open().IsNew);
+    }
+
+    [Fact]
+    public void A_log_that_has_lost_all_its_records_is_not_new_and_neither_place_of_the_copy_says_the_old_end()
+    {
+        _bench.Begin(10);
+        Disk.Poke(First, SegmentHeader.Bytes, new byte[880]);
+        LogRecovery found = _bench.Open();
+        Assert.Equal((false, RecoveryReason.Damaged), (found.IsNew, found.Recovery));
+        var end = new LogAddress(1, LogInspection.Read(Disk).End.Offset);
+        LogHarness.LoseEverythingUnsynced(Disk);
+        byte[] copy = Disk.Peek(HardStateFile.Name);
+        Assert.Equal((end.Packed, end.Packed), (BitConverter.ToInt64(copy, 32), BitConverter.ToInt64(copy, HardStateFile.SlotBytes + 32)));
+    }
+
+    [Fact]
+    public void A_recovering_log_of_which_only_a_later_segment_without_records_is_left_is_not_new()
+    {
+        var header = new SegmentHeader(2, 1, default, 0, 600, new LogLife(0, RecoveryReason.Damaged), IsRecycled: false, default);
+        new SegmentFiles(Disk, LogHarness.Tiny).Create(header).Dispose();
+        _bench.ChangeCopy(standing: LogStanding.Incomplete);
+        Assert.False(_bench.Open().IsNew);
+    }
+
+    [Theory]
+    [InlineData(7, 8, true)]
+    [InlineData(7, 7, false)]
+    [InlineData(7, 0, false)]
+    [InlineData(0, 8, false)]
+    public void Only_the_log_of_another_known_directory_is_refused_and_before_any_file_is_renamed(ulong writer, ulong reader, bool isRefused)
+    {
+        _bench.Options = LogHarness.Tiny with { Owner = new NodeIdentity(writer) };
+        _bench.Begin(1);
+        Disk.Rename(First, SegmentName.Again(1));
+        _bench.Options = LogHarness.Tiny with { Owner = new NodeIdentity(reader) };
+        Assert.Equal(isRefused ? typeof(ForeignStorageException) : null, Record.Exception(() => _bench.Open())?.GetType());
+        Assert.Equal(isRefused, Disk.Exists(SegmentName.Again(1)));
+    }
+
+    [Theory]
+    [InlineData(0U, RecoveryReason.None)]
+    [InlineData(1U, RecoveryReason.Superseded)]
+    [InlineData(4U, RecoveryReason.Superseded)]
+    [InlineData(5U, RecoveryReason.None)]
+    public void Only_a_log_that_names_an_earlier_life_is_an_older_image(uint life, RecoveryReason expected)
+    {
+        _bench.Options = LogHarness.Tiny with { Life = life };
+        _bench.Begin(1);
+        _bench.Options = LogHarness.Tiny with { Life = 6, LifeKnown = 5 };
+        Assert.Equal(expected, _bench.Open().Recovery);
+    }
+
+    [Theory]
+    [InlineData(1U, 5, 1U, 5, 1U, "HardState")]
+    [InlineData(1U, 5, 0U, 5, 1U, "HardState")]
+    [InlineData(1U, 4, 2U, 5, 1U, "HardState")]
+    [InlineData(0U, 5, 2U, 5, 2U, "HardState Life HardState")]
+    [InlineData(1U, 6, 2U, 6, 2U, "HardState Life HardState")]
+    public void The_newer_vote_of_log_and_copy_counts_and_both_say_it_from_then_on(
+        uint inLog, long termInCopy, uint inCopy, long term, uint votedFor, string notes)
+    {
+        _bench.Open();
+        _bench.Commit(new PersistBatch { HardState = new HardState(5, new NodeId(inLog)) });
+        _bench.ChangeCopy(new HardState(termInCopy, new NodeId(inCopy)));
+        var expected = new HardState(term, new NodeId(votedFor));
+        Assert.Equal(expected, _bench.Open().HardState);
+        Assert.Equal((expected, notes), (_bench.Copy().Newest, _bench.Notes()));
+        Assert.False(Disk.IsLastUnsynced(".log"));
+    }
+
+    [Fact]
+    public void Two_votes_of_one_term_are_refused()
+    {
+        _bench.Open();
+        _bench.Commit(new PersistBatch { HardState = new HardState(5, new NodeId(1)) });
+        _bench.ChangeCopy(new HardState(5, new NodeId(2)));
+        Assert.Contains("votes once", Assert.Throws<StorageDamagedException>(() => _bench.Open()).Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>The segment has no room for the notes of the opening, so another one begins before the log says the vote (E1).</summary>
+    [Fact]
+    public void The_copy_keeps_a_newer_vote_at_every_moment_of_an_opening()
+    {
+        var vote = new HardState(6, new NodeId(2));
+        _bench.Open();
+        _bench.Commit(LogBench.Entry(1, payloadBytes: 3400));
+        _bench.ChangeCopy(vote);
+        Disk.CutShort(First, 4096);
+        Disk.Faults = new DiskJournal(Disk, _ =>
+        {
+            Assert.Equal(vote, _bench.Copy().Newest);
+            return DiskFault.None;
+        });
+        _bench.Open();
+        Assert.Equal("1 2", _bench.Segments);
+    }
+
+    [Fact]
+    public void What_is_found_is_durable_in_content_and_name_before_the_copy_says_so()
+    {
+        _bench.Begin(2);
+        Disk.Poke(First, 900, [0xA7]);
+        Disk.Create(Leftover).Dispose();
+        var journal = new DiskJournal(Disk);
+        _bench.Open();
+        Assert.Equal(
+            "write 1.log, write 1.log, sync 1.log, rename 1.log, rename 1.again, delete 7.old, sync ., "
+            + "rename hard-state, rename hard-state.again, write hard-state, sync hard-state, write hard-state, sync hard-state, sync .",
+            $"{journal}");
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(65_535)]
+    [InlineData(65_536)]
+    public void Nothing_but_zeros_is_behind_the_end(int distance)
+    {
+        _bench.Options = LogHarness.Tiny with { SegmentBytes = 1 << 17, ZeroAheadBytes = 1 << 17 };
+        _bench.Begin(1);
+        byte[] before = Disk.Peek(First);
+        Disk.Poke(First, 600 + distance, [0xA7, 0xA7]);
+        _bench.Open();
+        LogHarness.LoseEverythingUnsynced(Disk);
+        Assert.True(before.AsSpan().SequenceEqual(Disk.Peek(First)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void What_is_put_right_in_a_closed_segment_is_durable(bool isHeader)
+    {
+        _bench.Begin(70);
+        if (isHeader) Disk.Poke(SegmentName.Of(2), 0, new byte[SegmentHeader.Bytes]);
+        else Disk.FlipBit(SegmentName.Of(2), 570, 3);
+        Assert.Equal(1, _bench.Open().Repairs);
+        LogHarness.LoseEverythingUnsynced(Disk);
+        Assert.Equal(0, _bench.Open().Repairs);
+    }
+
+    [Fact]
+    public void Memory_first_the_new_life_is_durable_in_log_and_copy_before_the_opening_returns()
+    {
+        _bench.Begin(1);
+        _bench.Options = LogBench.MemoryFirst(boot: 1);
+        _bench.Open();
+        Assert.False(Disk.HasUnsynced);
+        Assert.Equal(new LogAddress(1, 648), _bench.Copy().Reach);
+    }
+
+    [Fact]
+    public void A_torn_end_is_no_damage_to_a_reader_of_a_log_without_its_copy()
+    {
+        _bench.Begin(1);
+        Disk.Poke(First, 600, [0xA7, 0xA7, 0xA7]);
+        Disk.Delete(HardStateFile.Name);
+        _bench.Options = LogHarness.Tiny with { IsForReading = true };
+        LogRecovery found = _bench.Open();
+        Assert.Equal((RecoveryReason.None, "", true), (found.Recovery, found.Damage, found.TornBytes > 0));
+    }
+
+    [Theory]
+    [InlineData(7, 0, 7)]
+    [InlineData(99, 0, 10)]
+    [InlineData(99, 21, 20)]
+    public void No_more_is_committed_than_the_log_holds_or_has_given_to_a_snapshot(long inCopy, long droppedBefore, long committed)
+    {
+        _bench.Begin(10);
+        _bench.Log.DropBefore(droppedBefore);
+        _bench.ChangeCopy(committed: inCopy);
+        Assert.Equal(committed, _bench.Open().Committed);
+    }
+
+    [Fact]
+    public void Damage_that_a_snapshot_covers_needs_no_recovery_and_leaves_unknown_what_is_committed()
+    {
+        _bench.Begin(10);
+        _bench.ChangeCopy(committed: 9);
+        Harm.Garble(Disk, 3);
+        LogRecovery found = _bench.Open(snapshot: 5);
+        Assert.Equal((RecoveryReason.None, 0, 6), (found.Recovery, found.Committed, found.DroppedBefore));
+    }
+
+    public void Dispose() => _bench.Dispose();
+}

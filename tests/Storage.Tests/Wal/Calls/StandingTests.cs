@@ -1,0 +1,157 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Messages;
+using DEngine.Storage.Tests.Wal.Replay;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Testing;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Wal.Calls;
+
+/// <summary>What the copy of term and vote says that the log lacks, and what follows from it (Y5). Boot 0 stands for disk-first.</summary>
+public sealed class StandingTests : IDisposable
+{
+    private readonly LogBench _bench = new();
+
+    [Theory]
+    [InlineData(0, "Whole")]
+    [InlineData(1, "WholeInMemory")]
+    public void A_sound_log_is_whole_durably_from_each_opening_on(long boot, string standing)
+    {
+        _bench.Options = LogBench.MemoryFirst(boot);
+        _bench.Open();
+        Assert.Equal(standing, Durable());
+        _bench.ChangeCopy(standing: LogStanding.Unknown);
+        _bench.Open();
+        Assert.Equal(standing, Durable());
+    }
+
+    [Theory]
+    [InlineData(0, "Whole", 0, false, "MayBeFilled")]
+    [InlineData(0, "Whole", 1, false, "MayBeFilledInMemory")]
+    [InlineData(0, "MayBeFilled", 0, false, "MayBeFilled")]
+    [InlineData(0, "Incomplete", 0, false, "Incomplete")]
+    [InlineData(0, "Unknown", 0, false, "Incomplete")]
+    [InlineData(0, "WholeInMemory", 0, false, "Incomplete")]
+    [InlineData(1, "WholeInMemory", 1, false, "MayBeFilledInMemory")]
+    [InlineData(1, "WholeInMemory", 1, true, "Incomplete")]
+    [InlineData(1, "WholeInMemory", 2, false, "Incomplete")]
+    [InlineData(1, "MayBeFilledInMemory", 1, false, "MayBeFilledInMemory")]
+    [InlineData(1, "MayBeFilledInMemory", 2, false, "Incomplete")]
+    public void Peers_may_fill_a_gap_only_where_nothing_else_can_be_missing(long boot, string before, long nextBoot, bool hasFailed, string after)
+    {
+        Damage(boot, before);
+        if (hasFailed) new LossNote(_bench.Disk, null).Write();
+        _bench.Options = LogBench.MemoryFirst(nextBoot);
+        bool isFillable = after != "Incomplete";
+        Assert.Equal((isFillable, after), (_bench.Open().MayBeFilled, Durable()));
+        Assert.Equal(isFillable ? "Lost Life HardState" : "Lost Life HardState Truncate", _bench.Notes());
+        Assert.Equal((isFillable, after), (_bench.Open().MayBeFilled, Durable()));
+    }
+
+    [Theory]
+    [InlineData(0, "Whole", 0, RecoveryReason.None)]
+    [InlineData(0, "Incomplete", 0, RecoveryReason.Damaged)]
+    [InlineData(0, "WholeInMemory", 0, RecoveryReason.Damaged)]
+    [InlineData(1, "WholeInMemory", 1, RecoveryReason.None)]
+    [InlineData(1, "WholeInMemory", 2, RecoveryReason.UnsyncedLost)]
+    public void A_snapshot_makes_up_for_damage_only_where_the_log_lacked_nothing_before(long boot, string before, long nextBoot, RecoveryReason expected)
+    {
+        Damage(boot, before);
+        _bench.Options = LogBench.MemoryFirst(nextBoot);
+        Assert.Equal(expected, _bench.Open(snapshot: 5).Recovery);
+    }
+
+    [Fact]
+    public void A_recovering_log_writes_a_note_for_new_damage_and_none_for_what_it_knows()
+    {
+        _bench.BeginWithGap(10, lost: 3);
+        _bench.Open();
+        Assert.Equal("Lost Life HardState", _bench.Notes());
+        Harm.Garble(_bench.Disk, 7);
+        _bench.Open();
+        Assert.Equal("Lost Lost Life HardState Life", _bench.Notes());
+    }
+
+    [Fact]
+    public void A_recovering_log_writes_down_that_a_snapshot_has_come_to_cover_its_gap()
+    {
+        _bench.BeginWithGap(10, lost: 3);
+        _bench.ChangeCopy(standing: LogStanding.Incomplete);
+        Assert.Equal(6, _bench.Open(snapshot: 5).DroppedBefore);
+        Assert.Equal(6, _bench.Open().DroppedBefore);
+    }
+
+    [Theory]
+    [InlineData("entry", true)]
+    [InlineData("cut", true)]
+    [InlineData("vote", false)]
+    [InlineData("fill and entry", false)]
+    public void A_gap_is_given_up_durably_before_anything_takes_the_place_of_what_is_behind_it(string write, bool isGivenUp)
+    {
+        _bench.BeginWithGap(10, lost: 3);
+        PersistBatch batch = write switch
+        {
+            "entry" => LogBench.Entry(3),
+            "cut" => new PersistBatch { TruncateFrom = 2 },
+            "vote" => new PersistBatch { HardState = new HardState(2, default) },
+            _ => LogBench.Entry(11),
+        };
+        if (write == "fill and entry") batch.Fills.Add(StorageUnderTest.MakeEntry(1, 3, 40));
+        batch.FilledThrough = 10;
+        var journal = new DiskJournal(_bench.Disk);
+        _bench.Log.Write(batch);
+        Assert.Equal(isGivenUp ? "write hard-state, sync hard-state, write 1.log" : "write 1.log", $"{journal}");
+        Assert.Equal(isGivenUp ? "Incomplete" : "MayBeFilled", Durable());
+    }
+
+    [Theory]
+    [InlineData(0, "Whole")]
+    [InlineData(1, "WholeInMemory")]
+    public void A_recovery_is_in_the_copy_before_it_is_in_the_log_and_its_end_after_that(long boot, string whole)
+    {
+        _bench.Options = LogBench.MemoryFirst(boot);
+        _bench.Begin(3);
+        _bench.Commit(new PersistBatch { Committed = 2 });
+        Assert.Equal(2, _bench.Copy().Committed);
+        _bench.Log.Write(new PersistBatch { Recovery = RecoveryReason.Damaged });
+        Assert.Equal(("Incomplete", 0), (Durable(), _bench.Copy(isDurable: true).Committed));
+        _bench.Log.Sync();
+        _bench.Log.Write(new PersistBatch { Recovery = RecoveryReason.None });
+        Assert.Equal((LogStanding.Incomplete, 0), (_bench.Copy().Standing, _bench.Copy().Committed));
+
+        // A copy that finds no room says it with a later sync.
+        DiskJournal.Failing(_bench.Disk, "write hard-state", DiskFaultKind.Full);
+        _bench.Log.Sync();
+        _bench.Disk.Faults = null;
+        _bench.Log.Sync();
+        Assert.Equal(whole, $"{_bench.Copy().Standing}");
+    }
+
+    [Theory]
+    [InlineData("MayBeFilled")]
+    [InlineData("Incomplete")]
+    public void Entries_that_were_given_up_behind_a_gap_keep_no_segment(string standing)
+    {
+        _bench.Begin(100);
+        _bench.ChangeCopy(standing: Enum.Parse<LogStanding>(standing));
+        Harm.Garble(_bench.Disk, 3);
+        _bench.Open();
+        LogHarness.Append(_bench.Log, 2, 3, 40);
+        _bench.Log.DropBefore(40);
+        Assert.Equal("5", _bench.Segments);
+    }
+
+    public void Dispose() => _bench.Dispose();
+
+    private string Durable() => $"{_bench.Copy(isDurable: true).Standing}";
+
+    private void Damage(long boot, string standing)
+    {
+        _bench.Options = LogBench.MemoryFirst(boot);
+        _bench.Begin(10);
+        _bench.ChangeCopy(standing: Enum.Parse<LogStanding>(standing));
+        Harm.Garble(_bench.Disk, 3);
+    }
+}

@@ -1,0 +1,194 @@
+using System.Buffers.Binary;
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Wal.Files;
+
+/// <summary>The two places of the copy of term and vote, and the two halves of each. After the opening the newer place is the first.</summary>
+public sealed class HardStatePlacesTests : IDisposable
+{
+    private const string Name = HardStateFile.Name;
+
+    private static readonly HardState Vote = new(3, new NodeId(2));
+    private static readonly HardState Later = new(4, new NodeId(1));
+    private static readonly LogAddress Reach = new(1, 600);
+
+    private readonly SimulatedDisk _disk = new();
+    private readonly HardStateFile _copy;
+
+    public HardStatePlacesTests()
+    {
+        _copy = new HardStateFile(_disk, new NodeIdentity(7), life: 5);
+        _copy.Open(Vote, LogStanding.Whole, Reach, committed: 9);
+    }
+
+    [Fact]
+    public void A_reading_keeps_nothing_of_the_one_before()
+    {
+        using var reader = new HardStateFile(_disk);
+        Assert.Equal(Vote, reader.Read());
+        Assert.Equal((LogStanding.Whole, Reach, 7UL, 5U, true, 9L), Fields());
+        _disk.Delete(Name);
+        Assert.Null(reader.Read());
+        Assert.Equal((LogStanding.Unknown, default, 0UL, 0U, false, 0L), Fields());
+        Assert.Equal(default, reader.Newest);
+
+        (LogStanding, LogAddress, ulong, uint, bool, long) Fields() =>
+            (reader.Standing, reader.Reach, reader.Owner.Value, reader.Life, reader.IsThere, reader.Committed);
+    }
+
+    [Fact]
+    public void The_first_write_of_an_opening_is_newer_than_all_that_is_there()
+    {
+        using var next = new HardStateFile(_disk);
+        DiskJournal.Failing(_disk, "sync", DiskFaultKind.Full);
+        Assert.Throws<DiskFullException>(() => next.Open(Later, LogStanding.Whole, Reach));
+        Assert.Equal(Later, Read().Vote);
+    }
+
+    [Fact]
+    public void A_new_copy_that_finds_no_room_leaves_no_file_and_no_handle()
+    {
+        using var disk = new SimulatedDisk { CapacityBytes = 16 };
+        using var copy = new HardStateFile(disk);
+        Assert.Throws<DiskFullException>(() => copy.Open(Vote, LogStanding.Whole, Reach));
+        Assert.Equal(("", 0), (DiskJournal.FilesOf(disk), disk.OpenFiles));
+    }
+
+    [Fact]
+    public void What_the_copy_says_already_is_neither_written_nor_synced()
+    {
+        var journal = new DiskJournal(_disk);
+        _copy.Write(Vote, Reach, committed: 9);
+        _copy.Write(LogStanding.Whole);
+        _copy.Sync();
+        Assert.False(_copy.Mend());
+        Assert.Empty(journal.Changes);
+    }
+
+    [Theory]
+    [InlineData(4, 600, 9, false)]
+    [InlineData(3, 700, 9, false)]
+    [InlineData(3, 600, 10, false)]
+    [InlineData(3, 600, 0, false)]
+    [InlineData(3, 600, 9, true)]
+    public void Any_one_piece_of_news_is_written_and_again_after_a_refusal(long term, long offset, long committed, bool isIncomplete)
+    {
+        LogStanding standing = isIncomplete ? LogStanding.Incomplete : LogStanding.Whole;
+        (HardState vote, LogAddress reach) = (new HardState(term, Vote.VotedFor), new LogAddress(1, offset));
+        DiskJournal.Failing(_disk, "write", DiskFaultKind.Full);
+        Assert.Throws<DiskFullException>(Write);
+        Assert.Equal((Vote, Reach, 9, LogStanding.Whole), (_copy.Written, _copy.Reach, _copy.Committed, _copy.Standing));
+        _disk.Faults = null;
+        Write();
+        Assert.Equal((vote, reach, committed, standing), Read());
+
+        void Write()
+        {
+            _copy.Write(vote, reach, committed);
+            _copy.Write(standing);
+        }
+    }
+
+    [Fact]
+    public void What_a_refused_write_has_left_is_not_taken_for_damage()
+    {
+        DiskJournal.Failing(_disk, "write", DiskFaultKind.Full, keptBytes: 20);
+        Assert.Throws<DiskFullException>(() => _copy.Write(Later, Reach));
+        var journal = new DiskJournal(_disk);
+        Assert.False(_copy.Mend());
+        Assert.Empty(journal.Changes);
+    }
+
+    [Fact]
+    public void The_copy_is_synced_before_it_is_read_again()
+    {
+        _copy.Write(Later, Reach);
+        Assert.False(_copy.Mend());
+        Assert.False(_disk.HasUnsynced);
+    }
+
+    [Fact]
+    public void A_write_that_the_device_has_lost_is_put_right()
+    {
+        byte[] before = _disk.Peek(Name);
+        _copy.Write(Later, Reach);
+        _copy.Sync();
+        _disk.Poke(Name, 0, before);
+        Assert.True(_copy.Mend());
+        Assert.Equal(Later, Read().Vote);
+    }
+
+    [Theory]
+    [InlineData(16)]
+    [InlineData(200)]
+    [InlineData(256 + 16)]
+    [InlineData(256 + 56)]
+    [InlineData(256 + 64)]
+    [InlineData(256 + 200)]
+    [InlineData(512 + 16)]
+    [InlineData(768 + 16)]
+    [InlineData(768 + 56)]
+    public void One_damaged_half_loses_no_vote_and_is_put_right(int offset)
+    {
+        _disk.FlipBit(Name, offset, 2);
+        Assert.Equal((Vote, offset / 256 == 1 ? 0 : 9), (Read().Vote, Read().Committed));
+        Assert.True(_copy.Mend());
+        Assert.False(_copy.Mend());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(256)]
+    public void Of_the_halves_of_a_torn_place_the_newer_one_counts(int staleHalf)
+    {
+        byte[] before = _disk.Peek(Name);
+        _copy.Write(Later, Reach);
+        _copy.Sync();
+        _disk.Poke(Name, 512 + staleHalf, before.AsSpan(512 + staleHalf, 256));
+        Assert.Equal(Later, Read().Vote);
+    }
+
+    [Fact]
+    public void A_second_half_in_the_place_of_the_first_is_damage()
+    {
+        _disk.Poke(Name, 0, _disk.Peek(Name).AsSpan(256, 256));
+        Assert.True(_copy.Mend());
+    }
+
+    [Fact]
+    public void A_place_with_another_magic_is_not_read_though_its_checksum_is_right()
+    {
+        byte[] place = new byte[HardStateFile.SlotBytes];
+        _disk.Peek(Name).AsSpan(0, 256).CopyTo(place);
+        place[0] ^= 1;
+        BinaryPrimitives.WriteUInt32LittleEndian(place.AsSpan(52), Crc32C.Compute(place.AsSpan(0, 52)));
+        _disk.Poke(Name, 0, place);
+        Assert.Equal((null, Reach, 0, LogStanding.Unknown), Read());
+    }
+
+    [Fact]
+    public void A_sync_that_finds_no_room_is_a_failure_of_the_device()
+    {
+        _copy.Write(Later, Reach);
+        DiskJournal.Failing(_disk, "sync", DiskFaultKind.Full);
+        Assert.Throws<IOException>(_copy.Sync);
+    }
+
+    public void Dispose()
+    {
+        _copy.Dispose();
+        _disk.Dispose();
+    }
+
+    private (HardState? Vote, LogAddress Reach, long Committed, LogStanding Standing) Read()
+    {
+        using var reader = new HardStateFile(_disk);
+        return (reader.Read(), reader.Reach, reader.Committed, reader.Standing);
+    }
+}

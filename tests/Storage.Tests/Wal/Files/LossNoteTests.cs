@@ -1,0 +1,68 @@
+using DEngine.Storage.Wal;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Wal.Files;
+
+public sealed class LossNoteTests : IDisposable
+{
+    private readonly SimulatedDisk _disk = new();
+    private readonly CountedNote _machine = new();
+    private readonly LossNote _note;
+
+    public LossNoteTests() => _note = new LossNote(_disk, _machine);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_machine_has_the_note_until_it_is_durable_on_the_disk(bool hasFailedBefore)
+    {
+        if (hasFailedBefore)
+        {
+            DiskJournal.Failing(_disk, "sync .", DiskFaultKind.IoError);
+            _note.Write();
+            Assert.True(_machine.IsThere);
+        }
+
+        List<bool> wasThere = [];
+        _disk.Faults = new DiskJournal(_disk, _ =>
+        {
+            wasThere.Add(_machine.IsThere);
+            return DiskFault.None;
+        });
+        _note.Write();
+        Assert.Equal([true, true, true], wasThere);
+        Assert.Equal((false, 0), (_machine.IsThere, _disk.OpenFiles));
+        LogHarness.LoseEverythingUnsynced(_disk);
+        Assert.True(_note.IsThere);
+    }
+
+    [Fact]
+    public void A_note_is_removed_durably()
+    {
+        _note.Write();
+        _note.Remove();
+        LogHarness.LoseEverythingUnsynced(_disk);
+        Assert.False(_note.IsThere);
+    }
+
+    [Fact]
+    public void A_note_that_only_the_machine_has_counts_and_is_removed_without_the_disk()
+    {
+        _machine.Write();
+        Assert.True(_note.IsThere);
+        var journal = new DiskJournal(_disk);
+        _note.Remove();
+        Assert.Equal((false, ""), (_note.IsThere, $"{journal}"));
+    }
+
+    [Fact]
+    public void A_note_that_a_full_directory_keeps_stays_for_the_next_start()
+    {
+        _note.Write();
+        DiskJournal.Failing(_disk, "delete", DiskFaultKind.Full);
+        _note.Remove();
+        Assert.True(_note.IsThere);
+    }
+
+    public void Dispose() => _disk.Dispose();
+}

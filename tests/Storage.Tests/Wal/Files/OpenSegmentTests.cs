@@ -1,0 +1,82 @@
+using DEngine.Core.Persistence;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Wal.Files;
+
+/// <summary>A segment of 16 KiB that is filled with zeros 4 KiB ahead; 768 bytes are for notes.</summary>
+public sealed class OpenSegmentTests : IDisposable
+{
+    private const string Erased = "write 1.log, sync 1.log";
+
+    private readonly SimulatedDisk _disk = new();
+    private readonly OpenSegment _segment;
+
+    public OpenSegmentTests() => _segment = new SegmentFiles(_disk, LogHarness.Tiny with { SegmentBytes = 16384 })
+        .Create(new SegmentHeader(1, 1, default, 0, 0, default, IsRecycled: false, default));
+
+    [Fact]
+    public void Records_leave_the_end_of_a_segment_to_notes_and_an_empty_segment_takes_anything()
+    {
+        Assert.Equal((true, true), (_segment.HasRoomFor(99_999), _segment.HasRoomForNote(99_999)));
+        _segment.Append(Bytes(488));
+        Assert.Equal((true, false), (_segment.HasRoomFor(15_384 - 768), _segment.HasRoomFor(15_385 - 768)));
+        Assert.Equal((true, false), (_segment.HasRoomForNote(15_384), _segment.HasRoomForNote(15_385)));
+    }
+
+    [Fact]
+    public void A_segment_that_one_write_has_made_larger_has_its_room_for_notes_too()
+    {
+        _segment.Append(Bytes(20_000));
+        Assert.Equal((true, false), (_segment.HasRoomForNote(768), _segment.HasRoomForNote(769)));
+    }
+
+    [Theory]
+    [InlineData(4096 - 768, false, 4608)]
+    [InlineData(4097 - 768, false, 4609 + 4096)]
+    [InlineData(4096, true, 4608)]
+    [InlineData(4097, true, 4609 + 4096)]
+    [InlineData(14_000, false, 16384)]
+    public void The_file_grows_only_when_its_zeros_are_used_up(int bytes, bool isNote, int length)
+    {
+        _segment.Append(Bytes(bytes), isNote);
+        Assert.Equal(length, _disk.Peek(SegmentName.Of(1)).Length);
+    }
+
+    [Fact]
+    public void What_a_refused_write_has_left_is_erased_durably_at_once_and_only_once()
+    {
+        int count = 0;
+        var journal = new DiskJournal(_disk, _ => ++count == 1 ? new DiskFault(DiskFaultKind.Full, KeptBytes: 50) : DiskFault.None);
+        Assert.Throws<DiskFullException>(() => _segment.Append(Bytes(100)));
+        Assert.Equal((0, SegmentHeader.Bytes), (Written(), _segment.End.Offset));
+        _segment.Sync();
+        Assert.Equal($"write 1.log, {Erased}, sync 1.log", $"{journal}");
+    }
+
+    [Theory]
+    [InlineData(true, $"{Erased}, write 1.log", 8)]
+    [InlineData(false, $"{Erased}, sync 1.log", 0)]
+    public void What_could_not_be_erased_at_once_is_erased_before_the_next_write_or_sync(bool isAppend, string changes, int written)
+    {
+        int count = 0;
+        _disk.Faults = new DiskJournal(_disk, _ => new DiskFault(DiskFaultKind.Full, KeptBytes: ++count == 1 ? 50 : 0));
+        Assert.Throws<DiskFullException>(() => _segment.Append(Bytes(100)));
+        Assert.Equal(50, Written());
+        var journal = new DiskJournal(_disk);
+        if (isAppend) _segment.Append(Bytes(8));
+        else _segment.Sync();
+        Assert.Equal((changes, written), ($"{journal}", Written()));
+    }
+
+    public void Dispose()
+    {
+        _segment.Dispose();
+        _disk.Dispose();
+    }
+
+    private static byte[] Bytes(int count) => [.. Enumerable.Repeat((byte)0xA7, count)];
+
+    private int Written() => _disk.Peek(SegmentName.Of(1)).Skip(SegmentHeader.Bytes).Count(value => value != 0);
+}
