@@ -53,7 +53,7 @@ public sealed partial class Node
     public void SubmitOperation(ulong token, CommandBuffer command, TimeSpan deadline, TimeSpan now)
     {
         // Waiting here does not help, and another node may serve.
-        if (IsInDoubt || !_raft.IsMember || _raft.IsOutside) _ports.Replies.OnOperationResult(token, OperationOutcome.NoLeader, default);
+        if (_stopping || IsInDoubt || !_raft.IsMember || _raft.IsOutside) _ports.Replies.OnOperationResult(token, OperationOutcome.NoLeader, default);
         else _ownSession.Submit(token, command, deadline, _now = now);
     }
 
@@ -62,7 +62,7 @@ public sealed partial class Node
 
     private void Execute(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
-        if (RefusalOf(target, payload.Span) is { } refusal) Refuse(target, refusal);
+        if (RefusalOf(payload.Span) is { } refusal) Refuse(target, refusal);
         else if (_raft.IsLeader) Propose(target, kind, payload, now);
         else Forward(target, kind, payload.Span, now);
     }
@@ -72,7 +72,7 @@ public sealed partial class Node
     {
         var target = ReplyTarget.ForPeer(from, command.Id);
         ForwardedCopy copy = _raft.IsLeader && command.LeaderTerm == _raft.Term ? _copies.Note(from, command.Id, _raft.Term) : ForwardedCopy.Barred;
-        if ((copy == ForwardedCopy.Barred ? CommandStatus.Unknown : RefusalOf(target, payload)) is not { } refusal)
+        if ((copy == ForwardedCopy.Barred ? CommandStatus.Unknown : RefusalOf(payload)) is not { } refusal)
         {
             Propose(target, command.Kind, payload.ToArray(), now);
         }
@@ -89,9 +89,9 @@ public sealed partial class Node
     }
 
     /// <summary>Why a command is not taken; null: it is. What cannot reach the leader, or a majority, is kept back while its outcome is certain.</summary>
-    private CommandStatus? RefusalOf(ReplyTarget target, ReadOnlySpan<byte> payload)
+    private CommandStatus? RefusalOf(ReadOnlySpan<byte> payload)
     {
-        if ((_stopping && target.Route != ReplyRoute.OwnSession) || IsInDoubt) return CommandStatus.NoLeader;
+        if (_stopping || IsInDoubt) return CommandStatus.NoLeader;
         if (PendingWrites >= _options.PendingWritesMax) return CommandStatus.Overloaded;
         if (PendingWrites > 0 && PendingWriteBytes + payload.Length > _options.PendingWriteBytesMax) return CommandStatus.Overloaded;
         if (!_raft.IsLeader) return !_raft.Leader.IsNone && _ports.Network.IsConnected(_raft.Leader) ? null : CommandStatus.NoLeader;

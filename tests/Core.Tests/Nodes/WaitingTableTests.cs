@@ -52,6 +52,22 @@ public sealed class WaitingTableTests
     }
 
     [Fact]
+    public void Only_the_ids_that_wait_find_something_however_full_the_ring_is()
+    {
+        var table = new WaitingTable<int>(1_000);
+        for (int count = 1; count <= 130; count++)
+        {
+            ulong id = table.Add(count, TimeSpan.Zero);
+            Assert.False(table.TryFind(id + 1, out _));
+            Assert.False(table.TryFind(id + 1_024, out _));
+        }
+
+        Assert.True(table.TryRemove(1_001, out _));
+        Assert.False(table.TryRemove(1_001, out _));
+        Assert.Equal(129, table.Count);
+    }
+
+    [Fact]
     public void Nothing_expires_before_its_deadline()
     {
         var table = new WaitingTable<int>(5);

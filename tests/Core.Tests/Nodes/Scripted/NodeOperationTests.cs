@@ -1,0 +1,119 @@
+using DEngine.Core.Members;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Messages;
+using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
+
+namespace DEngine.Core.Tests.Nodes.Scripted;
+
+/// <summary>Commands that the node's own session carries through.</summary>
+public sealed class NodeOperationTests
+{
+    private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
+
+    [Fact]
+    public void An_operation_opens_a_session_and_is_answered_with_its_reply()
+    {
+        ScriptedNode leader = Leading();
+        Submit(leader, Long);
+        leader.Acknowledge();
+        leader.Acknowledge();
+        Assert.Equal([(1, OperationOutcome.Applied)], leader.Operations);
+        Assert.Equal([4, 2], leader.Replies[1]);
+        Assert.Empty(leader.Commands);
+    }
+
+    [Fact]
+    public void An_operation_waits_for_a_leader_until_its_deadline()
+    {
+        var node = new ScriptedNode();
+        TimeSpan patience = TimeSpan.FromMilliseconds(20);
+        Submit(node, patience);
+        Assert.Equal(node.Now + patience, node.Node.NextDeadline);
+        node.Wait(patience - Instant);
+        Assert.Empty(node.Operations);
+        node.Wait(Instant);
+        Assert.Equal([(1, OperationOutcome.NoLeader)], node.Operations);
+    }
+
+    [Fact]
+    public void An_operation_that_is_cancelled_is_answered_in_that_pass()
+    {
+        var node = new ScriptedNode();
+        Submit(node, Long);
+        node.Node.CancelOperation(1);
+        node.Wait(TimeSpan.Zero);
+        Assert.Equal([(1, OperationOutcome.NoLeader)], node.Operations);
+    }
+
+    [Fact]
+    public void An_operation_is_tried_again_as_soon_as_a_leader_is_known_and_not_for_a_term_without_one()
+    {
+        var node = new ScriptedNode();
+        Submit(node, Long);
+        node.Receive(2, new StaleTerm(1));
+        node.Settle();
+        node.Wait(TimeSpan.Zero);
+        Assert.Equal(1, node.Node.RefusedWrites);
+        node.Follow(2, term: 1);
+        node.Wait(TimeSpan.Zero);
+        Assert.Single(node.Take<ForwardedCommand>());
+    }
+
+    [Fact]
+    public void The_pause_after_an_attempt_without_an_answer_begins_when_that_is_given_up()
+    {
+        ScriptedNode follower = Following();
+        Submit(follower, Long);
+        Assert.Single(follower.Take<ForwardedCommand>());
+        follower.Wait(ForwardTimeout);
+        follower.Wait(Usual.OwnSession.RetryInterval - Instant);
+        Assert.Empty(follower.Take<ForwardedCommand>());
+        follower.Wait(Instant);
+        Assert.Single(follower.Take<ForwardedCommand>());
+    }
+
+    [Fact]
+    public void A_node_that_waits_to_be_added_refuses_an_operation_at_once()
+    {
+        var node = new ScriptedNode(members: new Membership(Voters(3).Members[1..].ToArray()));
+        Submit(node, Long);
+        Assert.Equal([(1, OperationOutcome.NoLeader)], node.Operations);
+    }
+
+    [Fact]
+    public void A_node_that_was_removed_refuses_an_operation_at_once()
+    {
+        ScriptedNode follower = Following();
+        follower.Remove();
+        Submit(follower, Long);
+        Assert.Equal([(1, OperationOutcome.NoLeader)], follower.Operations);
+    }
+
+    [Fact]
+    public void A_node_that_is_abandoned_gives_up_the_operations_that_wait()
+    {
+        ScriptedNode follower = Following(entries: 1);
+        Submit(follower, Long);
+        follower.Abandon();
+        follower.Wait(TimeSpan.Zero);
+        Assert.Equal([(1, OperationOutcome.NoLeader)], follower.Operations);
+    }
+
+    /// <summary>A node that has lost a file of its log stops so, and saves what it has applied by then: a later write would be in no file.</summary>
+    [Fact]
+    public void A_node_that_stops_answers_the_operations_that_wait_and_refuses_later_ones()
+    {
+        ScriptedNode leader = Leading();
+        Submit(leader, Long);
+        leader.Acknowledge();
+        leader.Node.BeginStopping(leader.Now);
+        Assert.Equal([(1, OperationOutcome.Unknown)], leader.Operations);
+
+        Submit(leader, Long, token: 2);
+        leader.Acknowledge();
+        Assert.Equal([(1, OperationOutcome.Unknown), (2, OperationOutcome.NoLeader)], leader.Operations);
+    }
+
+    private static void Submit(ScriptedNode node, TimeSpan patience, ulong token = 1) =>
+        node.Node.SubmitOperation(token, CommandBuffer.Copy([4, 2]), node.Now + patience, node.Now);
+}

@@ -1,0 +1,319 @@
+using DEngine.Core.Members;
+using DEngine.Core.Nodes;
+using DEngine.Core.Persistence;
+using DEngine.Core.Scrub;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
+
+namespace DEngine.Core.Tests.Nodes.Scripted;
+
+/// <summary>When a node saves a snapshot: by the policy, for room (D7), and for damage (Y4).</summary>
+public sealed class NodeSavingTests
+{
+    private static readonly SnapshotPolicy Policy = new() { RetainedEntries = 0, ReserveBytes = 1_000 };
+    private static readonly SnapshotPolicy Disabled = Policy with { IsEnabled = false, EntriesMax = 1 };
+
+    [Fact]
+    public void A_snapshot_can_be_asked_for_when_there_is_something_new_and_none_is_being_written()
+    {
+        ScriptedNode node = Start(Policy);
+        Assert.False(node.Node.SaveSnapshot());
+        node.Apply();
+        Assert.True(node.Node.SaveSnapshot());
+        Assert.False(node.Node.SaveSnapshot());
+        Assert.False(Assert.IsType<SnapshotRequest.Save>(Assert.Single(node.Requests)).MayUseReserve);
+        Assert.Equal(node.FinishSave(), node.Raft.Snapshot);
+        Assert.False(node.Node.SaveSnapshot());
+        Assert.Equal(1, node.Raft.Log.Base.Index);
+    }
+
+    [Fact]
+    public void No_snapshot_is_saved_before_the_entry_that_names_the_members_is_applied()
+    {
+        var initial = new Membership(Voters(3).Members.ToArray(), isInitial: true);
+        var directory = new DirectoryStamp(new NodeIdentity(1), new Incarnation(1, 1), HistoryId.None);
+        ScriptedNode node = Following(1, members: initial, change: start => start with { Directory = directory });
+        node.Node.OnLogDamaged(1, node.Now);
+        node.Append(Voters(3));
+        node.Settle();
+        Assert.False(node.Node.SaveSnapshot());
+        Assert.Empty(node.Requests);
+        node.Commit();
+        AssertSaves(node, 2);
+        Assert.True(Following(1, members: initial).Node.SaveSnapshot());
+    }
+
+    [Fact]
+    public void So_many_entries_call_for_a_snapshot_and_those_applied_meanwhile_for_the_next()
+    {
+        ScriptedNode node = Start(Policy with { EntriesMax = 3 });
+        node.Apply(2);
+        AssertSaves(node);
+        node.Apply();
+        node.Apply(3);
+        Assert.Equal(3, node.FinishSave().Last.Index);
+        AssertSaves(node, 6);
+    }
+
+    /// <summary>Beside a small snapshot the log may hold 1,000 bytes, and a snapshot has to cover as many.</summary>
+    [Theory]
+    [InlineData(1_000, 0, false)]
+    [InlineData(1_001, 0, true)]
+    [InlineData(1_000, 1, true)]
+    [InlineData(999, 1, false)]
+    public void A_log_above_its_limit_calls_for_a_snapshot_that_covers_a_good_part_of_it(int appliedBytes, int uncommitted, bool saves)
+    {
+        ScriptedNode node = Start(Policy with { LogBytesMax = 4_000 });
+        node.Apply(size: 500);
+        node.Save();
+        node.Apply(size: appliedBytes);
+        node.Append(uncommitted);
+        AssertSaves(node, saves ? [2] : []);
+    }
+
+    [Fact]
+    public void What_a_received_snapshot_covers_does_not_count_for_the_next()
+    {
+        ScriptedNode node = Start(Policy with { LogBytesMax = 4_000 });
+        node.Apply(size: 900);
+        node.Install(new LogPosition(1, 5));
+        node.Apply(size: 200);
+        node.Append(size: 2_000);
+        AssertSaves(node);
+    }
+
+    [Theory]
+    [InlineData(EntryKind.Omitted, 255, false)]
+    [InlineData(EntryKind.Omitted, 256, true)]
+    [InlineData(EntryKind.Noop, 256, false)]
+    public void A_witness_keeps_its_log_short(EntryKind kind, int entries, bool saves)
+    {
+        ScriptedNode node = Following(change: MayBeWitness);
+        node.Apply(entries, kind: kind);
+        AssertSaves(node, saves ? [entries] : []);
+    }
+
+    [Fact]
+    public void A_snapshot_that_was_not_saved_is_tried_again_after_a_pause()
+    {
+        ScriptedNode node = Start(Policy with { EntriesMax = 1 });
+        node.Apply();
+        AssertSaves(node, 1);
+        node.Node.OnSnapshot(new SnapshotResult.NotSaved(), node.Now);
+        node.Now += Policy.RetryInterval - Instant;
+        AssertSaves(node);
+        node.Now += Instant;
+        AssertSaves(node, 1);
+    }
+
+    [Fact]
+    public void A_node_without_snapshots_saves_none_and_keeps_no_room_for_one()
+    {
+        ScriptedNode leader = Leading(Usual with { Snapshots = Disabled });
+        leader.Node.OnRoom(0);
+        leader.Submit(1);
+        leader.Pump();
+        Assert.Equal((0L, 0L, false), RoomKeptBy(leader.Batches[^1]));
+        leader.Node.IsStorageFull = true;
+        leader.Acknowledge();
+        Assert.Equal([(1, CommandStatus.Applied)], leader.Commands);
+        Assert.Equal((0, false), (leader.Requests.Count, leader.Raft.IsRoomShort));
+    }
+
+    /// <summary>The next snapshot takes the 4,000 bytes of the last one and those of the log; 1,000 are in reserve.</summary>
+    [Theory]
+    [InlineData(1_001, 11_002, false, false)]
+    [InlineData(1_001, 11_001, true, true)]
+    [InlineData(1_000, 10_999, true, false)]
+    [InlineData(1_000, 7_000, true, false)]
+    [InlineData(1_000, 6_999, true, true)]
+    public void Without_room_for_two_snapshots_one_is_saved_if_it_frees_a_good_part_of_its_cost_or_cannot_wait(int bytes, long free, bool isShort, bool saves)
+    {
+        ScriptedNode node = BehindLargeSnapshot(Policy);
+        node.Apply(size: bytes);
+        node.Node.OnRoom(free);
+        node.Pump();
+        Assert.Equal(isShort, node.Raft.IsRoomShort);
+        Assert.Equal(saves ? [true] : [], node.TakeRequests<SnapshotRequest.Save>().Select(save => save.MayUseReserve));
+        Assert.Empty(node.Requests);
+    }
+
+    [Fact]
+    public void A_full_disk_calls_for_any_snapshot_and_after_a_pause_for_the_removal_of_older_ones()
+    {
+        ScriptedNode node = BehindLargeSnapshot(Policy);
+        node.Apply();
+        node.Node.IsStorageFull = true;
+        node.Pump();
+        Assert.True(Assert.IsType<SnapshotRequest.Save>(Assert.Single(node.Requests)).MayUseReserve);
+        node.FinishSave(4_000);
+        node.Now += Policy.RetryInterval - Instant;
+        node.Pump();
+        Assert.Empty(node.Requests);
+        node.Now += Instant;
+        node.Pump();
+        Assert.IsType<SnapshotRequest.MakeRoom>(Assert.Single(node.Requests));
+    }
+
+    [Fact]
+    public void With_nothing_new_to_save_room_is_made_however_long_the_log_is()
+    {
+        ScriptedNode node = Start(Policy with { LogBytesMax = 1 });
+        node.Append();
+        node.Node.OnRoom(0);
+        node.Node.IsStorageFull = true;
+        node.Pump();
+        Assert.IsType<SnapshotRequest.MakeRoom>(Assert.Single(node.Requests));
+    }
+
+    [Theory]
+    [InlineData(nameof(SnapshotResult.Stored))]
+    [InlineData(nameof(SnapshotResult.NotAgreed))]
+    [InlineData(nameof(SnapshotResult.Received))]
+    public void There_is_no_room_from_when_a_leaders_snapshot_finds_none_until_the_next_news_of_it(string news)
+    {
+        ScriptedNode node = Start(Policy);
+        var snapshot = new SnapshotId(new LogPosition(1, 5), 100, 0);
+        node.Node.OnSnapshot(new SnapshotResult.Stored(snapshot, 0) { IsFull = true }, node.Now);
+        node.Pump();
+        Assert.True(node.Raft.IsRoomShort);
+        Assert.IsType<SnapshotRequest.MakeRoom>(Assert.Single(node.Requests));
+        if (news == nameof(SnapshotResult.Received)) node.Install(snapshot.Last);
+        else if (news == nameof(SnapshotResult.Stored)) node.Node.OnSnapshot(new SnapshotResult.Stored(snapshot, 50), node.Now);
+        else node.Node.OnSnapshot(new SnapshotResult.NotAgreed(snapshot), node.Now);
+        node.Pump();
+        Assert.False(node.Raft.IsRoomShort);
+    }
+
+    [Theory]
+    [InlineData(70, true)]
+    [InlineData(69, false)]
+    public void A_command_is_refused_if_with_those_that_wait_it_would_take_the_room_of_the_next_snapshot(long beyondSnapshot, bool isTaken)
+    {
+        ScriptedNode leader = Leading();
+        leader.Save(4_000);
+        leader.Submit(1, bytes: 30);
+        leader.Node.OnRoom(4_000 + leader.Raft.Log.Bytes + beyondSnapshot);
+        leader.Submit(2, bytes: 40);
+        Assert.Equal(isTaken ? [] : [(2, CommandStatus.StorageFull)], leader.Commands);
+    }
+
+    [Fact]
+    public void Every_batch_says_how_much_room_the_next_snapshot_needs()
+    {
+        ScriptedNode node = Start(Policy);
+        Assert.Equal((100L, 50L, false), AppendAndCommit());
+        Assert.Equal((200L, 200L, false), AppendAndCommit());
+        node.Save(4_000);
+        Assert.Equal((4_100L, 4_000L, false), AppendAndCommit());
+        Assert.True(node.Node.SaveSnapshot());
+        Assert.Equal((4_200L, 4_200L, true), AppendAndCommit());
+
+        (long, long, bool) AppendAndCommit()
+        {
+            node.Append();
+            node.Commit();
+            node.Pump();
+            return RoomKeptBy(node.Batches[^1]);
+        }
+    }
+
+    [Fact]
+    public void A_damaged_snapshot_is_replaced_once_whatever_the_policy_says()
+    {
+        ScriptedNode node = Start(Disabled);
+        node.Apply();
+        Scrub(node, node.Save());
+        node.Settle();
+        Assert.Equal(1, node.FinishSave().Last.Index);
+        AssertSaves(node);
+    }
+
+    [Fact]
+    public void A_scrub_calls_for_no_snapshot_unless_the_newest_is_damaged()
+    {
+        ScriptedNode node = Start(Policy);
+        node.Apply();
+        Scrub(node, default);
+        AssertSaves(node);
+        SnapshotId older = node.Save();
+        node.Apply();
+        node.Save();
+        Scrub(node, older);
+        AssertSaves(node);
+    }
+
+    [Fact]
+    public void A_damaged_snapshot_is_replaced_when_as_much_is_applied_as_it_covers()
+    {
+        ScriptedNode node = Following(options: Usual with { ApplyEntriesMax = 1 });
+        node.Append(2);
+        Scrub(node, node.Install(new LogPosition(1, 2)));
+        AssertSaves(node);
+        AssertSaves(node, 2);
+    }
+
+    [Fact]
+    public void An_older_snapshot_that_was_being_written_does_not_replace_a_damaged_one()
+    {
+        ScriptedNode node = Following(entries: 1);
+        Assert.True(node.Node.SaveSnapshot());
+        Scrub(node, node.Install(new LogPosition(1, 5)));
+        node.FinishSave();
+        AssertSaves(node, 5);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_leaders_snapshot_replaces_a_damaged_one_if_it_is_taken_over(bool isTaken)
+    {
+        ScriptedNode node = Following(entries: 1);
+        Scrub(node, node.Save());
+        node.Install(new LogPosition(1, 5), isVouchedFor: isTaken);
+        AssertSaves(node, isTaken ? [] : [1]);
+    }
+
+    [Fact]
+    public void A_damaged_part_of_the_log_goes_into_a_snapshot_when_all_of_it_is_applied()
+    {
+        ScriptedNode node = Start(Disabled with { RetainedEntries = 100 });
+        node.Append(3);
+        node.Node.OnLogDamaged(3, node.Now);
+        node.Node.OnLogDamaged(1, node.Now);
+        node.Commit(2);
+        AssertSaves(node);
+        node.Commit(3);
+        node.Pump();
+        node.FinishSave();
+        Assert.Equal(3, node.Raft.Log.Base.Index);
+        AssertSaves(node);
+    }
+
+    private static ScriptedNode Start(SnapshotPolicy policy) => Following(options: new NodeOptions { Snapshots = policy });
+
+    private static ScriptedNode BehindLargeSnapshot(SnapshotPolicy policy)
+    {
+        ScriptedNode node = Start(policy);
+        node.Apply();
+        node.Save(4_000);
+        return node;
+    }
+
+    private static void Scrub(ScriptedNode node, SnapshotId damaged) =>
+        node.Node.OnSnapshot(new SnapshotResult.Scrubbed(new ScrubStep(1, EndsPass: true, DamagedSnapshot: damaged)), node.Now);
+
+    private static (long FullBelow, long LeavesFree, bool IsBeside) RoomKeptBy(PersistBatch batch) =>
+        (batch.FullBelow, batch.LeavesFree, batch.IsBesideSnapshot);
+
+    /// <summary>Ends the pass. The snapshots that have been asked for end at these indices.</summary>
+    private static void AssertSaves(ScriptedNode node, params long[] indices)
+    {
+        node.Pump();
+        Assert.Equal(indices, node.TakeRequests<SnapshotRequest.Save>().Select(save => save.Capture.Last.Index));
+    }
+}

@@ -1,0 +1,223 @@
+using DEngine.Core.Log;
+using DEngine.Core.Members;
+using DEngine.Core.Persistence;
+using DEngine.Core.Recovery;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Core.Tests.Nodes.Scripted;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using static DEngine.Core.Tests.Nodes.Scripted.Positions;
+
+namespace DEngine.Core.Tests.Recovery;
+
+/// <summary>What a start makes of the snapshots and the log that it finds (K4, D10, Y4). A snapshot with "!" before it is damaged.</summary>
+public sealed class NodeRecoveryTests
+{
+    private static readonly LogRecovery Sound = new(new HardState(3, new NodeId(2)), default, IsNew: false, TornBytes: 0);
+
+    private readonly List<string> _changes = [];
+
+    [Theory]
+    [InlineData("", "", 0, "0:0 to 0:0")]
+    [InlineData("", "1:1 1:2", 1, "0:0 to 1:2")]
+    [InlineData("1:1 1:2", "1:1 1:2 1:3", 0, "1:2 to 1:3")]
+    [InlineData("1:2", "", 3, "1:2 to 1:2")]
+    public void A_sound_directory_starts_with_its_newest_snapshot_and_is_not_changed(string snapshots, string log, long droppedBefore, string expected) =>
+        Assert.Equal($"{expected}, None", Start(snapshots, log, Sound with { DroppedBefore = droppedBefore }));
+
+    [Theory]
+    [InlineData("1:2 !1:4", "1:3 1:4", 0, "1:2 to 1:4, None, set aside 1:4")]
+    [InlineData("!1:2 !1:4", "1:1 1:2 1:3 1:4 1:5", 0, "0:0 to 1:5, None, set aside 1:4, set aside 1:2")]
+    [InlineData("!1:2 !1:4", "1:1 1:2 1:3", 0, "0:0 to 1:3, Damaged, write Damaged, sync, set aside 1:4, set aside 1:2")]
+    [InlineData("1:2 !1:4", "1:5 1:6", 5, "1:2 to 1:2, Damaged, write Damaged, restart behind 2, sync, set aside 1:4")]
+    [InlineData("2:3 !2:5", "1:1 1:2 1:3", 0, "2:3 to 2:3, Damaged, write Damaged, restart behind 3, sync, set aside 2:5")]
+    public void A_damaged_snapshot_is_set_aside_when_what_is_lost_with_it_is_written_down(string snapshots, string log, long droppedBefore, string expected) =>
+        Assert.Equal(expected, Start(snapshots, log, Sound with { DroppedBefore = droppedBefore }));
+
+    [Theory]
+    [InlineData("", RecoveryReason.None, "1:2 to 1:2, Damaged, write Damaged, sync")]
+    [InlineData("1:4", RecoveryReason.UnsyncedLost, "1:2 to 1:2, Damaged, write Damaged, restart behind 2, sync")]
+    [InlineData("", RecoveryReason.Superseded, "1:2 to 1:2, Superseded, write Superseded, sync")]
+    public void A_log_that_rests_on_a_missing_snapshot_is_damaged_and_an_older_image_stays_one(string log, RecoveryReason found, string expected) =>
+        Assert.Equal(expected, Start("1:2", log, Sound with { DroppedBefore = 4, Recovery = found }));
+
+    [Fact]
+    public void A_log_that_begins_too_late_is_refused_unless_it_is_known_to_be_damaged()
+    {
+        Assert.Throws<StorageDamagedException>(() => Start("1:2", "1:4", Sound));
+        Assert.Equal("1:2 to 1:2, Damaged, restart behind 2, sync", Start("1:2", "1:4", Sound with { Recovery = RecoveryReason.Damaged }));
+    }
+
+    [Theory]
+    [InlineData("2:3", "1:1 1:2 1:3", 0, "0:0 to 1:3")]
+    [InlineData("2:3", "1:1 3:2", 0, "0:0 to 3:2")]
+    [InlineData("1:1 2:3", "1:2 1:3 1:4", 2, "1:1 to 1:4")]
+    public void A_log_that_differs_from_the_newest_snapshot_is_believed_with_the_one_before(string snapshots, string log, long droppedBefore, string kept) =>
+        Assert.Equal($"{kept}, None, remove 2:3", Start(snapshots, log, Sound with { DroppedBefore = droppedBefore }));
+
+    [Theory]
+    [InlineData("2:3", "1:1 1:2", 0, RecoveryReason.None)]
+    [InlineData("2:3", "1:1 2:2", 0, RecoveryReason.None)]
+    [InlineData("1:1 2:3", "1:3", 0, RecoveryReason.None)]
+    [InlineData("1:1 2:3", "1:2 1:3", 3, RecoveryReason.None)]
+    [InlineData("2:2 2:3", "1:1 1:2 1:3", 0, RecoveryReason.None)]
+    [InlineData("!1:1 2:3", "1:2 1:3", 0, RecoveryReason.None)]
+    [InlineData("2:3", "1:1 1:2 1:3", 0, RecoveryReason.UnsyncedLost)]
+    public void A_log_that_is_overtaken_or_does_not_stand_by_itself_begins_anew(string snapshots, string log, long droppedBefore, RecoveryReason found) =>
+        Assert.Equal($"2:3 to 2:3, {found}, restart behind 3, sync", Start(snapshots, log, Sound with { DroppedBefore = droppedBefore, Recovery = found }));
+
+    [Theory]
+    [InlineData("1:2", 0, "", "")]
+    [InlineData("1:2", 0, "torn", "torn")]
+    [InlineData("!1:2", 3, "", "garbage in 1:2")]
+    [InlineData("!1:1 !1:2", 0, "torn", "garbage in 1:2; garbage in 1:1; torn")]
+    [InlineData("1:2", 6, "", "The snapshot of entries up to 5, on which the log rests, is missing")]
+    public void All_damage_and_all_repairs_are_told(string snapshots, long droppedBefore, string ofLog, string expected)
+    {
+        LogRecovery told = Read(snapshots, [], Sound with { DroppedBefore = droppedBefore, Damage = ofLog, Repairs = 2 }).Storage;
+        Assert.Equal((expected, 3), (told.Damage, told.Repairs));
+    }
+
+    [Theory]
+    [InlineData("", "1:1", "1:4", true, true, "1:4")]
+    [InlineData("", "1:1", "1:4", false, false, "1:4")]
+    [InlineData("!1:3", "1:1", "1:4", true, false, "1:4")]
+    [InlineData("1:2", "1:1", "1:5", true, false, "1:1, 1:5")]
+    [InlineData("1:3", "", "1:4", true, false, "1:4")]
+    [InlineData("1:3", "", "1:2, 1:5", true, true, "1:2, 1:5")]
+    public void A_gap_may_be_filled_only_if_it_follows_on_the_log_and_nothing_else_is_lost(
+        string snapshots, string log, string pieces, bool saysLog, bool mayBeFilled, string kept)
+    {
+        LogRecovery found = Sound with { Recovery = RecoveryReason.Damaged, Pieces = Pieces(pieces), MayBeFilled = saysLog };
+        LogRecovery told = Read(snapshots, Entries(log), found).Storage;
+        Assert.Equal((mayBeFilled, kept), (told.MayBeFilled, string.Join(", ", told.Pieces!.Select(Text))));
+    }
+
+    [Theory]
+    [InlineData("", 1, 1)]
+    [InlineData("", 3, 2)]
+    [InlineData("!1:3", 1, 0)]
+    public void No_more_is_known_to_be_committed_than_is_there_and_nothing_after_a_loss(string snapshots, long found, long expected) =>
+        Assert.Equal(expected, Read(snapshots, Entries("1:1 1:2"), Sound with { Committed = found }).Storage.Committed);
+
+    [Theory]
+    [InlineData("2:5", 3, 2u)]
+    [InlineData("3:5", 3, 2u)]
+    [InlineData("4:5", 4, 0u)]
+    public void The_vote_is_kept_unless_the_snapshot_is_of_a_later_term(string snapshot, long term, uint vote) =>
+        Assert.Equal(new HardState(term, new NodeId(vote)), Read(snapshot, [], Sound).HardState);
+
+    [Fact]
+    public void The_members_are_the_last_that_the_log_names_or_else_the_snapshots()
+    {
+        Entry[] log = [Naming("1:3", voters: 4), Naming("1:4", voters: 5), .. Entries("1:5")];
+        Assert.Equal(ScriptedNode.Voters(5), Read("1:2", log, Sound, ScriptedNode.Voters(3)).Members);
+        Assert.Equal(ScriptedNode.Voters(4), Read("1:2", log[..1], Sound, ScriptedNode.Voters(3)).Members);
+        Assert.Equal(ScriptedNode.Voters(3), Read("1:2", Entries("1:3"), Sound, ScriptedNode.Voters(3)).Members);
+        Assert.Null(Read("", Entries("1:1"), Sound).Members);
+
+        static Entry Naming(string position, int voters) => new(Position(position), EntryKind.Membership, MembershipFormat.Write(ScriptedNode.Voters(voters)));
+    }
+
+    [Fact]
+    public void Only_a_snapshot_without_members_is_a_backup_that_gives_the_directory_its_history()
+    {
+        NodeRecovery restored = Read("1:2", [], Sound);
+        Assert.Equal(HistoryId.OfBackup(restored.Snapshot), restored.History);
+        Assert.Equal(restored.History, restored.Begin(new NodeId(1), ScriptedNode.Voters(1), ScriptedNode.Usual, new EchoMachine(), default).Directory.History);
+        Assert.Equal(HistoryId.None, Read("1:2", [], Sound, ScriptedNode.Voters(3)).History);
+        Assert.Equal(HistoryId.None, Read("", [], Sound).History);
+    }
+
+    /// <returns>From which snapshot to where the log goes, why the node recovers, and what has been changed on the disk.</returns>
+    private string Start(string snapshots, string log, LogRecovery found)
+    {
+        NodeRecovery start = Read(snapshots, Entries(log), found);
+        return string.Join(", ", [$"{start.Snapshot.Last} to {start.Log.Last}", $"{start.Storage.Recovery}", .. _changes]);
+    }
+
+    private NodeRecovery Read(string snapshots, Entry[] entries, LogRecovery found, Membership? members = null)
+    {
+        var machine = new EchoMachine();
+        using var log = new FoundLog(entries, found, _changes);
+        using var files = new FoundSnapshots(snapshots.Split(' ', StringSplitOptions.RemoveEmptyEntries), members, _changes);
+        NodeRecovery start = NodeRecovery.Read(log, files, machine, new SessionOptions());
+
+        // The state of the snapshot that the node starts with has been built, and no other is held on to.
+        Assert.Equal(start.Snapshot.IsNone ? 0 : 1, machine.OpenRestores);
+        Assert.Equal(start.Snapshot, start.Restore is null ? default : files.Loaded[start.Restore]);
+        return start;
+    }
+
+    private sealed class FoundLog(Entry[] entries, LogRecovery found, List<string> changes) : ILogStorage
+    {
+        public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default)
+        {
+            foreach (Entry entry in entries) onEntry(entry);
+            return found;
+        }
+
+        public void Write(PersistBatch batch)
+        {
+            if (batch.Recovery is { } reason) changes.Add($"write {reason}");
+            if (batch.TruncateFrom == 1) changes.Add($"restart behind {batch.RestartsBehind}");
+        }
+
+        public void Sync() => changes.Add("sync");
+
+        public void Dispose()
+        {
+        }
+    }
+
+    private sealed class FoundSnapshots(string[] names, Membership? members, List<string> changes) : ISnapshotStorage
+    {
+        private readonly SnapshotId[] _snapshots = [.. names.Select(name => new SnapshotId(Position(name.TrimStart('!')), 100, 0))];
+
+        public Dictionary<SnapshotRestore, SnapshotId> Loaded { get; } = [];
+
+        public int Repairs => 1;
+
+        public SnapshotId Open() => _snapshots.LastOrDefault();
+
+        public SnapshotId OlderThan(SnapshotId snapshot) => _snapshots.LastOrDefault(other => other.Last.Index < snapshot.Last.Index);
+
+        public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore)
+        {
+            if (!names.Contains($"{snapshot.Last}")) throw new StorageDamagedException($"garbage in {snapshot.Last}");
+            if (members is not null) restore.Read(SnapshotSection.Membership, MembershipFormat.Write(members));
+            return Loaded[restore] = snapshot with { Checksum = 1 };
+        }
+
+        public void SetAside(SnapshotId snapshot) => changes.Add($"set aside {snapshot.Last}");
+
+        public void Remove(SnapshotId snapshot) => changes.Add($"remove {snapshot.Last}");
+
+        public void BeginWrite(LogPosition last, FeatureLevel level = default) => throw new NotSupportedException();
+
+        public void Write(SnapshotSection section, ReadOnlySpan<byte> piece) => throw new NotSupportedException();
+
+        public SnapshotId FinishWrite() => throw new NotSupportedException();
+
+        public void DropWrite() => throw new NotSupportedException();
+
+        public int Read(SnapshotId snapshot, long offset, Span<byte> bytes) => throw new NotSupportedException();
+
+        public long BeginReceive(SnapshotId snapshot) => throw new NotSupportedException();
+
+        public void Receive(ReadOnlySpan<byte> bytes) => throw new NotSupportedException();
+
+        public SnapshotCheck FinishReceive(SnapshotRestore restore) => throw new NotSupportedException();
+
+        public void DropReceivedBefore(long index) => throw new NotSupportedException();
+
+        public void Retain(int count) => throw new NotSupportedException();
+
+        public void Dispose()
+        {
+        }
+    }
+}
