@@ -35,7 +35,7 @@ public sealed partial class RaftNode
         {
             Log.TruncateFrom(all[known].Index);
             _tickets.Truncate(all[known].Index - 1);
-            _memberships.TruncateFrom(all[known].Index);
+            if (_memberships.TruncateFrom(all[known].Index)) OnMembershipChanged();
         }
 
         Effects.Persist.Fills.AddRange(fills);
