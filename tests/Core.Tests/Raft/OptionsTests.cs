@@ -28,6 +28,31 @@ public sealed class OptionsTests
         Assert.Equal(option, Assert.Throws<ArgumentException>(options.Validate).ParamName);
 
     [Fact]
+    public void Of_several_options_out_of_range_the_first_is_named()
+    {
+        (string Option, Func<RaftOptions, RaftOptions> Spoil)[] lastToFirst =
+        [
+            ("LearnerLagMax", options => options with { LearnerLagMax = -1 }),
+            ("StaleLearnerTimeout", options => options with { StaleLearnerTimeout = TimeSpan.Zero }),
+            ("InflightBytesMax", options => options with { InflightBytesMax = 0 }),
+            ("InflightMessagesMax", options => options with { InflightMessagesMax = 0 }),
+            ("AppendBytesMax", options => options with { AppendBytesMax = 0 }),
+            ("AppendEntriesMax", options => options with { AppendEntriesMax = 0 }),
+            ("LeaseDuration", options => options with { LeaseDuration = TimeSpan.FromHours(1) }),
+            ("HeartbeatInterval", options => options with { HeartbeatInterval = TimeSpan.FromHours(1) }),
+            ("HeartbeatInterval", options => options with { HeartbeatInterval = TimeSpan.Zero }),
+            ("ElectionTimeoutMax", options => options with { ElectionTimeoutMax = TimeSpan.Zero }),
+            ("ElectionTimeoutMin", options => options with { ElectionTimeoutMin = TimeSpan.Zero }),
+        ];
+        var spoiled = new RaftOptions();
+        foreach ((string option, Func<RaftOptions, RaftOptions> spoil) in lastToFirst)
+        {
+            spoiled = spoil(spoiled);
+            Assert.Equal(option, Assert.Throws<ArgumentException>(spoiled.Validate).ParamName);
+        }
+    }
+
+    [Fact]
     public void The_defaults_and_the_edges_are_allowed()
     {
         new RaftOptions().Validate();

@@ -1,0 +1,46 @@
+using DEngine.Core.Log;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
+
+namespace DEngine.Core.Tests.Log;
+
+/// <summary>What a node makes of the term, the vote and the entries that it reads at its start.</summary>
+public sealed class StoredStateTests
+{
+    [Theory]
+    [InlineData(1, 2, 2, 0, true)]
+    [InlineData(2, 0, 2, 2, true)]
+    [InlineData(2, 0, 2, 0, false)]
+    [InlineData(2, 2, 2, 2, false)]
+    [InlineData(2, 2, 2, 0, false)]
+    [InlineData(3, 0, 2, 2, false)]
+    public void A_later_term_is_newer_and_so_is_the_vote_of_the_same_term(long term, uint vote, long otherTerm, uint otherVote, bool isOlder) =>
+        Assert.Equal(isOlder, new HardState(term, new NodeId(vote)).IsOlderThan(new HardState(otherTerm, new NodeId(otherVote))));
+
+    /// <summary>The snapshot ends with 2:3.</summary>
+    [Theory]
+    [InlineData(4, new long[] { 2, 2 }, 5, false)]
+    [InlineData(2, new long[] { 1, 2, 2 }, 4, false)]
+    [InlineData(4, new long[] { 1, 1 }, 3, true)]
+    [InlineData(5, new long[] { 2 }, 3, true)]
+    [InlineData(2, new long[] { 1, 1, 1 }, 3, true)]
+    public void Of_a_damaged_log_only_what_joins_the_snapshot_is_kept(long first, long[] terms, long last, bool isDiscarded)
+    {
+        var assembly = new LogAssembly(At(2, 3), isIncomplete: true);
+        foreach (Entry entry in Entries(first, terms)) assembly.Add(entry);
+        Assert.Equal((At(2, last), isDiscarded), (assembly.Complete(out bool discarded).Last, discarded));
+    }
+
+    [Fact]
+    public void Entries_of_an_older_term_than_the_snapshot_before_them_are_left_out_only_where_damage_explains_them() =>
+        Assert.Throws<InvariantViolationException>(() => new LogAssembly(At(2, 3)).Add(Entries(4, 1)[0]));
+
+    [Fact]
+    public void The_entry_that_a_snapshot_ends_behind_may_be_the_only_one_of_an_older_term()
+    {
+        var assembly = new LogAssembly(At(2, 3), isIncomplete: true);
+        foreach (Entry entry in Entries(2, 1, 2, 2)) assembly.Add(entry);
+        Assert.Equal(At(1, 2), assembly.Complete(out _).Base);
+    }
+}

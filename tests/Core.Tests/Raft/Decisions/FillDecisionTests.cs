@@ -1,0 +1,82 @@
+using DEngine.Core.Recovery;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
+
+namespace DEngine.Core.Tests.Raft.Decisions;
+
+/// <summary>When a node puts back into its log what damage had taken (Y5).</summary>
+public sealed class FillDecisionTests
+{
+    private static readonly RaftSetup Damaged = new() { Recovery = RecoveryReason.Damaged, Term = 3 };
+
+    [Fact]
+    public void A_fill_restores_the_log_and_its_members_and_ends_the_recovery()
+    {
+        ScriptedRaft node = Start(Damaged);
+        Entry[] fills = Entries(3, 2, 2);
+        Assert.True(node.Raft.TryFill(fills, [MembersEntry(At(3, 5), "1 2 4")], node.Now));
+        Assert.Equal(fills, node.Pass().Written.Fills);
+        Assert.Equal((5, 0, RecoveryReason.None), (node.Written.FilledThrough, node.Written.EntryCount, node.Written.Recovery));
+        Assert.Equal(("1 1 2 2 3", 3), (Cluster.Terms(node.Raft), node.Raft.DurableIndex));
+        Assert.Equal([RecoveryStage.Filled], node.Stages);
+        Assert.Equal(6, node.Peer(4).Next);
+    }
+
+    [Fact]
+    public void A_fill_replaces_what_had_been_superseded_and_the_members_that_stood_there()
+    {
+        ScriptedRaft node = Start(Damaged with { Logged = (3, "1 2") });
+        Assert.True(node.Raft.TryFill(Entries(3, 3), Entries(4, 3), node.Now));
+        Assert.Equal(("1 1 3 3", 2, "n1 n2 n3"), (Cluster.Terms(node.Raft), node.Raft.DurableIndex, node.Raft.Membership.ToString()));
+        Assert.Single(node.Pass().Sync().TimeOut().SentTo<PreVoteRequest>(3));
+    }
+
+    /// <summary>The log is 1:1 1:2 2:3, of which the first is compacted.</summary>
+    [Theory]
+    [InlineData(4, new long[] { 2, 2 }, 1, "1 2 2 2")]
+    [InlineData(2, new long[] { 1, 2, 2 }, 3, "1 2 2")]
+    [InlineData(3, new long[] { 3, 3 }, 2, "1 3 3")]
+    [InlineData(3, new long[] { 3, 3 }, 3, null)]
+    [InlineData(1, new long[] { 1, 1, 2, 2 }, 1, null)]
+    [InlineData(5, new long[] { 2, 2 }, 1, null)]
+    public void Entries_are_put_back_if_they_join_the_log_and_replace_nothing_committed(long first, long[] terms, long committed, string? after)
+    {
+        RaftSetup setup = Damaged with { Compacted = 1, Committed = committed };
+        (ScriptedRaft filled, ScriptedRaft extended) = (Start(setup), Start(setup));
+        Entry[] entries = Entries(first, terms);
+        Assert.Equal(after is not null, filled.Raft.TryFill(entries[..1], entries[1..], filled.Now));
+        extended.Raft.TryExtend([.. entries], extended.Now);
+        Assert.Equal((after ?? "1 2", after ?? "1 2"), (Cluster.Terms(filled.Raft), Cluster.Terms(extended.Raft)));
+        Assert.True(extended.Raft.IsRecovering);
+    }
+
+    [Theory]
+    [InlineData(RecoveryReason.None, false)]
+    [InlineData(RecoveryReason.UnsyncedLost, false)]
+    [InlineData(RecoveryReason.Damaged, true)]
+    public void Nothing_is_put_back_without_damage_or_after_its_loss_was_accepted(RecoveryReason reason, bool isAccepted)
+    {
+        ScriptedRaft node = Start(new() { Recovery = reason });
+        if (isAccepted) node.Raft.AcceptLoss(node.Now, N2, N3);
+        Assert.False(node.Raft.TryFill(Entries(4, 2), Entries(5, 2), node.Now));
+        node.Raft.TryExtend([.. Entries(4, 2)], node.Now);
+        Assert.Equal(3, node.Raft.Log.LastIndex);
+    }
+
+    [Fact]
+    public void A_fill_needs_an_entry()
+    {
+        ScriptedRaft node = Start(Damaged);
+        Assert.False(node.Raft.TryFill([], Entries(4, 2), node.Now));
+    }
+
+    [Fact]
+    public void A_log_is_not_extended_by_a_piece_of_an_older_term_nor_under_a_leader()
+    {
+        ScriptedRaft node = Start(Damaged);
+        node.Raft.TryExtend([.. Entries(3, 1, 1)], node.Now);
+        node.HearLeader(3).Raft.TryExtend([.. Entries(4, 2)], node.Now);
+        Assert.Equal("1 1 2", Cluster.Terms(node.Raft));
+    }
+}

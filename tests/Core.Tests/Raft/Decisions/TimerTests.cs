@@ -1,0 +1,187 @@
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
+
+namespace DEngine.Core.Tests.Raft.Decisions;
+
+/// <summary>What a node does when time passes, and that it asks to be woken for it (S4).</summary>
+public sealed class TimerTests
+{
+    [Theory]
+    [InlineData("1 2 3", true, 0, 1, true)]
+    [InlineData("1", true, 0, 1, true)]
+    [InlineData("1 (2)", true, 0, 1, false)]
+    [InlineData("(1) 2 3", true, 0, 1, false)]
+    [InlineData("1 2 3", false, 0, 1, false)]
+    [InlineData("1 2 3", true, 1, 1, false)]
+    [InlineData("1 2 3", true, 0, 2, false)]
+    public void Only_the_first_voter_of_a_new_cluster_asks_at_short_intervals(string members, bool isInitial, long term, uint starts, bool isFounder)
+    {
+        ScriptedRaft node = Start(RaftSetup.Forming with { Members = members, IsInitial = isInitial, Term = term, Starts = starts });
+        Assert.InRange(node.Raft.NextDeadline - node.Now, Ms(isFounder ? 100 : 1000), Ms(isFounder ? 100 : 2000));
+    }
+
+    [Fact]
+    public void A_founder_that_has_voted_for_another_node_waits_a_whole_timeout()
+    {
+        ScriptedRaft node = Start(RaftSetup.Forming).From(2, new VoteRequest(1, LogPosition.Origin, false, DirectoryOf(2)));
+        Assert.InRange(node.Raft.NextDeadline - node.Now, Ms(1000), Ms(2000));
+    }
+
+    [Theory]
+    [InlineData(4999, Role.Follower)]
+    [InlineData(5000, Role.PreCandidate)]
+    public void A_node_does_not_campaign_while_a_promise_of_its_last_life_binds_it(int ms, Role role) =>
+        Assert.Equal(role, Start(new() { ProtectedMs = 5000 }).Wait(ms).Tick().Raft.Role);
+
+    [Theory]
+    [InlineData(3999, Role.PreCandidate)]
+    [InlineData(4000, Role.Follower)]
+    public void A_node_whose_disk_has_hung_for_two_timeouts_does_not_campaign(int ms, Role role) =>
+        Assert.Equal(role, Start().Append(2, At(2, 3), 0, Entries(4, 2)).Wait(ms).Tick().Raft.Role);
+
+    [Theory]
+    [InlineData("w1 2 3", 0)]
+    [InlineData("x1 2 3", 0)]
+    [InlineData("(1) 2 3", 2)]
+    public void A_witness_and_a_removed_node_forget_a_silent_leader(string members, uint leader)
+    {
+        ScriptedRaft node = Start(new() { Members = members }).HearLeader().TimeOut();
+        Assert.Equal(new NodeId(leader), node.Raft.Leader);
+        Assert.Empty(node.Sent);
+    }
+
+    [Fact]
+    public void A_voter_whose_removal_may_not_be_committed_goes_on_campaigning()
+    {
+        ScriptedRaft node = Start(new() { Logged = (3, "x1 2 3") }).TimeOut().TimeOut();
+        Assert.Equal([new RoleChange(Role.PreCandidate, Role.PreCandidate, 2, NodeId.None)], node.Events);
+    }
+
+    [Fact]
+    public void A_leader_steps_down_in_the_instant_in_which_no_majority_has_answered_for_a_timeout()
+    {
+        ScriptedRaft node = Leading();
+        Assert.Equal(node.Now + Ms(100), node.Raft.NextDeadline);
+        Assert.True(node.Wait(1999).Tick().Raft.IsLeader);
+        Assert.Equal(node.Now + Ms(1), node.Raft.NextDeadline);
+        Assert.Equal(SteppingDown("no majority has answered for an election timeout"), node.TimeOut().Events);
+        Assert.InRange(node.Raft.NextDeadline - node.Now, Ms(1000), Ms(2000));
+        Assert.Empty(node.Sent);
+    }
+
+    [Fact]
+    public void A_leader_beats_during_a_transfer_and_wakes_to_give_it_up()
+    {
+        ScriptedRaft node = Leading();
+        Assert.True(node.Raft.TransferLeadership(N2, node.Now));
+        Assert.Equal(node.Now + Ms(100), node.Pass().Raft.NextDeadline);
+        Assert.Equal(N2, node.TickInTouch(1999).Raft.TransferTarget);
+        Assert.Equal(node.Now + Ms(1), node.Raft.NextDeadline);
+        Assert.Equal(NodeId.None, node.TickInTouch(1).Raft.TransferTarget);
+        Assert.Empty(node.Sent);
+    }
+
+    [Fact]
+    public void A_leader_whose_disk_hangs_hands_over_after_one_timeout()
+    {
+        ScriptedRaft node = Leading().Propose();
+        Assert.Equal(node.Now + Ms(100), node.Raft.NextDeadline);
+        Assert.False(HandsOver(node.TickInTouch(1999)));
+        Assert.Equal(node.Now + Ms(1), node.Raft.NextDeadline);
+        Assert.True(HandsOver(node.TickInTouch(1)));
+        Assert.Equal(node.Now + Ms(99), node.Raft.NextDeadline);
+    }
+
+    [Fact]
+    public void A_leader_whose_disk_hangs_steps_down_after_two_timeouts()
+    {
+        ScriptedRaft node = Leading().Propose().TickInTouch(3999);
+        Assert.Single(node.SentTo<Heartbeat>(2));
+        Assert.Equal(node.Now + Ms(1), node.Raft.NextDeadline);
+        Assert.Equal(SteppingDown("its disk hangs"), node.TickInTouch(1).Events);
+    }
+
+    [Fact]
+    public void The_only_voter_waits_for_its_disk_however_long_that_takes()
+    {
+        ScriptedRaft node = Leading(new() { Members = "1" }).Propose().Wait(1999).Tick();
+        Assert.Equal(node.Now + Ms(100), node.Raft.NextDeadline);
+        Assert.True(node.Wait(60_000).Tick().Raft.IsLeader);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_disk_hangs_since_the_older_of_a_write_and_a_read_of_a_snapshot(bool isReadFirst)
+    {
+        ScriptedRaft node = Start(new() { Compacted = 3 }).Win().Sync().Accepted(2);
+        var lacksAll = new AppendRejected(3, 3, LogPosition.Origin, 0);
+        if (isReadFirst) node.From(3, lacksAll).Wait(500).Propose();
+        else node.Propose().Wait(500).From(3, lacksAll);
+        Assert.False(HandsOver(node.TickInTouch(1499)));
+        Assert.True(HandsOver(node.TickInTouch(1)));
+    }
+
+    [Fact]
+    public void A_long_read_that_gets_on_does_not_hang()
+    {
+        ScriptedRaft node = Start(new() { Compacted = 3 }).Win().Sync().Accepted(2).From(3, new AppendRejected(3, 3, LogPosition.Origin, 0)).Wait(500);
+        node.Raft.OnSnapshotReadGoesOn(node.Now);
+        Assert.False(HandsOver(node.TickInTouch(1999)));
+        Assert.True(HandsOver(node.TickInTouch(1)));
+    }
+
+    [Theory]
+    [InlineData(true, 2000)]
+    [InlineData(false, 500)]
+    public void The_time_in_which_a_disk_was_full_does_not_count_as_hanging(bool wasFull, int leftMs)
+    {
+        ScriptedRaft node = Leading().Propose();
+        node.Raft.IsStorageFull = wasFull;
+        node.TickInTouch(1500).Raft.IsStorageFull = false;
+        Assert.False(HandsOver(node.TickInTouch(leftMs - 1)));
+        Assert.True(HandsOver(node.TickInTouch(1)));
+    }
+
+    [Theory]
+    [InlineData(true, true, true)]
+    [InlineData(false, true, false)]
+    [InlineData(true, false, false)]
+    public void A_leader_hands_over_when_the_others_have_committed_what_it_has_had_no_room_for_for_a_timeout(bool haveRoom, bool staysFull, bool handsOver)
+    {
+        ScriptedRaft node = Leading().Propose();
+        node.Raft.IsStorageFull = true;
+        if (haveRoom) node.Accepted(2).Accepted(3);
+        Assert.False(HandsOver(node.TickInTouch(1900)));
+        node.Raft.IsStorageFull = staysFull;
+        Assert.Equal(handsOver, HandsOver(node.TickInTouch(100)));
+    }
+
+    [Fact]
+    public void A_leader_without_room_tries_again_after_ten_timeouts()
+    {
+        ScriptedRaft node = Leading().Propose().Accepted(2).Accepted(3);
+        node.Raft.IsStorageFull = true;
+        Assert.True(HandsOver(node.TickInTouch(2000)));
+        Assert.False(HandsOver(node.TickInTouch(19_900)));
+        Assert.True(HandsOver(node.TickInTouch(100)));
+    }
+
+    [Theory]
+    [InlineData(2000, 50)]
+    [InlineData(500, 100)]
+    public void A_leader_wakes_for_the_next_bytes_of_a_throttled_snapshot_unless_a_heartbeat_comes_first(long bytesPerSecond, int ms)
+    {
+        ScriptedRaft node = Start(new() { Compacted = 3, Snapshots = new SnapshotPolicy { ChunkBytes = 100, BytesPerSecondMax = bytesPerSecond } }).Win();
+        node.From(3, new AppendRejected(3, 3, LogPosition.Origin, 0)).From(3, new SnapshotProgress(3, node.Raft.Snapshot, 0));
+        Assert.Equal(node.Now + Ms(ms), node.Raft.NextDeadline);
+    }
+
+    private static bool HandsOver(ScriptedRaft node) => !node.Raft.TransferTarget.IsNone;
+
+    private static NodeEvent[] SteppingDown(string reason) => [new SteppedDown(reason), new RoleChange(Role.Leader, Role.Follower, 3, NodeId.None)];
+}

@@ -1,0 +1,176 @@
+using DEngine.Core.Log;
+using DEngine.Core.Output;
+using DEngine.Core.Witnesses;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
+
+namespace DEngine.Core.Tests.Raft.Decisions;
+
+/// <summary>How a node answers candidates (paper §5.2, §5.4.1, thesis §9.6).</summary>
+public sealed class VoterTests
+{
+    private const string TermOver = "that term is over";
+    private const string NotCounting = "this node does not count, or is recovering";
+    private const string Protecting = "this node leads, has lately heard a leader, or has just started";
+    private const string Behind = "the candidate's log is behind";
+    private const string Given = "the vote is given already, or another data directory was asked for it";
+
+    [Theory]
+    [InlineData(6, 3, 0, null)]
+    [InlineData(6, 3, 3, null)]
+    [InlineData(5, 3, 0, null)]
+    [InlineData(5, 3, 2, null)]
+    [InlineData(5, 3, 3, Given)]
+    [InlineData(4, 3, 0, TermOver)]
+    [InlineData(6, 2, 0, Behind)]
+    public void A_pre_vote_is_answered_as_the_vote_would_be_and_changes_nothing(long term, long last, uint votedFor, string? refusal)
+    {
+        ScriptedRaft node = Rested(new() { Term = 5, VotedFor = votedFor });
+        TimeSpan deadline = node.Raft.NextDeadline;
+        node.From(2, new PreVoteRequest(term, At(2, last)));
+        Assert.Equal([new PreVoteResponse(refusal is null ? term : 5, refusal is null)], node.SentTo<object>(2));
+        Assert.Equal([new VoteAnswered(N2, term, IsPreVote: true, refusal)], node.Events);
+        Assert.Equal((new HardState(5, new NodeId(votedFor)), deadline), (node.Raft.HardState, node.Raft.NextDeadline));
+    }
+
+    [Theory]
+    [InlineData(6, 3, 3, null)]
+    [InlineData(5, 3, 0, null)]
+    [InlineData(5, 3, 2, null)]
+    [InlineData(5, 3, 3, Given)]
+    [InlineData(4, 3, 0, TermOver)]
+    [InlineData(6, 2, 0, Behind)]
+    public void A_vote_waits_for_the_disk_and_restarts_the_timer_and_a_refusal_does_neither(long term, long last, uint votedFor, string? refusal)
+    {
+        ScriptedRaft node = Start(new() { Term = 5, VotedFor = votedFor }).Wait(5000).From(2, new VoteRequest(term, At(2, last), false));
+        bool isGranted = refusal is null;
+        Assert.Equal([new VoteResponse(Math.Max(term, 5), isGranted)], isGranted ? node.PromisedTo<object>(2) : node.SentTo<object>(2));
+        Assert.Empty(isGranted ? node.Sent : node.Promised);
+        Assert.Equal(new VoteAnswered(N2, term, IsPreVote: false, refusal), node.Events[^1]);
+        Assert.Equal(isGranted, node.Raft.NextDeadline > node.Now);
+        Assert.Equal(isGranted, node.Raft.HardState.VotedFor == N2);
+    }
+
+    [Fact]
+    public void A_vote_that_is_given_again_is_not_written_again() =>
+        Assert.True(Rested(new() { VotedFor = 2 }).From(2, new VoteRequest(2, At(2, 3), false)).Written.IsEmpty);
+
+    [Fact]
+    public void A_recovering_node_gives_neither_vote()
+    {
+        ScriptedRaft node = Rested(new() { Recovery = RecoveryReason.UnsyncedLost });
+        Assert.Equal(NotCounting, Refusal(node.From(2, new PreVoteRequest(3, At(2, 3)))));
+        Assert.Equal(NotCounting, Refusal(node.From(2, new VoteRequest(3, At(2, 3), false))));
+    }
+
+    [Theory]
+    [InlineData(0, false, Protecting)]
+    [InlineData(2, false, null)]
+    [InlineData(0, true, null)]
+    public void While_a_leader_is_protected_only_a_given_vote_is_repeated_or_a_transfer_followed(uint votedFor, bool isTransfer, string? refusal) =>
+        Assert.Equal(refusal, Refusal(Start(new() { VotedFor = votedFor }).From(2, new VoteRequest(2, At(2, 3), isTransfer))));
+
+    [Theory]
+    [InlineData(999, Protecting)]
+    [InlineData(1000, null)]
+    public void A_leader_is_protected_for_the_shortest_election_timeout_after_it_was_heard(int silentMs, string? refusal) =>
+        Assert.Equal(refusal, Refusal(Rested().HearLeader().Wait(silentMs).From(3, new PreVoteRequest(3, At(2, 3)))));
+
+    [Theory]
+    [InlineData("1 2 3", 2, 4999, Protecting)]
+    [InlineData("1 2 3", 2, 5000, null)]
+    [InlineData("1 (2)", 2, 1000, null)]
+    [InlineData("1 2 3", 0, 0, null)]
+    public void After_a_start_a_leader_that_there_may_have_been_is_protected_for_as_long_as_was_promised(string members, long term, int ms, string? refusal)
+    {
+        ScriptedRaft node = Start(new() { Members = members, Log = [], Term = term, ProtectedMs = 5000 });
+        Assert.Equal(refusal, Refusal(node.Wait(ms).From(2, new PreVoteRequest(3, At(2, 3)))));
+    }
+
+    [Fact]
+    public void No_vote_is_given_in_a_term_whose_leader_is_known() =>
+        Assert.Equal(Given, Refusal(Rested().HearLeader().Wait(1000).From(3, new VoteRequest(2, At(2, 3), false))));
+
+    [Theory]
+    [InlineData(1000, null)]
+    [InlineData(1001, Given)]
+    [InlineData(0, Given)]
+    public void A_member_votes_only_when_its_own_directory_is_asked_and_then_again(ulong voter, string? refusal)
+    {
+        ScriptedRaft node = Rested(new() { AreNamed = true });
+        var request = new VoteRequest(3, At(2, 3), false, DirectoryOf(2), new NodeIdentity(voter));
+        Assert.Equal(refusal, Refusal(node.From(2, request)));
+        Assert.Equal(refusal, Refusal(node.From(2, request)));
+    }
+
+    [Fact]
+    public void A_vote_that_forms_a_cluster_is_given_once()
+    {
+        ScriptedRaft node = Start(RaftSetup.Forming);
+        var request = new VoteRequest(1, LogPosition.Origin, false, DirectoryOf(2));
+        Assert.Null(Refusal(node.From(2, request)));
+        Assert.Equal(Given, Refusal(node.From(2, request)));
+    }
+
+    [Theory]
+    [InlineData(0, Given)]
+    [InlineData(1000, null)]
+    public void A_node_that_has_heard_of_a_cluster_helps_to_form_no_other(ulong voter, string? refusal)
+    {
+        ScriptedRaft node = Start(RaftSetup.Forming).From(3, new IdentityNotice(1, new NodeIdentity(77), default, At(1, 5)));
+        Assert.Equal(refusal, Refusal(node.From(2, new PreVoteRequest(1, LogPosition.Origin, DirectoryOf(2), new NodeIdentity(voter)))));
+    }
+
+    [Theory]
+    [InlineData(2, 1)]
+    [InlineData(3, 0)]
+    public void A_candidate_that_is_no_member_hears_so_with_a_refusal(long last, int notices)
+    {
+        ScriptedRaft node = Rested(new() { AreNamed = true }).From(4, new PreVoteRequest(3, At(2, last), DirectoryOf(4), DirectoryOf(1)));
+        Assert.Equal(notices, node.SentTo<IdentityNotice>(4).Length);
+    }
+
+    [Theory]
+    [InlineData("w1 2 3", 2, 1000, true)]
+    [InlineData("w1 2 3", 3, 1000, false)]
+    [InlineData("w1 2 3", 2, 999, false)]
+    [InlineData("1 2 3", 2, 1000, false)]
+    public void A_witness_without_a_leader_tells_a_shorter_candidate_what_it_has_witnessed(string members, long last, int ms, bool tells)
+    {
+        ScriptedRaft node = Start(new() { Members = members }).Wait(ms).From(2, new PreVoteRequest(3, At(2, last)));
+        Assert.Equal(tells ? [(RecoveryStep.Witnessed, At(2, 3))] : [], node.SentTo<RecoveryNotice>(2).Select(notice => (notice.Step, notice.Last)));
+    }
+
+    [Theory]
+    [InlineData(4, false, true)]
+    [InlineData(3, false, false)]
+    [InlineData(2, false, false)]
+    [InlineData(4, true, false)]
+    public void People_hear_of_a_witness_that_is_ahead_while_there_is_no_leader(long witnessed, bool hasLeader, bool isTold)
+    {
+        ScriptedRaft node = hasLeader ? Start().HearLeader() : Start();
+        node.From(3, new RecoveryNotice(2, RecoveryStep.Witnessed, 0, At(2, witnessed), default, true, false));
+        Assert.Equal(isTold ? [new WitnessEvent(WitnessStage.Ahead, N3, witnessed)] : [], node.Events);
+    }
+
+    /// <summary>The configuration stands at 1:2, and the log ends with 2:3.</summary>
+    [Theory]
+    [InlineData("(1) 2 3", 1, 2, 1000, 1000, 1000, true)]
+    [InlineData("(1) 2 3", 1, 1, 1000, 1000, 1000, false)]
+    [InlineData("(1) 2 3", 2, 3, 1000, 1000, 1000, false)]
+    [InlineData("(1) 2 3", 1, 2, 999, 1000, 1000, false)]
+    [InlineData("(1) 2 3", 1, 2, 1000, 1001, 1000, false)]
+    [InlineData("(1) 2 3", 1, 2, 1000, 1001, 1001, false)]
+    [InlineData("(w1) 2 3", 1, 2, 1000, 1000, 1000, false)]
+    public void A_learner_that_could_lead_campaigns_when_a_shorter_candidate_with_its_configuration_has_asked_it(
+        string members, long term, long last, int ms, ulong asked, ulong directory, bool campaigns)
+    {
+        ScriptedRaft node = Start(new() { Members = members, Logged = (2, members), AreNamed = true, Directory = directory });
+        node.Wait(ms).From(2, new PreVoteRequest(3, At(term, last), DirectoryOf(2), new NodeIdentity(asked))).TimeOut();
+        Assert.Equal(campaigns ? 1 : 0, node.SentTo<PreVoteRequest>(3).Length);
+    }
+
+    private static string? Refusal(ScriptedRaft node) => Assert.Single(node.Events.OfType<VoteAnswered>()).Refusal;
+}

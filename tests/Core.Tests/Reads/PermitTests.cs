@@ -1,0 +1,69 @@
+using DEngine.Core.Reads;
+using DEngine.Core.Tests.Raft.Decisions;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
+
+namespace DEngine.Core.Tests.Reads;
+
+/// <summary>Which permit the gate publishes for a node (R7).</summary>
+public sealed class PermitTests
+{
+    private readonly CountedPermit _permit = new();
+    private readonly ReadGate _gate;
+
+    public PermitTests() => _gate = new ReadGate(_permit);
+
+    [Fact]
+    public void A_state_that_is_shown_again_serves_eventual_reads_first_and_lease_reads_when_it_is_published()
+    {
+        ScriptedRaft node = Leading().TimeOut().Confirmed(2);
+        _gate.BeforeSending(node.Raft, 4, isHidden: true, node.Now);
+        Assert.Equal((false, false), Admitted(node));
+        _gate.BeforeSending(node.Raft, 4, isHidden: false, node.Now);
+        Assert.Equal((true, false), Admitted(node));
+        _gate.AfterApplying(node.Raft, 4, isHidden: false, node.Now);
+        Assert.Equal((true, true), Admitted(node));
+        _gate.AfterApplying(node.Raft, 4, isHidden: true, node.Now);
+        _gate.Close();
+        Assert.Equal((false, false), Admitted(node));
+    }
+
+    [Fact]
+    public void A_leader_that_is_no_member_any_more_serves_no_lease_read()
+    {
+        ScriptedRaft node = Leading(new() { AreNamed = true }).TimeOut().Confirmed(2);
+        node.From(2, new IdentityNotice(4, new NodeIdentity(77), default, At(4, 9)));
+        Assert.True(node.Raft.HoldsLeaseAt(node.Now));
+        _gate.AfterApplying(node.Raft, 4, isHidden: false, node.Now);
+        Assert.Equal((true, false), Admitted(node));
+    }
+
+    [Fact]
+    public void A_permit_that_has_not_changed_is_not_written_again()
+    {
+        ScriptedRaft node = Leading().TimeOut().Confirmed(2);
+        _gate.AfterApplying(node.Raft, 4, isHidden: false, node.Now);
+        _gate.BeforeSending(node.Raft, 4, isHidden: false, node.Now);
+        _gate.AfterApplying(node.Raft, 4, isHidden: false, node.Now);
+        Assert.Equal(1, _permit.Writes);
+    }
+
+    private (bool Eventual, bool Lease) Admitted(ScriptedRaft node) =>
+        (_gate.Admits(ReadConsistency.Eventual, node.Now), _gate.Admits(ReadConsistency.Lease, node.Now));
+
+    private sealed class CountedPermit : IPublishedPermit
+    {
+        private readonly PlainPermit _plain = new();
+
+        public int Writes { get; private set; }
+
+        public long Read() => _plain.Read();
+
+        public void Publish(long value)
+        {
+            Writes++;
+            _plain.Publish(value);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+using DEngine.Core.Replication;
+using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
+
+namespace DEngine.Core.Tests.Replication;
+
+/// <summary>The edges of the two clocks of a leader.</summary>
+public sealed class ClockAndBeatTests
+{
+    [Theory]
+    [InlineData(499, 600)]
+    [InlineData(500, 600)]
+    [InlineData(501, 501)]
+    public void Only_a_newer_stamp_sets_the_clock_of_the_cluster(int stamp, int next)
+    {
+        var clock = new ClusterClock(TimeSpan.Zero);
+        clock.Follow(Ms(500), Ms(10));
+        clock.Follow(Ms(stamp), Ms(110));
+        Assert.Equal(Ms(next), clock.Stamp(Ms(110)));
+    }
+
+    [Fact]
+    public void A_heartbeat_that_is_a_whole_interval_late_is_not_followed_by_another_at_once()
+    {
+        var timer = new HeartbeatTimer(Ms(100));
+        timer.Begin(TimeSpan.Zero);
+        timer.Advance(Ms(200));
+        Assert.Equal(Ms(300), timer.Deadline);
+    }
+}

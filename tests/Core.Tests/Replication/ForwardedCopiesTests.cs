@@ -1,0 +1,36 @@
+using DEngine.Core.Replication;
+using DEngine.Protocol.Primitives;
+using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
+
+namespace DEngine.Core.Tests.Replication;
+
+/// <summary>A leader tells the first copy of a forwarded command from later ones (X4).</summary>
+public sealed class ForwardedCopiesTests
+{
+    private readonly ForwardedCopies _copies = new();
+
+    [Theory]
+    [InlineData(2, 4, 1, nameof(ForwardedCopy.Barred))]
+    [InlineData(2, 5, 1, nameof(ForwardedCopy.Barred))]
+    [InlineData(2, 6, 1, nameof(ForwardedCopy.Later))]
+    [InlineData(2, 7, 1, nameof(ForwardedCopy.Later))]
+    [InlineData(2, 8, 1, nameof(ForwardedCopy.First))]
+    [InlineData(2, 1UL << 32, 1, nameof(ForwardedCopy.First))]
+    [InlineData(3, 5, 1, nameof(ForwardedCopy.First))]
+    [InlineData(2, 5, 2, nameof(ForwardedCopy.First))]
+    public void A_copy_is_judged_by_what_was_refused_and_seen_of_its_sender_range_and_term(uint from, ulong id, long term, string expected)
+    {
+        _copies.Note(N2, 5, 1);
+        _copies.Bar(N2, 5);
+        _copies.Note(N2, 7, 1);
+        Assert.Equal(expected, _copies.Note(new NodeId(from), id, term).ToString());
+    }
+
+    [Fact]
+    public void Beyond_the_limit_of_ranges_no_copy_in_a_new_one_is_known_to_be_the_first()
+    {
+        for (ulong range = 0; range < 1024; range++) Assert.Equal(ForwardedCopy.First, _copies.Note(N2, range << 32, 1));
+        Assert.Equal(ForwardedCopy.Later, _copies.Note(N3, 0, 1));
+        Assert.Equal(ForwardedCopy.First, _copies.Note(N2, 1, 1));
+    }
+}
