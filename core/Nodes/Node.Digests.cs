@@ -45,6 +45,9 @@ public sealed partial class Node
         return index > 0;
     }
 
+    /// <summary>This node's digest at an index; false: it is forgotten, or still to come.</summary>
+    internal bool TryGetDigest(long index, out ulong digest) => _applier.TryGetDigest(index, out digest);
+
     private bool IsComparing => _raft.IsLeader && _standingsTerm == _raft.Term;
 
     /// <summary>Leader: sends its digest to all peers when the next comparison is due.</summary>

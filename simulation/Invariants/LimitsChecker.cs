@@ -39,6 +39,7 @@ internal sealed class LimitsChecker(RunPlan plan)
         foreach (PeerProgress peer in node.Raft.Peers)
         {
             Hold(node, "messages are on their way to a peer", peer.Inflight.Count, plan.Node.Raft.InflightMessagesMax);
+            if (peer.Inflight.Count == 0) Hold(node, "bytes are on their way to a peer in no message", Math.Abs(peer.Inflight.Bytes), 0);
             if (peer.Transfer is { } transfer) Hold(node, "bytes of a snapshot are on their way to a peer", transfer.Next - transfer.Confirmed, Window);
         }
     }
@@ -73,6 +74,7 @@ internal sealed class LimitsChecker(RunPlan plan)
     {
         Hold(node, "entries are in one message", request.EntryCount, plan.Node.Raft.AppendEntriesMax);
         OnEntries(node, entries);
+        if (!entries.IsEmpty && node.Raft.ProgressOf(target) is { State: ReplicationState.Replicate, IsWitness: false } piped) HoldWindow(node, piped, entries);
         if (node.Raft.ProgressOf(target) is not { State: ReplicationState.Probe } peer) return;
         if (entries.Length > 0 && _probes.GetValueOrDefault(peer) == entries[0].Index)
             Hold(node, "bytes of entries are in a repeated probe", entries.ToArray().Sum(entry => entry.Size), plan.Node.Raft.AppendBytesMax / 16);
@@ -106,6 +108,16 @@ internal sealed class LimitsChecker(RunPlan plan)
 
     /// <summary>As many as fit into the time for which a leader waits for a quorum, with eight reads' rounds between two beats.</summary>
     private static long RoundsMax(RaftOptions options) => 9 * (2 + (long)(options.ElectionTimeoutMax / options.HeartbeatInterval));
+
+    /// <summary>The last message of a pass counts among those on their way, and there was room before it.</summary>
+    private void HoldWindow(Node node, PeerProgress peer, ReadOnlySpan<Entry> entries)
+    {
+        if (entries[^1].Index != peer.Next - 1 || entries[^1].Index <= peer.Match) return;
+        long bytes = 0;
+        foreach (ref readonly Entry entry in entries) bytes += entry.Size;
+        Hold(node, "bytes of entries leave for a peer, beyond what is counted", bytes - peer.Inflight.Bytes, 0);
+        Hold(node, "bytes are on their way to a peer before a message", peer.Inflight.Bytes - bytes, plan.Node.Raft.InflightBytesMax - 1);
+    }
 
     /// <summary>Rounds that wait to be confirmed.</summary>
     private void HoldRounds(Node node, ref Reign reign)

@@ -16,6 +16,7 @@ internal sealed class Warehouse : JsonStateMachine<Warehouse.Stock, Warehouse.Mo
     protected override (Stock State, int Reply) Apply(Stock state, Movement command, ApplyContext context)
     {
         int count = state.Counts.GetValueOrDefault(command.Item) + command.Change;
+        context.Emit([(byte)command.Item]);
         if (count < 0) throw new InvalidOperationException("There is not so much.");
         ImmutableSortedDictionary<int, int> counts = count == 0 ? state.Counts.Remove(command.Item) : state.Counts.SetItem(command.Item, count);
         return (new Stock(counts, [.. state.Recent.TakeLast(RecentMax - 1), new Booking(context.Index, context.Time, command)]), count);
@@ -24,7 +25,9 @@ internal sealed class Warehouse : JsonStateMachine<Warehouse.Stock, Warehouse.Mo
     /// <summary>One in ten is cut short, and no command any more.</summary>
     private static byte[] MakeCommand(Dice dice)
     {
-        byte[] command = new Warehouse().Encode(new Movement(dice.Next(4), dice.Next(7) - 3, dice.Pick(null, "größer \"als\" gedacht")));
+        var movement = new Movement(dice.Next(4), dice.Next(7) - 3, dice.Pick(null, "größer \"als\" gedacht"));
+        byte[] command = new Warehouse().Encode(movement);
+        WarehouseModel.JudgeEncoded(movement, command);
         return dice.Next(10) == 0 ? command[..^1] : command;
     }
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
 
 namespace DEngine.Simulation.Machines;
 
@@ -11,22 +12,40 @@ internal sealed class WarehouseModel
 {
     private readonly int[] _counts = new int[4];
     private long _lastBooked;
+    private ulong? _digest;
+
+    /// <summary>A command is whole, and leaves out a parameter that has its default.</summary>
+    public static void JudgeEncoded(Warehouse.Movement movement, byte[] command)
+    {
+        if (!IsWhole(command) || (command.AsSpan().IndexOf("\"Note\""u8) < 0) != (movement.Note is null))
+            throw new ViolationException($"MODEL {movement} is encoded as {OwnMachine.Escape(command)}");
+    }
 
     public void Judge(Applied<IStateMachine, byte[], byte[]> applied)
     {
         string expected = Apply(applied.Command, applied.Context.Index);
         if (Encoding.UTF8.GetString(applied.Reply) != expected) throw new InvalidOperationException($"the model says {expected}");
-        Warehouse.Stock stock = ((Warehouse)applied.State).State;
+        var warehouse = (Warehouse)applied.State;
+        int count = warehouse.DecodeReply(applied.Reply, out string? failure);
+        if ((failure is null ? count.ToString(CultureInfo.InvariantCulture) : $"!{failure}") != expected)
+            throw new InvalidOperationException("the reply is decoded as another");
+        if (warehouse.CanApply(applied.Command) != IsWhole(applied.Command)) throw new InvalidOperationException("a leader takes just the whole commands");
+        ulong digest = warehouse.ComputeDigest();
+        if (_digest is { } before && (digest == before) == (failure is null)) throw new InvalidOperationException("the digest changes with the state");
+        _digest = digest;
+        Warehouse.Stock stock = warehouse.State;
         bool isSame = _counts.Index().All(item => stock.Counts.GetValueOrDefault(item.Index) == item.Item);
         if (!isSame || (stock.Recent.LastOrDefault()?.Index ?? 0) != _lastBooked)
             throw new InvalidOperationException($"the model has the counts {string.Join(' ', _counts)}, last changed by entry {_lastBooked}");
     }
 
+    private static bool IsWhole(byte[] command) =>
+        command.Length - sizeof(uint) is >= 1 and var length && BitConverter.ToUInt32(command, length) == Crc32C.Compute(command.AsSpan(0, length));
+
     private string Apply(byte[] command, long index)
     {
-        int length = command.Length - sizeof(uint);
-        if (length < 1 || BitConverter.ToUInt32(command, length) != Crc32C.Compute(command.AsSpan(0, length))) return "!FormatException";
-        using JsonDocument movement = JsonDocument.Parse(command.AsMemory(0, length));
+        if (!IsWhole(command)) return "!FormatException";
+        using JsonDocument movement = JsonDocument.Parse(command.AsMemory(..^sizeof(uint)));
         int item = movement.RootElement.GetProperty("Item").GetInt32();
         int count = _counts[item] + movement.RootElement.GetProperty("Change").GetInt32();
         if (count < 0) return "!InvalidOperationException";

@@ -27,6 +27,11 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
     private long _lastEvent;
     private bool _hasChanged;
 
+    /// <summary>The swarm's machines emit one event for each command that does not fail.</summary>
+    private int _eventsOwed;
+    private long _failedIndex;
+    private int _restoresOwed;
+
     public WatchedMachine(NodeId node, IStateMachine store, MachineBooks books, bool isWitness)
         : this(node, store, books.Create()) => (_books, _isWitness) = (books, isWitness);
 
@@ -54,11 +59,17 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
         _set.Apply(context, [.. Prefix, .. proposed], kept);
         _books?.OnApplied(_node, context, kept.WrittenMemory);
         _hasChanged = true;
+        if (_own is not (Ledger or Warehouse)) return;
+        bool hasFailed = _own is Warehouse && kept.WrittenSpan[1] == '!';
+        if (!hasFailed) _eventsOwed++;
+        if ((_failedIndex == context.Index) != (hasFailed && _set.CanApply([.. Prefix, .. proposed])))
+            throw new ViolationException($"OWN {_node} answers entry {context.Index} otherwise than it tells its observer");
     }
 
     public void Publish(long appliedIndex)
     {
         _set.Publish(_published = appliedIndex);
+        if (_own is Ledger or Warehouse && _eventsOwed != 0) throw new ViolationException($"OWN {_node} has published, and owes {_eventsOwed} events");
         if (_hasChanged) _books?.OnPublished(_node, appliedIndex, _own);
         _hasChanged = false;
     }
@@ -69,7 +80,9 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
 
     public void Restore(IStateRestore restore, long appliedIndex)
     {
+        _restoresOwed++;
         _set.Restore(restore, appliedIndex);
+        if (_restoresOwed != 0) throw new ViolationException($"OWN {_node} does not tell its observer once that its state is replaced");
         if (!_isWitness) _books?.OnPublished(_node, appliedIndex, _own);
     }
 
@@ -80,14 +93,11 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
         if (emitted.Index > _published || emitted.Index < _lastEvent)
             throw new ViolationException($"OWN {_node} tells an event of entry {emitted.Index} after one of {_lastEvent}, and has published {_published}");
         _lastEvent = emitted.Index;
+        _eventsOwed--;
         _books?.OnPublished(_node, _published, _own);
     }
 
-    public void OnRestored()
-    {
-    }
+    public void OnRestored() => _restoresOwed--;
 
-    public void OnFailed(long index, Exception failure)
-    {
-    }
+    public void OnFailed(long index, Exception failure) => _failedIndex = index;
 }

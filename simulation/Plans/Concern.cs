@@ -161,4 +161,7 @@ internal enum Concern
 
     /// <summary>What befalls a backup and the cluster that is restored from it; by ordinal.</summary>
     Restore,
+
+    /// <summary>How a faulty writer changes pieces of a snapshot.</summary>
+    Encoding = 460,
 }

@@ -123,6 +123,7 @@ internal static class Phases
         if (plan.HasAddresses && OrderJudge.FindUndone(world, plan, quiet * 3) is { Length: > 0 } undone) return undone;
         CompareDigests(world);
         JudgeCounters(world);
+        world.States.JudgeEncoding();
         world.Machine?.JudgeContexts();
         world.Restores.JudgeAll();
         return JudgeHistory(world);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
@@ -6,8 +7,10 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
+using DEngine.Simulation.Invariants.Encodings;
 using DEngine.Simulation.Model;
 using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.Invariants.Answers;
@@ -115,6 +118,16 @@ internal sealed class CommittedStates
 
     /// <summary>The state after the entry at an index, from 0 to <see cref="LastIndex"/>.</summary>
     public CommittedState At(long index) => _states[(int)index];
+
+    /// <summary>At the end of a run: see <see cref="EncodingJudge"/>.</summary>
+    public void JudgeEncoding()
+    {
+        if (LastIndex == 0) return;
+        _applier.Publish();
+        DeterministicRandom random = new Draws(_plan.Seed).Of(Concern.Encoding);
+        using SnapshotCapture capture = _applier.Capture();
+        new EncodingJudge(_plan.Node.Sessions, _plan.TreeFill, Last).Judge(capture, ref random);
+    }
 
     private void CountSessions(in Entry entry, ApplyStatus status)
     {

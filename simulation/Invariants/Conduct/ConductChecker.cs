@@ -10,6 +10,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
+using DEngine.Simulation.Invariants.Exchanges;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
@@ -31,6 +32,7 @@ internal sealed class ConductChecker
     private readonly DiskWait _disk = new();
     private readonly IntakeChecker _intake;
     private readonly SavingChecker _saving;
+    private readonly ExchangeChecker _exchanges;
     private Stance _stance;
     private SteppedDown? _steppedDown;
     private int _eventsBefore;
@@ -52,9 +54,13 @@ internal sealed class ConductChecker
         _intake = new IntakeChecker(node.Id, maySnapshotBeWrong);
         _saving = new SavingChecker(node, options.Snapshots);
         Requests = new RequestChecker(node, options, network, _peers);
+        _exchanges = new ExchangeChecker(node, options, network, _campaigns, _disk);
+        GateChecker.Judge(node, now);
     }
 
     public RequestChecker Requests { get; }
+
+    public DeadlineChecker Deadlines => _exchanges.Deadlines;
 
     /// <summary>An input or a pass begins.</summary>
     public void Begin(TimeSpan now) => _now = now;
@@ -63,6 +69,7 @@ internal sealed class ConductChecker
     {
         (_now, _eventsBefore) = (now, _raft.Effects.Events.Count);
         _replies.BeforeFrame();
+        _exchanges.BeforeFrame(from);
         Member known = _raft.Membership.Named(from);
         _isExpected = _raft.History.IsRelatedTo(sender.History)
             && (known.Identity.IsNone || (known.Identity == sender.Directory && sender.Continues(known.Incarnation)));
@@ -94,8 +101,9 @@ internal sealed class ConductChecker
         if (heard.Kind == MessageKind.RecoveryNotice) JudgeWitnessed(heard);
         if (heard.Kind == MessageKind.OrderRequest) _replies.OnOrder(heard, Told<OrderAnswered>());
         Advance();
-        if (heard.IsValid && Told<RefusedWord>() is null && Told<WitnessEvent>() is not { Stage: WitnessStage.NotAgreed })
-            _replies.OnFrame(heard, before, vote);
+        bool isRefused = Told<RefusedWord>() is not null || Told<WitnessEvent>() is { Stage: WitnessStage.NotAgreed };
+        if (heard.IsValid && !isRefused) _replies.OnFrame(heard, before, vote);
+        _exchanges.OnFrame(heard, before, _isExpected, isRefused, _now);
     }
 
     /// <summary>An input is over.</summary>
@@ -105,6 +113,7 @@ internal sealed class ConductChecker
         if (_raft.Term != _stance.Term || (_stance.Role == Role.Leader && !_raft.IsLeader))
             throw new ViolationException($"TERM {_raft.Id} leaves term {_stance.Term}, or steps down, by neither a frame nor a timeout");
         if (_raft.TransferTarget != _stance.TransferTarget) _reign.OnTransferAsked(now);
+        _exchanges.OnInput(now);
         Advance();
     }
 
@@ -115,6 +124,7 @@ internal sealed class ConductChecker
         _reign.OnPass(_stance, _steppedDown, _now);
         if (_reign.HasOrder) _orders.RemoveAll(order => order.Result is not null);
         _reign.HasOrder = _orders.Count > 0;
+        if (_reign.HasOrder) Deadlines.OnOrderWaits(_now);
         if (_raft.IsLeader) _traffic.OnPass(_now);
         if (_raft.Term != _stance.Term) _replies.OnNewTerm();
         (_stance, _steppedDown) = (Stance.Of(_raft), null);
@@ -123,6 +133,7 @@ internal sealed class ConductChecker
         _saving.OnPass(_now);
         _reports.OnStep(_now);
         _reports.OnPass();
+        _exchanges.OnPass(_now);
     }
 
     public void OnOrder(PendingOrder order)
@@ -135,6 +146,7 @@ internal sealed class ConductChecker
     {
         MessageKind kind = FrameFormat.KindOf(frame);
         _replies.OnSent(target, frame);
+        _exchanges.OnSent(target, frame, _now);
         _peers.Refresh(_now);
         if (kind == MessageKind.AppendRequest) _traffic.OnAppend(target, Heard.Read<AppendRequest>(frame), _now);
         else if (kind == MessageKind.Heartbeat) _traffic.OnHeartbeat(target, Heard.Read<Heartbeat>(frame), _now);

@@ -40,6 +40,15 @@ internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait 
         if (!raft.IsAlone && !IsHeardByQuorum(now, surely: false))
             throw new ViolationException($"WAIT {raft.Id} has heard no quorum for an election timeout, and goes on leading");
         if (!before.TransferTarget.IsNone || !raft.TransferTarget.IsNone) JudgeTransfer(before, now);
+        if (raft.NextDeadline is var deadline && deadline > now) JudgeSleep(deadline - new TimeSpan(1));
+    }
+
+    /// <summary>Nothing is due until the last instant before the leader wants to be woken.</summary>
+    private void JudgeSleep(TimeSpan until)
+    {
+        if (!raft.IsAlone && !IsHeardByQuorum(until, surely: false)) throw new ViolationException($"WAIT {raft.Id} would sleep through the loss of its quorum");
+        if (!raft.TransferTarget.IsNone && until - _transferBegan >= options.ElectionTimeoutMax)
+            throw new ViolationException($"WAIT {raft.Id} would sleep through the end of its transfer");
     }
 
     private void JudgeStepDown(SteppedDown? told, TimeSpan now)

@@ -54,6 +54,8 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
             bool needsRound = !_raft.IsAlone && !(request.MayUseLease && node.AppliedIndex < _raft.CommitIndex);
             if (needsRound && _raft.Round == request.After && now - request.Since > options.Raft.HeartbeatInterval / RoundsPerHeartbeat)
                 throw Slow($"begins no round for a read that has waited {(now - request.Since).TotalMilliseconds} ms");
+            if (needsRound && _raft.Round == request.After && node.NextDeadline - request.Since > options.Raft.HeartbeatInterval / RoundsPerHeartbeat)
+                throw Slow("would sleep through the round for a read");
             bool isCurrent = _raft.HasCommittedInTerm && node.AppliedIndex == _raft.CommitIndex && _raft.MembershipIndex <= _raft.CommitIndex;
             if (isCurrent && IsConfirmed(request.After + 1))
                 throw Slow($"does not answer a read, although a quorum has confirmed round {request.After + 1}");

@@ -103,7 +103,8 @@ internal sealed class TrafficChecker(RaftNode raft, RaftOptions options, PeerVie
         if (peer.CommitSent < Math.Min(raft.CommitIndex, peer.Acknowledged)) throw Slow($"does not tell {account.Id} that {raft.CommitIndex} is committed");
 
         // What was proposed while clients were answered leaves in the next pass, which follows at once.
-        if (peer.WasProbed || account.IsWitness || account.Inflight.IsFull || !raft.Effects.Persist.IsEmpty) return;
+        bool isFull = account.Inflight.Count >= options.InflightMessagesMax || account.Inflight.Bytes >= options.InflightBytesMax;
+        if (peer.WasProbed || account.IsWitness || isFull || !raft.Effects.Persist.IsEmpty) return;
         if (Math.Max(peer.Sent?.Index ?? 0, peer.Acknowledged) < raft.Log.LastIndex) throw Slow($"keeps entry {raft.Log.LastIndex} back from {account.Id}");
     }
 

@@ -94,12 +94,15 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         switch (request.Kind)
         {
             case RequestKind.Command or RequestKind.Repetition:
+                _conduct.Deadlines.OnWrite((ulong)number, Now);
                 Running.SubmitCommand((ulong)number, request.EntryKind, request.Payload, Now);
                 break;
             case RequestKind.Operation:
+                _conduct.Deadlines.OnOperation((ulong)number, Now + request.Patience);
                 Running.SubmitOperation((ulong)number, CommandBuffer.Copy(request.Payload.Span), Now + request.Patience, Now);
                 break;
             case RequestKind.Read or RequestKind.Scan:
+                _conduct.Deadlines.OnRead((ulong)number, request.Consistency);
                 Running.SubmitRead((ulong)number, request.Consistency);
                 break;
             default:
@@ -303,6 +306,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         CountEffect(PassEffect.Answer);
         _conduct!.Requests.OnAnswered(token, isFailed: status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
+        _conduct.Deadlines.OnAnswered(token);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);
         _world.Answer(this, (long)token, new Answer { Status = status, Leader = leader, Reply = reply.ToArray() });
         if (status == CommandStatus.Applied) _world.OnMoment(this, Moment.Answer);
@@ -311,6 +315,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void IReplySink.OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         CountEffect(PassEffect.Answer);
+        _conduct!.Deadlines.OnAnswered(token);
         _world.Answer(this, (long)token, new Answer { Outcome = outcome, Reply = reply.ToArray() });
         if (outcome == OperationOutcome.Applied) _world.OnMoment(this, Moment.Answer);
     }
@@ -319,6 +324,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         CountEffect(PassEffect.Answer);
         _conduct!.Requests.OnAnswered(token, isFailed: status == ReadStatus.NoLeader, Now);
+        _conduct.Deadlines.OnAnswered(token, isServed: status == ReadStatus.Ready);
         if (token == OfNobody && status == ReadStatus.Ready) OwnReadsServed++;
         if (token == OfNobody) return;
         if (status == ReadStatus.Ready) DivergenceChecker.OnServed(this, Running);

@@ -1,0 +1,153 @@
+using System.Buffers;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Invariants.Encodings;
+
+/// <summary>
+/// A faulty writer changes a piece of a snapshot of the run's last state, and its checksums are right. A malformed piece is refused. Any other gives a valid
+/// state that is written as the same bytes again, and that every digest tells from the true one (S2).
+/// </summary>
+/// <param name="options">Of the sessions.</param>
+/// <param name="fill">Of the store's tree.</param>
+/// <param name="last">Where the snapshot ends.</param>
+internal sealed class EncodingJudge(SessionOptions options, NodeFill fill, LogPosition last)
+{
+    private const int Changes = 6;
+    private const int PieceBytesMax = 4096;
+
+    /// <summary>Judges the first piece of the sessions, and the first of the records.</summary>
+    public void Judge(SnapshotCapture capture, ref DeterministicRandom random)
+    {
+        var piece = new ArrayBufferWriter<byte>();
+        SnapshotSection? judged = null;
+        for (; judged != SnapshotSection.State && capture.WriteNext(piece, out SnapshotSection section); piece.ResetWrittenCount())
+        {
+            if (section == judged || section is not (SnapshotSection.Sessions or SnapshotSection.State)) continue;
+            judged = section;
+            if (piece.WrittenCount <= PieceBytesMax) Judge(section, piece.WrittenSpan.ToArray(), ref random);
+        }
+    }
+
+    public void Judge(SnapshotSection section, byte[] piece, ref DeterministicRandom random)
+    {
+        var model = new PieceModel(piece);
+        if (Read(model, section) != PieceForm.Sound || Restore(section, piece, out SnapshotDigest said) is not { } applier)
+            throw Wrong(section, piece, "is written, and is malformed or refused");
+        if (section == SnapshotSection.Sessions && model.LastItem - sizeof(ulong) >= options.PieceBytes) throw Wrong(section, piece, "goes on beyond its size");
+        Digests truth = DigestsOf(applier, default);
+        JudgeChain(section, piece, truth, ref random);
+        for (int round = 0; round < Changes; round++)
+        {
+            byte[] changed = Change(piece, model.Fields, ref random);
+            PieceForm form = Read(new PieceModel(changed), section);
+            if (form == PieceForm.Unusual || changed.AsSpan().SequenceEqual(piece)) continue;
+            Applier? other = Restore(section, changed, out _);
+            if (other is null != (form == PieceForm.Malformed)) throw Wrong(section, changed, $"is {form}, and is {(other is null ? "refused" : "taken")}");
+            if (other is null) continue;
+            Digests digests = DigestsOf(other, default);
+            if (digests.Whole == truth.Whole || (section == SnapshotSection.State && digests.Chain == truth.Chain))
+                throw Wrong(section, changed, "has a digest of the state that it was changed from");
+            if (round == 0 && Restore(section, changed, out _, said) is not null) throw Wrong(section, changed, "is taken with the digest of another");
+        }
+    }
+
+    private static byte[] Change(byte[] piece, List<(int Offset, int Bytes)> fields, ref DeterministicRandom random)
+    {
+        (int offset, int bytes) = fields[(int)random.Next(fields.Count)];
+        long Value(int at) => bytes == sizeof(int) ? BitConverter.ToInt32(piece, at) : BitConverter.ToInt64(piece, at);
+        long kind = random.Next(9);
+        if (kind == 0) return piece[..(int)(random.Chance(0.5) ? offset : random.Next(piece.Length))];
+        byte[] changed = [.. piece];
+        if (kind == 1)
+        {
+            changed[random.Chance(0.5) ? piece.Length - 1 : random.Next(piece.Length)] ^= 1;
+            return changed;
+        }
+
+        (int Offset, int Bytes) other = fields[(int)random.Next(fields.Count)];
+        long value = kind switch
+        {
+            2 => 0,
+            3 => -1,
+            4 => Value(offset) - 1,
+            5 => Value(offset) + random.Between(2, 2000),
+            6 or 7 when other.Bytes == bytes => Value(other.Offset),
+            _ => Value(offset) + 1,
+        };
+        BitConverter.GetBytes(value).AsSpan(0, bytes).CopyTo(changed.AsSpan(offset));
+        return changed;
+    }
+
+    private static ViolationException Wrong(SnapshotSection section, byte[] piece, string what) =>
+        new($"SNAP a piece of {section} {what}: {Convert.ToHexString(piece, 0, Math.Min(piece.Length, 100))}");
+
+    /// <summary>The running digest tells replicas apart that differ in one thing: an earlier entry, or the term, index, time, kind or bytes of this one.</summary>
+    private void JudgeChain(SnapshotSection section, byte[] piece, Digests truth, ref DeterministicRandom random)
+    {
+        var difference = (Difference)random.Between((int)Difference.Past, (int)Difference.Payload);
+        Digests other = DigestsOf(Restore(section, piece, out _, difference: difference)!, difference);
+        if (other.Chain == truth.Chain || (difference == Difference.Index && other.Whole == truth.Whole))
+            throw new ViolationException($"DIG two replicas that differ in {difference} have the same digest");
+    }
+
+    private PieceForm Read(PieceModel model, SnapshotSection section) => section == SnapshotSection.State ? model.ReadRecords() : model.ReadSessions(options);
+
+    /// <summary>A replica that has nothing but the piece; null: that is refused.</summary>
+    private Applier? Restore(SnapshotSection section, byte[] piece, out SnapshotDigest digest, SnapshotDigest? said = null, Difference difference = default)
+    {
+        var store = new KeyValueStore(PieceBytesMax, fill);
+        var applier = new Applier(store, options with { PieceBytes = PieceBytesMax }, digestSpacing: 4);
+        using SnapshotRestore restore = applier.BeginRestore();
+        var bytes = new ArrayBufferWriter<byte>();
+        var sessions = default(StateHash);
+        if (section == SnapshotSection.Sessions) sessions.Add(piece);
+        digest = default;
+        try
+        {
+            restore.Read(section, piece);
+            digest = said ?? new SnapshotDigest(difference == Difference.Past ? 1UL : 0, restore.StateDigest, sessions.Value(), TimeSpan.Zero);
+            digest.Write(bytes);
+            restore.Read(SnapshotSection.Digest, bytes.WrittenSpan);
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+
+        applier.Restore(restore, difference == Difference.Index ? last with { Index = last.Index + 1 } : last);
+        applier.Validate();
+        store.Validate();
+        using SnapshotCapture capture = applier.Capture();
+        bytes.ResetWrittenCount();
+        bool isSame = piece.Length == 0 || (capture.WriteNext(bytes, out _) && bytes.WrittenSpan.SequenceEqual(piece));
+        return isSame ? applier : throw Wrong(section, piece, "is written again as other bytes");
+    }
+
+    /// <summary>After one more entry, which changes nothing.</summary>
+    private Digests DigestsOf(Applier applier, Difference difference)
+    {
+        var position = new LogPosition(last.Term + (difference == Difference.Term ? 1 : 0), applier.AppliedIndex + 1);
+        var stamp = new EntryStamp(TimeSpan.FromMilliseconds(difference == Difference.Time ? 1 : 0), default);
+        byte[] payload = difference == Difference.Payload ? [1] : [0];
+        applier.Apply(new Entry(position, difference == Difference.Kind ? EntryKind.Command : EntryKind.Noop, payload, stamp), out _);
+        return new Digests(applier.Digest, applier.ComputeDigest());
+    }
+
+    private enum Difference
+    {
+        None,
+        Past,
+        Term,
+        Index,
+        Time,
+        Kind,
+        Payload,
+    }
+
+    private readonly record struct Digests(ulong Chain, ulong Whole);
+}
