@@ -3,7 +3,7 @@ namespace DEngine.Core.Nodes;
 /// <summary>The replies of one apply run, side by side in one reused block.</summary>
 internal sealed class ReplyBuffer
 {
-    private byte[] _bytes = new byte[1024];
+    private byte[] _bytes = [];
     private int _length;
 
     public Range Add(ReadOnlySpan<byte> reply)

@@ -6,7 +6,7 @@ namespace DEngine.Core.Nodes;
 /// </summary>
 internal sealed class WaitingTable<T>(ulong firstId)
 {
-    private Slot[] _ring = new Slot[64];
+    private Slot[] _ring = new Slot[4];
     private ulong _first = firstId;
     private ulong _next = firstId;
 

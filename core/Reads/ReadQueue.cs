@@ -9,7 +9,7 @@ namespace DEngine.Core.Reads;
 /// </summary>
 internal sealed class ReadQueue
 {
-    private Slot[] _ring = new Slot[64];
+    private Slot[] _ring = new Slot[4];
     private long _first;
     private long _undecided;
     private long _new;

@@ -54,6 +54,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         // The first voter of a new cluster has no leader to wait for.
         if (now - _waitsSince < options.ElectionTimeoutMin && !raft.Membership.IsInitial)
             throw Dear($"campaigns {(now - _waitsSince).TotalMilliseconds} ms after its start, a leader's frame, a vote or its last campaign");
+        if (disk.HasHung(options.ElectionTimeoutMax * 2, now)) throw Dear("campaigns on a disk that hangs");
         BeginCampaign(now);
     }
 

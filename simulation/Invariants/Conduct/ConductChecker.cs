@@ -3,6 +3,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Orders;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
+using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.Witnesses;
 using DEngine.Protocol.Identity;
@@ -104,6 +105,10 @@ internal sealed class ConductChecker
         bool isRefused = Told<RefusedWord>() is not null || Told<WitnessEvent>() is { Stage: WitnessStage.NotAgreed };
         if (heard.IsValid && !isRefused) _replies.OnFrame(heard, before, vote);
         _exchanges.OnFrame(heard, before, _isExpected, isRefused, _now);
+        for (int i = _eventsBefore; i < _raft.Effects.Events.Count; i++)
+        {
+            if (_raft.Effects.Events[i] is RecoveryEvent concluded) _exchanges.OnConcluded(concluded);
+        }
     }
 
     /// <summary>An input is over.</summary>
@@ -164,6 +169,8 @@ internal sealed class ConductChecker
 
     public void OnSubmitted(long ticket) => _disk.OnSubmitted(ticket, _now);
 
+    public void OnStorageFull() => _disk.HasBeenFull = true;
+
     public void OnDurable(long ticket) => _disk.OnDurable(ticket);
 
     public void OnSubmitted(SnapshotRequest request, bool isInPass)
@@ -173,6 +180,7 @@ internal sealed class ConductChecker
         _disk.OnReadAsked(_now);
         _peers.Refresh(_now);
         _traffic.OnSnapshotRead(read);
+        _exchanges.OnSnapshotRead(read, _now);
     }
 
     public void OnResult(SnapshotResult result, TimeSpan now)

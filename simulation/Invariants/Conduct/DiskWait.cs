@@ -9,6 +9,12 @@ internal sealed class DiskWait
 
     public bool IsWriting => _writes.Count > 0;
 
+    /// <summary>A write may have waited for room, and not for a disk that hangs.</summary>
+    public bool HasBeenFull { get; set; }
+
+    /// <summary>Whether the disk has surely hung for so long.</summary>
+    public bool HasHung(TimeSpan time, TimeSpan now) => !HasBeenFull && _writes.TryPeek(out (long, TimeSpan Since) write) && now - write.Since >= time;
+
     public void OnSubmitted(long ticket, TimeSpan now) => _writes.Enqueue((ticket, now));
 
     public void OnDurable(long ticket)

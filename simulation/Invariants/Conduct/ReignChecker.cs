@@ -47,6 +47,7 @@ internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait 
     private void JudgeSleep(TimeSpan until)
     {
         if (!raft.IsAlone && !IsHeardByQuorum(until, surely: false)) throw new ViolationException($"WAIT {raft.Id} would sleep through the loss of its quorum");
+        if (!raft.IsAlone && disk.HasHung(options.ElectionTimeoutMax * 2, until)) throw new ViolationException($"WAIT {raft.Id} leads on a disk that hangs");
         if (!raft.TransferTarget.IsNone && until - _transferBegan >= options.ElectionTimeoutMax)
             throw new ViolationException($"WAIT {raft.Id} would sleep through the end of its transfer");
     }
@@ -71,7 +72,7 @@ internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait 
         if (raft.TransferTarget.IsNone) return;
         _transferBegan = now;
         if (HasOrder) return;
-        if (!raft.IsStorageFull && !disk.HasWaited(options.ElectionTimeoutMax, now))
+        if (!(raft.IsStorageFull && raft.CommitIndex > raft.DurableIndex) && !disk.HasWaited(options.ElectionTimeoutMax, now))
             throw Dear($"hands over to {raft.TransferTarget}, or goes on trying to, although its disk works and no one has asked");
         long held = raft.ProgressOf(raft.TransferTarget)!.Match;
         foreach (PeerProgress peer in raft.Peers)

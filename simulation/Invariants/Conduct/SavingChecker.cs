@@ -10,6 +10,7 @@ internal sealed class SavingChecker(Node node, SnapshotPolicy policy)
     private readonly RaftNode _raft = node.Raft;
     private bool _isSaving;
     private bool _hasFoundDamage;
+    private long? _damagedIndex;
     private TimeSpan? _failedAt;
     private TimeSpan? _madeRoomAt;
     private TimeSpan? _triedAt;
@@ -35,6 +36,14 @@ internal sealed class SavingChecker(Node node, SnapshotPolicy policy)
         if (result is SnapshotResult.NotSaved) _triedAt = _failedAt = now;
         if (result is SnapshotResult.Damaged or SnapshotResult.Scrubbed) _hasFoundDamage = true;
         if (result is SnapshotResult.Saved saved && saved.Snapshot.Last >= _raft.Snapshot.Last) _hasFoundDamage = false;
+        long? damaged = result switch
+        {
+            SnapshotResult.Damaged unread => unread.Request.Snapshot.Last.Index,
+            SnapshotResult.Scrubbed scrubbed => scrubbed.Step.DamagedSnapshot.Last.Index,
+            _ => null,
+        };
+        if (damaged >= _raft.Snapshot.Last.Index) _damagedIndex = damaged;
+        if (result is SnapshotResult.Saved or SnapshotResult.Received) _damagedIndex = null;
     }
 
     public void OnPass(TimeSpan now)
@@ -42,6 +51,12 @@ internal sealed class SavingChecker(Node node, SnapshotPolicy policy)
         bool mayTry = policy.IsEnabled && !_isSaving && !_raft.MembershipAt(node.AppliedIndex).IsInitial;
         if (node.IsStorageFull && mayTry && !(now - _triedAt < policy.RetryInterval))
             throw new ViolationException($"WAIT {node.Id} has no room for its log, and has long done nothing about it");
+        if (_isSaving || now - _failedAt < policy.RetryInterval) return;
+        long covered = _raft.Snapshot.Last.Index;
+        bool isOwed = node.AppliedIndex >= _damagedIndex || (_raft.DropDue > covered && node.AppliedIndex >= _raft.DropDue)
+            || (policy.IsEnabled && node.AppliedIndex - covered >= policy.EntriesMax);
+        if (isOwed && !_raft.MembershipAt(node.AppliedIndex).IsInitial)
+            throw new ViolationException($"WAIT {node.Id} owes a snapshot at entry {node.AppliedIndex}, and does not write it; it has {_raft.Snapshot}");
     }
 
     private bool IsDue()

@@ -14,12 +14,18 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options)
     private readonly RaftNode _raft = node.Raft;
     private readonly List<Open> _open = [];
 
-    public void OnWrite(ulong token, TimeSpan now) =>
-        _open.Add(new Open(token, null) { Due = _raft.IsLeader ? null : now + options.ForwardTimeout, WaitsFor = (_raft.Term, _raft.Leader) });
+    public void OnWrite(ulong token, int bytes, TimeSpan now) => _open.Add(new Open(token, null)
+    {
+        Due = _raft.IsLeader ? null : now + options.ForwardTimeout,
+        WaitsFor = (_raft.Term, _raft.Leader),
+        HasRoom = _raft.IsLeader && node.PendingWrites < options.PendingWritesMax
+            && (node.PendingWrites == 0 || node.PendingWriteBytes + bytes <= options.PendingWriteBytesMax),
+    });
 
     public void OnOperation(ulong token, TimeSpan deadline) => _open.Add(new Open(token, null) { Due = deadline });
 
-    public void OnRead(ulong token, ReadConsistency consistency) => _open.Add(new Open(token, consistency));
+    public void OnRead(ulong token, ReadConsistency consistency) =>
+        _open.Add(new Open(token, consistency) { HasRoom = node.PendingReads < options.PendingReadsMax });
 
     /// <summary>A follower asks its leader for the reads that have gathered.</summary>
     public void OnSent(NodeId leader, in ReadIndexRequest request, TimeSpan now)
@@ -41,13 +47,14 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options)
         }
     }
 
-    public void OnAnswered(ulong token, bool isServed = false)
+    public void OnAnswered(ulong token, bool isServed = false, bool isOverloaded = false)
     {
         int at = 0;
         while (at < _open.Count && _open[at].Token != token) at++;
         if (at == _open.Count) return;
         if (isServed && _open[at] is { Question: not null, WaitsFor: { } asked })
             throw new ViolationException($"FRESH {node.Id} serves a read, and {asked.Leader}, which it has asked, has not answered");
+        if (isOverloaded && _open[at].HasRoom) throw Slow($"calls itself overloaded, and has room for request {token}");
         _open.RemoveAt(at);
     }
 
@@ -92,6 +99,9 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options)
 
         /// <summary>The number under which the leader has been asked for a read.</summary>
         public ulong? Question { get; set; }
+
+        /// <summary>No limit of this node or another stands against it.</summary>
+        public bool HasRoom { get; init; }
 
         public bool IsConfirmed { get; set; }
     }

@@ -1,5 +1,7 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
+using DEngine.Core.Recovery;
+using DEngine.Core.Snapshots;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -19,6 +21,9 @@ internal sealed class ExchangeChecker(Node node, NodeOptions options, INetwork n
     private readonly RecoveryNoticeChecker _notices = new(node.Raft, options.Raft, campaigns);
     private readonly FollowerChecker _follower = new(node.Raft, campaigns, disk);
     private readonly StampChecker _stamps = new(node.Raft);
+    private readonly RetentionChecker _retention = new(node, options);
+    private readonly PaceChecker _pace = new(node.Raft, options.Snapshots);
+    private readonly PollChecker _poll = new(node.Raft);
     private Footing _before = Footing.Of(node);
 
     /// <summary>A digest has come from a directory that the members do not know, and the node may have taken it or not.</summary>
@@ -38,9 +43,14 @@ internal sealed class ExchangeChecker(Node node, NodeOptions options, INetwork n
         if (heard.Kind is MessageKind.DigestNotice or MessageKind.DigestReport) OnDigest(heard, isExpected);
         else if (heard.Kind is MessageKind.FillRequest or MessageKind.FillAnswer) _fills.OnFrame(heard, _sent);
         else if (heard.Kind == MessageKind.ReadIndexResponse) Deadlines.OnResponse(heard.From, heard.As<ReadIndexResponse>(), heard.IsValid, now);
+        else if (heard.Kind == MessageKind.RecoveryNotice && heard.As<RecoveryNotice>() is { Step: RecoveryStep.Answer } answer) _poll.OnAnswer(heard, answer);
         _follower.OnFrame(heard, stance, _before, isRefused, now);
         _notices.OnFrame(heard, stance, _before, now);
     }
+
+    public void OnConcluded(RecoveryEvent told) => _poll.OnConcluded(told);
+
+    public void OnSnapshotRead(SnapshotRequest.Read read, TimeSpan now) => _pace.OnRead(read, now);
 
     public void OnSent(NodeId target, ReadOnlySpan<byte> frame, TimeSpan now)
     {
@@ -79,10 +89,24 @@ internal sealed class ExchangeChecker(Node node, NodeOptions options, INetwork n
 
         _fills.OnPass(_sent, now);
         _notices.OnPass(_before, _sent, now);
+        if (_before.IsRecovering) JudgePoll();
+        if (_raft.IsLeader) _pace.OnPass(now);
+        _retention.OnPass(_before, now);
         _follower.OnPass();
         Deadlines.OnPass(now);
         GateChecker.Judge(node, now);
         EndStep(now);
+    }
+
+    private void JudgePoll()
+    {
+        foreach ((_, RecoveryNotice notice) in Sent.All<RecoveryNotice>(_sent))
+        {
+            if (notice.Step != RecoveryStep.Report) continue;
+            _poll.OnAsked(notice.Id);
+            _poll.JudgeMissing();
+            return;
+        }
     }
 
     private void OnDigest(in Heard heard, bool isExpected)

@@ -5,10 +5,12 @@ namespace DEngine.Simulation.Invariants.Exchanges;
 
 /// <summary>What a node held before an input or a pass.</summary>
 internal readonly record struct Footing(
-    LogPosition Last, long Committed, long Applied, long Confirmed, long Doubt, bool Counts, bool IsRecovering, int SnapshotRequests)
+    long Base, LogPosition Last, long LogBytes, long Committed, long Applied, long Confirmed, long Doubt, bool Counts, bool IsRecovering, int SnapshotRequests)
 {
     public static Footing Of(Node node) => new(
+        node.Raft.Log.Base.Index,
         node.Raft.Log.Last,
+        node.Raft.Log.Bytes,
         node.Raft.CommitIndex,
         node.AppliedIndex,
         node.ConfirmedDigestIndex,

@@ -1,3 +1,4 @@
+using DEngine.Core.Snapshots;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 
@@ -12,8 +13,13 @@ internal sealed class Holdings(NodeId node)
     /// <summary>A segment and the copy of the vote; of snapshots one each that is written, received, sent and scrubbed.</summary>
     private const int FilesMax = 6;
 
+    private readonly List<SnapshotBytes> _buffers = [];
+
     /// <summary>Captures of the state, and states that are built from a snapshot and have not been taken over.</summary>
     public int States { get; set; }
+
+    /// <summary>Bytes of a snapshot pass between the loop and the disk, in a pooled array.</summary>
+    public void OnLent(SnapshotBytes bytes) => _buffers.Add(bytes);
 
     public void OnStep(int openFiles, string? deletedAndOpen)
     {
@@ -25,6 +31,8 @@ internal sealed class Holdings(NodeId node)
     public void OnIdle()
     {
         if (States != 0) throw new ViolationException($"LEAK {node} has no work on snapshots, and has not disposed of {States} captured or restored states");
+        if (_buffers.Exists(bytes => bytes.Length > 0)) throw new ViolationException($"LEAK {node} has no work on snapshots, and has not given a buffer back");
+        _buffers.Clear();
     }
 
     public void OnClosed(int openFiles)

@@ -94,7 +94,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         switch (request.Kind)
         {
             case RequestKind.Command or RequestKind.Repetition:
-                _conduct.Deadlines.OnWrite((ulong)number, Now);
+                _conduct.Deadlines.OnWrite((ulong)number, request.Payload.Length, Now);
                 Running.SubmitCommand((ulong)number, request.EntryKind, request.Payload, Now);
                 break;
             case RequestKind.Operation:
@@ -210,6 +210,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (result is SnapshotResult.Received) SnapshotsReceived++;
         _conduct!.OnResult(result, Now);
         if (!IsRotten && !Faults.HasFailedRead) _resume!.OnResult(result, _world.Nodes.ToArray().Select(node => node.Disk));
+        if (result is SnapshotResult.BytesRead read) Holdings.OnLent(read.Bytes);
         Running.OnSnapshot(result, Now);
         if (_snapshots.IsIdle && Running.Raft.Effects.Snapshots.Count == 0) Holdings.OnIdle();
 
@@ -269,6 +270,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         CountEffect(PassEffect.Submission);
         _conduct!.OnSubmitted(request, _isInPass);
+        if (request is SnapshotRequest.Store store) Holdings.OnLent(store.Bytes);
         _snapshots.Submit(request);
     }
 
@@ -306,7 +308,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         CountEffect(PassEffect.Answer);
         _conduct!.Requests.OnAnswered(token, isFailed: status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
-        _conduct.Deadlines.OnAnswered(token);
+        _conduct.Deadlines.OnAnswered(token, isOverloaded: status == CommandStatus.Overloaded);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);
         _world.Answer(this, (long)token, new Answer { Status = status, Leader = leader, Reply = reply.ToArray() });
         if (status == CommandStatus.Applied) _world.OnMoment(this, Moment.Answer);
@@ -324,7 +326,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         CountEffect(PassEffect.Answer);
         _conduct!.Requests.OnAnswered(token, isFailed: status == ReadStatus.NoLeader, Now);
-        _conduct.Deadlines.OnAnswered(token, isServed: status == ReadStatus.Ready);
+        _conduct.Deadlines.OnAnswered(token, isServed: status == ReadStatus.Ready, isOverloaded: status == ReadStatus.Overloaded);
         if (token == OfNobody && status == ReadStatus.Ready) OwnReadsServed++;
         if (token == OfNobody) return;
         if (status == ReadStatus.Ready) DivergenceChecker.OnServed(this, Running);

@@ -333,6 +333,7 @@ internal sealed partial class SimulatedNode
     {
         if (isFull && !Running.IsStorageFull) _world.Contents.Add(Quantity.FullDisks);
         _hasBeenTight |= isFull;
+        if (isFull) _conduct!.OnStorageFull();
         Running.IsStorageFull = isFull;
     }
 
