@@ -86,7 +86,7 @@ internal sealed class EncodingJudge(SessionOptions options, NodeFill fill, LogPo
     private static ViolationException Wrong(SnapshotSection section, byte[] piece, string what) =>
         new($"SNAP a piece of {section} {what}: {Convert.ToHexString(piece, 0, Math.Min(piece.Length, 100))}");
 
-    /// <summary>The running digest tells replicas apart that differ in one thing: an earlier entry, or the term, index, time, kind or bytes of this one.</summary>
+    /// <summary>The running digest tells replicas apart that differ in an earlier entry, or in the term, index, time, kind or bytes of this one.</summary>
     private void JudgeChain(SnapshotSection section, byte[] piece, Digests truth, ref DeterministicRandom random)
     {
         var difference = (Difference)random.Between((int)Difference.Past, (int)Difference.Payload);

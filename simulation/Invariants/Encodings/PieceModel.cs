@@ -67,7 +67,8 @@ internal sealed class PieceModel(byte[] piece)
         {
             if (Left < 20) return PieceForm.Malformed;
             (ulong sequence, long command, _, long length) = ((ulong)Number(8), Number(4), Number(4), Number(4));
-            if (command < 0 || length < 0 || length > Left || sequence < below || sequence - below >= window || sequence == previous) return PieceForm.Malformed;
+            if (command < 0 || length < 0 || length > Left || sequence < below || sequence - below >= window || sequence == previous)
+                return PieceForm.Malformed;
             if (sequence < previous) return PieceForm.Unusual;
             (previous, _at) = (sequence, _at + (int)length);
         }

@@ -39,8 +39,8 @@ internal sealed class PollChecker(RaftNode raft)
             throw Untrue(told, "has not heard that a majority is recovering");
         foreach (Member member in told.Stage == RecoveryStage.LossAccepted ? raft.Membership.Members : [])
         {
-            if (member.Id != raft.Id && !HasSaid(member.Id, answer => answer is { KnowsLeader: false, Reason: RecoveryReason.None or RecoveryReason.UnsyncedLost }))
-                throw Untrue(told, $"has not heard that {member.Id} is without leader and damage");
+            bool isSound = HasSaid(member.Id, answer => answer is { KnowsLeader: false, Reason: RecoveryReason.None or RecoveryReason.UnsyncedLost });
+            if (member.Id != raft.Id && !isSound) throw Untrue(told, $"has not heard that {member.Id} is without leader and damage");
         }
     }
 

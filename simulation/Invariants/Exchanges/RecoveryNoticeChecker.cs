@@ -75,7 +75,8 @@ internal sealed class RecoveryNoticeChecker(RaftNode raft, RaftOptions options, 
     private bool HasCause(NodeId to, RecoveryNotice notice, in Footing before, TimeSpan now)
     {
         if (notice.Step == RecoveryStep.Abandoned) return raft.IsAbandoned;
-        if (notice.Step == RecoveryStep.Report) return before.IsRecovering && notice.Last == before.Last && !(now - _askedAroundAt < options.ElectionTimeoutMin);
+        if (notice.Step == RecoveryStep.Report)
+            return before.IsRecovering && notice.Last == before.Last && !(now - _askedAroundAt < options.ElectionTimeoutMin);
         int owed = _due.FindIndex(due => due.IsOwed && due.Fits(to, notice));
         if (owed >= 0) _due.RemoveAt(owed);
 
@@ -109,7 +110,8 @@ internal sealed class RecoveryNoticeChecker(RaftNode raft, RaftOptions options, 
     {
         bool isOfMember = IsOfMember(heard, notice.Sender);
         bool isKnown = _peerRecovery?.Id == notice.Id;
-        if (notice.Step == RecoveryStep.Request) _due.Add(new Due(heard.From, RecoveryStep.Target, isOfMember, notice.Id, isKnown ? _peerRecovery!.Value.Target : before.Last));
+        if (notice.Step == RecoveryStep.Request)
+            _due.Add(new Due(heard.From, RecoveryStep.Target, isOfMember, notice.Id, isKnown ? _peerRecovery!.Value.Target : before.Last));
         if (!isOfMember) return;
         PeerProgress peer = raft.ProgressOf(heard.From)!;
         bool isHeeded = notice.Step switch
