@@ -126,7 +126,7 @@ internal sealed class CommittedStates
         _applier.Publish();
         DeterministicRandom random = new Draws(_plan.Seed).Of(Concern.Encoding);
         using SnapshotCapture capture = _applier.Capture();
-        new EncodingJudge(_plan.Node.Sessions, _plan.TreeFill, Last).Judge(capture, ref random);
+        new EncodingJudge(_plan, Last).Judge(capture, ref random);
     }
 
     private void CountSessions(in Entry entry, ApplyStatus status)

@@ -5,6 +5,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Invariants.Encodings;
 
@@ -12,13 +13,14 @@ namespace DEngine.Simulation.Invariants.Encodings;
 /// A faulty writer changes a piece of a snapshot of the run's last state, and its checksums are right. A malformed piece is refused. Any other gives a valid
 /// state that is written as the same bytes again, and that every digest tells from the true one (S2).
 /// </summary>
-/// <param name="options">Of the sessions.</param>
-/// <param name="fill">Of the store's tree.</param>
+/// <param name="plan">Of the run.</param>
 /// <param name="last">Where the snapshot ends.</param>
-internal sealed class EncodingJudge(SessionOptions options, NodeFill fill, LogPosition last)
+internal sealed class EncodingJudge(RunPlan plan, LogPosition last)
 {
     private const int Changes = 6;
     private const int PieceBytesMax = 4096;
+
+    private readonly SessionOptions _options = plan.Node.Sessions;
 
     /// <summary>Judges the first piece of the sessions, and the first of the records.</summary>
     public void Judge(SnapshotCapture capture, ref DeterministicRandom random)
@@ -38,7 +40,8 @@ internal sealed class EncodingJudge(SessionOptions options, NodeFill fill, LogPo
         var model = new PieceModel(piece);
         if (Read(model, section) != PieceForm.Sound || Restore(section, piece, out SnapshotDigest said) is not { } applier)
             throw Wrong(section, piece, "is written, and is malformed or refused");
-        if (section == SnapshotSection.Sessions && model.LastItem - sizeof(ulong) >= options.PieceBytes) throw Wrong(section, piece, "goes on beyond its size");
+        if (section == SnapshotSection.Sessions && model.LastItem - sizeof(ulong) >= _options.PieceBytes)
+            throw Wrong(section, piece, "goes on beyond its size");
         Digests truth = DigestsOf(applier, default);
         JudgeChain(section, piece, truth, ref random);
         for (int round = 0; round < Changes; round++)
@@ -95,13 +98,13 @@ internal sealed class EncodingJudge(SessionOptions options, NodeFill fill, LogPo
             throw new ViolationException($"DIG two replicas that differ in {difference} have the same digest");
     }
 
-    private PieceForm Read(PieceModel model, SnapshotSection section) => section == SnapshotSection.State ? model.ReadRecords() : model.ReadSessions(options);
+    private PieceForm Read(PieceModel model, SnapshotSection section) => section == SnapshotSection.State ? model.ReadRecords() : model.ReadSessions(_options);
 
     /// <summary>A replica that has nothing but the piece; null: that is refused.</summary>
     private Applier? Restore(SnapshotSection section, byte[] piece, out SnapshotDigest digest, SnapshotDigest? said = null, Difference difference = default)
     {
-        var store = new KeyValueStore(PieceBytesMax, fill);
-        var applier = new Applier(store, options with { PieceBytes = PieceBytesMax }, digestSpacing: 4);
+        var store = new KeyValueStore(PieceBytesMax, plan.TreeFill);
+        var applier = new Applier(store, _options with { PieceBytes = PieceBytesMax }, digestSpacing: 4);
         using SnapshotRestore restore = applier.BeginRestore();
         var bytes = new ArrayBufferWriter<byte>();
         var sessions = default(StateHash);

@@ -1,7 +1,7 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
-using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants.Conduct;
@@ -33,7 +33,7 @@ public sealed class ExchangeTests
     {
         Node node = _stage.Node(1);
         byte[] notice = Frame(new DigestNotice(1, 5, node.Digest, ByMajority: false));
-        byte[] verdict = Frame(new DigestNotice(1, 1, node.TryGetDigest(1, out ulong first) ? first : 0, ByMajority: true));
+        byte[] verdict = Frame(new DigestNotice(1, 1, new Stage().Node(1).Digest, ByMajority: true));
         List<Sent> To(NodeId peer) => node.ConfirmedDigestIndex == 1 ? [new(peer, notice), new(peer, verdict)] : [new(peer, notice)];
         void Compare(List<Sent> sent) => new DigestRoundChecker(node, _stage.Plan.Node).OnPass(Footing.Of(node), sent, _stage[1].Now);
         Compare([.. To(N2), .. To(N3)]);
@@ -164,7 +164,7 @@ public sealed class ExchangeTests
         {
             var random = new DeterministicRandom(1);
             byte[] record = [1, 0, 0, 0, 0, 0, 0, 0, .. BitConverter.GetBytes(2L), .. BitConverter.GetBytes(3L), .. BitConverter.GetBytes(version), (byte)'k'];
-            new EncodingJudge(_stage.Plan.Node.Sessions, NodeFill.Default, new LogPosition(1, 5)).Judge(SnapshotSection.State, record, ref random);
+            new EncodingJudge(_stage.Plan, new LogPosition(1, 5)).Judge(SnapshotSection.State, record, ref random);
         }
 
         Judge(version: 2);
