@@ -127,6 +127,7 @@ internal sealed class ConductChecker
         _peers.Refresh(_now);
         _campaigns.OnPass(_stance, _now);
         _reign.OnPass(_stance, _steppedDown, _now);
+        if (_stance.LeadsOn(_raft) && _raft.NextDeadline is var deadline && deadline > _now) _reign.JudgeSleep(deadline - new TimeSpan(1));
         if (_reign.HasOrder) _orders.RemoveAll(order => order.Result is not null);
         _reign.HasOrder = _orders.Count > 0;
         if (_reign.HasOrder) Deadlines.OnOrderWaits(_now);

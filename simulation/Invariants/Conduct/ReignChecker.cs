@@ -40,11 +40,10 @@ internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait 
         if (!raft.IsAlone && !IsHeardByQuorum(now, surely: false))
             throw new ViolationException($"WAIT {raft.Id} has heard no quorum for an election timeout, and goes on leading");
         if (!before.TransferTarget.IsNone || !raft.TransferTarget.IsNone) JudgeTransfer(before, now);
-        if (raft.NextDeadline is var deadline && deadline > now) JudgeSleep(deadline - new TimeSpan(1));
     }
 
     /// <summary>Nothing is due until the last instant before the leader wants to be woken.</summary>
-    private void JudgeSleep(TimeSpan until)
+    public void JudgeSleep(TimeSpan until)
     {
         if (!raft.IsAlone && !IsHeardByQuorum(until, surely: false)) throw new ViolationException($"WAIT {raft.Id} would sleep through the loss of its quorum");
         if (!raft.IsAlone && disk.HasHung(options.ElectionTimeoutMax * 2, until)) throw new ViolationException($"WAIT {raft.Id} leads on a disk that hangs");

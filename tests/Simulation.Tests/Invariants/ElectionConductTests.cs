@@ -97,6 +97,8 @@ public sealed class ElectionConductTests
         (ReignChecker checker, Stance led) = Reign();
         checker.OnPass(led, told: null, Ms(199));
         Red("WAIT", "goes on leading", () => checker.OnPass(led, told: null, Ms(200)));
+        checker.JudgeSleep(Ms(199));
+        Red("WAIT", "would sleep through", () => checker.JudgeSleep(Ms(200)));
         _stage.Raft(1).TransferLeadership(N2, _stage[1].Now);
         Red("TERM", "no one has asked", () => checker.OnPass(led, told: null, Ms(1)));
         checker.HasOrder = true;
