@@ -75,8 +75,10 @@ internal sealed class RecoveryNoticeChecker(RaftNode raft, RaftOptions options, 
     private bool HasCause(NodeId to, RecoveryNotice notice, in Footing before, TimeSpan now)
     {
         if (notice.Step == RecoveryStep.Abandoned) return raft.IsAbandoned;
-        if (notice.Step == RecoveryStep.Report)
-            return before.IsRecovering && notice.Last == before.Last && !(now - _askedAroundAt < options.ElectionTimeoutMin);
+
+        // The first voter of a new cluster has a shorter timeout.
+        bool isEarly = now - _askedAroundAt < options.ElectionTimeoutMin && !raft.Membership.IsInitial;
+        if (notice.Step == RecoveryStep.Report) return before.IsRecovering && notice.Last == before.Last && !isEarly;
         int owed = _due.FindIndex(due => due.IsOwed && due.Fits(to, notice));
         if (owed >= 0) _due.RemoveAt(owed);
 
