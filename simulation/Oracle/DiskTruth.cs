@@ -12,6 +12,8 @@ internal sealed class DiskTruth
 {
     private const int SectorBytes = 512, RecordHeaderBytes = 48, SnapshotHeaderBytes = 36, ChunkHeaderBytes = 12, EndSection = 3, ShortChunkBytes = 4096;
 
+    private readonly List<(WrittenFile File, long Address)> _segments = [];
+
     private readonly int _mendBytesMax;
     private readonly bool _hasBytesBehindEnd;
 
@@ -90,9 +92,30 @@ internal sealed class DiskTruth
         _ => place.Length <= _mendBytesMax && !place.FollowsLoss ? 1 : 0,
     };
 
+    /// <summary>
+    /// Whether a record of the entry proves itself anywhere. <see cref="Log"/> ends at a place that is not as it was written although no bit of it has turned
+    /// over, as where a start has ended while it marked that place as lost.
+    /// </summary>
+    public bool HasRecordOf(LogPosition entry)
+    {
+        foreach ((WrittenFile file, long address) in _segments)
+        {
+            for (int at = SectorBytes; at + RecordHeaderBytes <= file.Bytes.Length; at += sizeof(long))
+            {
+                if (IsRecordOf(entry, file, address, at)) return true;
+            }
+        }
+
+        return false;
+    }
+
     public override string ToString() => string.Join("; ", Places.Where(place => place.WrongBits > 0).Select(place => $"{place}").DefaultIfEmpty("nothing"));
 
     private bool IsReadable(List<DiskPlace> snapshot) => snapshot[^1].Role == PlaceRole.SnapshotEnd && !snapshot.Exists(IsBeyondRepair);
+
+    private static bool IsRecordOf(LogPosition entry, WrittenFile file, long address, int at) =>
+        file.I64(at + 16) == entry.Index && file.I64(at + 24) == entry.Term && LengthOf(file.Bytes.AsSpan(at)) is var length && at + length <= file.Bytes.Length
+        && file.Place(at, 0, (PlaceRole)file.Bytes[at + 12], entry).HoldsEntry && HasChecksum(file.Bytes.AsSpan(at, (int)length), address + at);
 
     private static long LengthOf(ReadOnlySpan<byte> record) => (RecordHeaderBytes + 7L + BitConverter.ToUInt32(record[8..])) & ~7;
 
@@ -125,6 +148,7 @@ internal sealed class DiskTruth
 
     private void ReadSegment(WrittenFile file, long address)
     {
+        _segments.Add((file, address));
         if (file.Bytes.Length < SectorBytes) return;
 
         // A header says where the segment before it ends.

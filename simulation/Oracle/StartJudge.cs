@@ -62,7 +62,7 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
 
         // The other way round, so that a mistake of the oracle's own parser does not go unnoticed. A write torn at its last bit is repaired (seed 506).
         bool isAsWritten = found.Storage.Repairs == 0 && found.Log.LastIndex > found.Log.Base.Index;
-        if (isAsWritten && !before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last))
+        if (isAsWritten && !before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last) && !before.HasRecordOf(found.Log.Last))
             throw Wrong($"gives back entry {found.Log.Last}, of which there is no record");
 
         IEnumerable<DiskPlace> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);
