@@ -1,4 +1,5 @@
 using DEngine.Core.Persistence;
+using DEngine.Core.Scrub;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
@@ -14,6 +15,17 @@ internal sealed class ScriptedLog : ILogStorage
     public volatile bool IsFull;
 
     public volatile bool FailsSync;
+
+    /// <summary>Set before the worker starts.</summary>
+    public long Free { get; set; } = long.MaxValue;
+
+    public long FreeBytes => Free;
+
+    /// <summary>What each piece of a scrub finds.</summary>
+    public ScrubStep Scrubbed { get; init; } = ScrubStep.Nothing;
+
+    /// <summary>What the last batch has said.</summary>
+    public long Committed { get; private set; }
 
     public IReadOnlyList<string> Calls
     {
@@ -33,6 +45,7 @@ internal sealed class ScriptedLog : ILogStorage
     {
         _mayGoOn.Wait();
         if (IsFull) throw new Core.Persistence.DiskFullException("no room");
+        Committed = batch.Committed;
         lock (_gate) _calls.Add($"write {batch.Ticket}");
     }
 
@@ -41,6 +54,8 @@ internal sealed class ScriptedLog : ILogStorage
         if (FailsSync) throw new IOException("the device is gone");
         lock (_gate) _calls.Add("sync");
     }
+
+    public ScrubStep Scrub(int bytesMax) => Scrubbed;
 
     public void Finish()
     {

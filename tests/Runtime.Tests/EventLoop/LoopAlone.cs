@@ -5,6 +5,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Output;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
+using DEngine.Core.Scrub;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
@@ -22,6 +23,7 @@ namespace DEngine.Runtime.Tests.EventLoop;
 internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
 {
     private readonly MonotonicClock _clock = new();
+    private long _syncsTold;
 
     public LoopAlone(ILogStorage log, NodeLoopOptions? options = null, bool isStarted = true)
     {
@@ -37,7 +39,8 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
         var snapshots = new SnapshotFiles(new SimulatedDisk());
         snapshots.Open();
         var start = new NodeStart(id, new Membership(id), new NodeOptions { Raft = raft }, default, new RaftLog(), Store);
-        Loop = new NodeLoop(start, new NodeLoopPorts(this, log, snapshots, this, _clock, Fatal.Enqueue), options ?? new NodeLoopOptions(), seed: 1);
+        var ports = new NodeLoopPorts(this, log, snapshots, this, _clock, Fatal.Enqueue, _ => Interlocked.Increment(ref _syncsTold), Scrubbed.Enqueue);
+        Loop = new NodeLoop(start, ports, options ?? new NodeLoopOptions(), seed: 1);
         if (isStarted) Loop.Start();
     }
 
@@ -46,6 +49,12 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
     public KeyValueStore Store { get; } = new();
 
     public ConcurrentQueue<Exception> Fatal { get; } = new();
+
+    public ConcurrentQueue<NodeEvent> Events { get; } = new();
+
+    public ConcurrentQueue<ScrubStep> Scrubbed { get; } = new();
+
+    public long SyncsTold => Volatile.Read(ref _syncsTold);
 
     public Task<OperationOutcome> PutAsync(string key, string value) => PutAsync(key, value, new OperationWaiter());
 
@@ -77,9 +86,7 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
 
     public Incarnation AnsweringAt(NodeId peer) => Incarnation.None;
 
-    public void OnEvent(NodeEvent happened)
-    {
-    }
+    public void OnEvent(NodeEvent happened) => Events.Enqueue(happened);
 }
 
 internal sealed class OperationWaiter : IOperationReceiver

@@ -1,0 +1,30 @@
+using System.Collections.Concurrent;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Runtime.EventLoop;
+
+namespace DEngine.Runtime.Tests.EventLoop;
+
+/// <summary>Takes any kind of answer, and writes it down.</summary>
+internal sealed class Caller : ICommandReceiver, IOperationReceiver, IReadReceiver, IFlushable
+{
+    public ConcurrentQueue<string> Heard { get; } = new();
+
+    public ulong Token { get; set; }
+
+    /// <summary>Asked to flush this caller after each answer to a command, as a connection does.</summary>
+    public NodeLoop? Flusher { get; init; }
+
+    public void OnCommandResult(ulong id, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
+    {
+        Heard.Enqueue($"command {id} {status}");
+        Flusher?.FlushAfterPass(this);
+    }
+
+    public void OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply) => Heard.Enqueue($"operation {outcome}");
+
+    public void OnReadResult(ReadStatus status) => Heard.Enqueue($"read {status}");
+
+    public void Flush() => Heard.Enqueue("flush");
+}

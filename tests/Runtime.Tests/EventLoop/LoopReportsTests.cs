@@ -1,0 +1,165 @@
+using DEngine.Core.Identity;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Scrub;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Runtime.EventLoop;
+using DEngine.Runtime.Tests.Disk;
+
+namespace DEngine.Runtime.Tests.EventLoop;
+
+/// <summary>What the loop hands from its other threads to the node, and from the node to the host.</summary>
+public sealed class LoopReportsTests
+{
+    private static readonly ScrubLimits Eager = new(BytesPerSecond: 1 << 30, TimeSpan.FromMilliseconds(1), PieceBytes: 4096);
+
+    [Fact]
+    public async Task The_counters_show_the_node_from_the_start_and_after_each_pass()
+    {
+        using var log = new ScriptedLog();
+        await using var alone = new LoopAlone(log, isStarted: false);
+        LoopCounters counters = alone.Loop.Counters;
+        Assert.Equal((1L, 0L, 1), (counters[NodeNumber.Voters], counters[NodeNumber.Learners], counters.Members.Members.Length));
+
+        alone.Loop.Start();
+        await alone.PutAsync("a", "1");
+        await Patience.UntilAsync(() => counters[NodeNumber.AppliedIndex] > 0 && counters.Role == Role.Leader);
+        await alone.Loop.CallAsync((node, _) => node.IsStorageFull = true);
+        var caller = new Caller();
+        alone.Loop.TrySubmitCommand(caller, 1, EntryKind.Command, new byte[1]);
+        await alone.PutAsync("b", "2");
+        (ulong digest, long refused, long applied) = await alone.Loop.CallAsync((node, _) => (node.Digest, node.RefusedWrites, node.AppliedIndex));
+        Assert.Equal((digest, refused, applied), (counters.Digest, counters.RefusedWrites, counters[NodeNumber.AppliedIndex]));
+        Assert.True(refused > 0);
+        Assert.Equal((3L, DirectoryStanding.Member, RecoveryReason.None), (counters.Proposals, counters.Standing, counters.Recovery));
+        Assert.True(alone.Loop.DiskSyncs > 0);
+        await Patience.UntilAsync(() => alone.SyncsTold == alone.Loop.DiskSyncs);
+    }
+
+    [Fact]
+    public void Each_number_has_a_name_a_help_a_metric_and_a_place_of_its_own()
+    {
+        NodeNumber[] all = [.. NodeNumber.All];
+        Assert.Equal(Enumerable.Range(0, all.Length), all.Select(number => number.Position));
+        Assert.Equal(("log_bytes", "dengine_log_bytes", "By"), (NodeNumber.LogBytes.Name, NodeNumber.LogBytes.Metric, NodeNumber.LogBytes.Unit));
+        Assert.Equal(("dengine_state_doubt_index", "Current term"), (NodeNumber.DoubtIndex.Metric, NodeNumber.Term.Help));
+        Assert.Equal(all.Length, all.DistinctBy(number => number.Metric).Count());
+    }
+
+    [Fact]
+    public async Task A_full_disk_and_its_end_are_told()
+    {
+        using var log = new ScriptedLog();
+        await using var alone = new LoopAlone(log);
+        await alone.PutAsync("a", "1");
+        log.IsFull = true;
+        Task<OperationOutcome> held = alone.PutAsync("b", "2");
+        await Patience.UntilAsync(() => alone.Events.Contains(new LogRoomChange(true)));
+        Assert.True(await alone.Loop.CallAsync((node, _) => node.IsStorageFull));
+        log.IsFull = false;
+        await held;
+        await Patience.UntilAsync(() => alone.Events.Contains(new LogRoomChange(false)));
+        Assert.Equal([new LogRoomChange(true), new LogRoomChange(false)], alone.Events.OfType<LogRoomChange>());
+    }
+
+    [Fact]
+    public async Task A_device_with_little_room_has_a_snapshot_written()
+    {
+        using var log = new ScriptedLog { Free = 8 << 20 };
+        await using var alone = new LoopAlone(log);
+        await alone.PutAsync("a", "1");
+        await Patience.UntilAsync(() => alone.Events.OfType<SnapshotResult.Saved>().Any() && alone.Loop.Counters[NodeNumber.SnapshotIndex] > 0);
+    }
+
+    [Fact]
+    public async Task Damage_that_the_scrub_finds_in_the_log_is_told_and_replaced_by_a_snapshot()
+    {
+        using var log = new ScriptedLog { Scrubbed = new ScrubStep(7, EndsPass: true, Damage: "for the test", DropThrough: 1) };
+        await using var alone = new LoopAlone(log, new NodeLoopOptions { Scrub = Eager });
+        await alone.PutAsync("a", "1");
+        await Patience.UntilAsync(() => alone.Loop.Counters[NodeNumber.SnapshotIndex] > 0);
+        Assert.Contains(log.Scrubbed, alone.Scrubbed);
+
+        // The snapshot is read again by its own thread.
+        await Patience.UntilAsync(() => alone.Scrubbed.Any(step => step is { Bytes: > 0, Damage: "" }));
+        Assert.Empty(alone.Fatal);
+    }
+
+    [Fact]
+    public async Task A_caller_that_has_been_answered_is_flushed_once_after_the_pass()
+    {
+        using var log = new ScriptedLog();
+        await using var alone = new LoopAlone(log);
+        await alone.PutAsync("a", "1");
+        await alone.Loop.CallAsync((node, _) => node.IsStorageFull = true);
+        var caller = new Caller { Flusher = alone.Loop };
+        Assert.Equal(PostResult.Accepted, alone.Loop.TrySubmitCommand(caller, 5, EntryKind.Command, new byte[1]));
+        await Patience.UntilAsync(() => caller.Heard.Contains("flush"));
+        await alone.ReadAsync(ReadConsistency.Linearizable);
+        await alone.Loop.StopAsync();
+        Assert.Equal(["command 5", "flush"], caller.Heard.Select(heard => string.Join(' ', heard.Split(' ').Take(2))));
+    }
+
+    /// <summary>The first three come in the pass that fails, the others when it is under way.</summary>
+    [Fact]
+    public async Task What_had_not_reached_a_node_that_fails_is_told_that_it_was_not_applied()
+    {
+        using var log = new ScriptedLog();
+        await using var alone = new LoopAlone(log, new NodeLoopOptions { PassItemsMax = 4 }, isStarted: false);
+        var caller = new Caller { Flusher = alone.Loop };
+        Task<int> failing = alone.Loop.CallAsync<int>((_, _) => throw new InvariantViolationException("for the test"));
+        for (ulong id = 1; id <= 4; id++)
+        {
+            alone.Loop.TrySubmitCommand(caller, id, EntryKind.Command, new byte[1]);
+            alone.Loop.TrySubmitOperation(caller, new CommandBuffer(1), TimeSpan.MaxValue);
+            alone.Loop.TrySubmitRead(caller, ReadConsistency.Linearizable);
+        }
+
+        alone.Loop.Cancel(caller);
+        alone.Loop.PostGreeting(new NodeId(2), default);
+        Task<int> behind = alone.Loop.CallAsync((_, _) => 0);
+        alone.Loop.Start();
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => failing.WaitAsync(Patience.Long));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => behind.WaitAsync(Patience.Long));
+        await alone.Loop.StopAsync().WaitAsync(Patience.Long);
+
+        IEnumerable<string> answers = Enumerable.Range(1, 4).SelectMany(id => new[] { $"command {id} NoLeader", "operation NoLeader", "read Stopping" });
+        Assert.Equal([.. answers, .. Enumerable.Repeat("flush", 4)], caller.Heard);
+        Assert.Contains("for the test (n1, ", Assert.Single(alone.Fatal).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_loop_that_has_ended_takes_nothing_on_and_shows_nothing(bool hasFailed)
+    {
+        using var log = new ScriptedLog();
+        await using var alone = new LoopAlone(log);
+        await alone.PutAsync("a", "1");
+        await Patience.UntilAsync(() => alone.Loop.TryGet(alone.Store, ReadConsistency.Lease, "a"u8, out var record) && record is not null);
+        if (hasFailed)
+        {
+            log.FailsSync = true;
+            await alone.PutAsync("b", "2");
+        }
+        else
+        {
+            await alone.Loop.StopAsync();
+            Assert.Equal("stop", log.Calls[^1]);
+        }
+
+        var caller = new Caller();
+        Assert.False(alone.Loop.Admits(ReadConsistency.Lease));
+        Assert.Equal(PostResult.Closed, alone.Loop.TrySubmitCommand(caller, 1, EntryKind.Command, new byte[1]));
+        Assert.Equal(PostResult.Closed, alone.Loop.TrySubmitRead(caller, ReadConsistency.Eventual));
+        Assert.Equal(PostResult.Closed, alone.Loop.TryPostFrames(new NodeId(2), default, [], 0));
+
+        // More than may wait at once: each gives its place back.
+        for (int call = 0; call < 100; call++)
+            await Assert.ThrowsAsync<ObjectDisposedException>(() => alone.Loop.CallAsync((_, _) => 0).WaitAsync(Patience.Long));
+    }
+}
