@@ -157,6 +157,17 @@ public sealed class DropTests : IDisposable
         AssertNothingIsGivenBack();
     }
 
+    [Fact]
+    public void A_drop_whose_note_found_no_room_has_not_happened_and_is_written_when_it_comes_again()
+    {
+        _bench.Begin(10);
+        DiskJournal.Failing(_bench.Disk, "write", DiskFaultKind.Full);
+        Assert.Throws<DiskFullException>(() => _bench.Log.DropBefore(5));
+        _bench.Disk.Faults = null;
+        _bench.Log.DropBefore(5);
+        Assert.Equal(5, _bench.Open().DroppedBefore);
+    }
+
     public void Dispose() => _bench.Dispose();
 
     private void AssertNothingIsGivenBack()

@@ -46,6 +46,10 @@ public sealed class ScrubStepTests : IDisposable
         _bench.Log.DropBefore(11);
         Harm.Garble(_bench.Disk, 3);
         Assert.Equal(("damage 0, 0, end 0", "2"), (Pass(), _bench.Segments));
+
+        // With the damage gone, a scrub drops nothing any more.
+        _bench.Commit(LogBench.Entry(11, payloadBytes: 3000));
+        Assert.Equal(("0, 0, end 0", "2 3"), (Pass(), _bench.Segments));
     }
 
     [Fact]

@@ -143,6 +143,15 @@ public sealed class StandingTests : IDisposable
         Assert.Equal("5", _bench.Segments);
     }
 
+    [Fact]
+    public void Peers_do_not_fill_a_gap_behind_which_there_is_nothing()
+    {
+        _bench.Begin(10);
+        _bench.Log.Finish();
+        Harm.Garble(_bench.Disk, 10);
+        Assert.Equal((false, "Incomplete"), (_bench.Open().MayBeFilled, Durable()));
+    }
+
     public void Dispose() => _bench.Dispose();
 
     private string Durable() => $"{_bench.Copy(isDurable: true).Standing}";
