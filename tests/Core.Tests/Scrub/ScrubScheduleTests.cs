@@ -12,6 +12,25 @@ public sealed class ScrubScheduleTests
     public void Without_limits_nothing_is_ever_due() => Assert.Null(new ScrubSchedule(null, Start).NextAt);
 
     [Fact]
+    public void Without_limits_a_step_makes_nothing_due()
+    {
+        var schedule = new ScrubSchedule(null, Start);
+        schedule.OnStep(ScrubStep.Nothing, Start);
+        Assert.Equal((null, 0), (schedule.NextAt, schedule.PieceBytes));
+    }
+
+    [Fact]
+    public void The_interval_counts_from_the_beginning_of_each_pass_even_of_a_late_one()
+    {
+        var schedule = new ScrubSchedule(Limits, TimeSpan.Zero);
+        foreach ((int ends, int next) in ((int, int)[])[(61, 120), (125, 180), (300, 300), (301, 360)])
+        {
+            schedule.OnStep(ScrubStep.Nothing, TimeSpan.FromSeconds(ends));
+            Assert.Equal(TimeSpan.FromSeconds(next), schedule.NextAt);
+        }
+    }
+
+    [Fact]
     public void The_first_pass_begins_an_interval_after_the_start_which_has_read_everything()
     {
         var schedule = new ScrubSchedule(Limits, Start);

@@ -31,6 +31,19 @@ public sealed class LogCompactionTests
         Assert.Equal(41, _log.FirstIndex);
     }
 
+    [Theory]
+    [InlineData(50, 0, 51)]
+    [InlineData(51, 0, 41)]
+    [InlineData(21, 20, 51)]
+    [InlineData(20, 20, 41)]
+    public void Damage_counts_from_the_first_entry_of_the_log_to_the_last_of_the_snapshot(long damaged, long dropped, long firstIndex)
+    {
+        if (dropped > 0) _log.DropThrough(dropped);
+        _compaction.DamagedThrough = damaged;
+        Compact(snapshotIndex: 50);
+        Assert.Equal(firstIndex, _log.FirstIndex);
+    }
+
     [Fact]
     public void Nothing_is_kept_before_the_snapshot_when_room_is_short()
     {

@@ -1,5 +1,5 @@
-using System.Buffers;
 using DEngine.Core.Snapshots;
+using DEngine.Core.Tests.StateMachine.Applying;
 
 namespace DEngine.Core.Tests.Snapshots;
 
@@ -16,16 +16,8 @@ public sealed class SnapshotDigestTests
         Assert.Equal(digest, read);
     }
 
-    private sealed class CopyingWriter : IBufferWriter<byte>
-    {
-        private byte[] _lent = [];
-
-        public List<byte> Written { get; } = [];
-
-        public void Advance(int count) => Written.AddRange(_lent.AsSpan(0, count));
-
-        public Memory<byte> GetMemory(int sizeHint = 0) => _lent = new byte[Math.Max(1, sizeHint)];
-
-        public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
-    }
+    [Theory]
+    [InlineData(31)]
+    [InlineData(33)]
+    public void A_piece_of_another_length_is_no_digest(int length) => Assert.False(SnapshotDigest.TryRead(new byte[length], out _));
 }

@@ -1,0 +1,29 @@
+using DEngine.Core.Snapshots;
+
+namespace DEngine.Core.Tests.Snapshots.Format;
+
+public sealed class SnapshotBytesTests
+{
+    [Fact]
+    public void Bytes_are_left_out_at_the_end_and_none_are_there_after_the_release()
+    {
+        SnapshotBytes bytes = SnapshotBytes.CopyOf([1, 2, 3]);
+        bytes.Shorten(2);
+        Assert.Equal([1, 2], bytes.Span.ToArray());
+        bytes.Release();
+        Assert.Equal((0, 0), (bytes.Length, bytes.Span.Length));
+    }
+
+    /// <summary>The pool gives a thread the array back that it has returned last.</summary>
+    [Fact]
+    public void Released_memory_serves_one_next_user_however_often_it_is_released()
+    {
+        SnapshotBytes released = SnapshotBytes.Rent(100);
+        Span<byte> memory = released.Span;
+        released.Release();
+        SnapshotBytes next = SnapshotBytes.Rent(100);
+        released.Release();
+        Assert.True(memory.Overlaps(next.Span));
+        Assert.False(memory.Overlaps(SnapshotBytes.Rent(100).Span));
+    }
+}

@@ -1,0 +1,109 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.Scrub;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.Snapshots.Work;
+
+/// <summary>Writes down its calls, and answers as a test has told it to.</summary>
+internal sealed class ScriptedSnapshotStorage : ISnapshotStorage
+{
+    private readonly List<string> _calls = [];
+    private LogPosition _writing;
+
+    public bool MayUseReserve { get; set; }
+
+    /// <summary>Calls that begin with this find no room; null: there is room.</summary>
+    public string? FullAt { get; set; }
+
+    /// <summary>What there is of a snapshot when it is begun.</summary>
+    public long ReceivedBefore { get; set; }
+
+    public Func<SnapshotRestore, SnapshotCheck> Check { get; set; } = _ => SnapshotCheck.Whole;
+
+    /// <summary>From the number of bytes asked for to the answer.</summary>
+    public Func<int, int> OnRead { get; set; } = length => length;
+
+    public ScrubStep Found { get; set; }
+
+    /// <summary>The calls since this was last asked.</summary>
+    public string TakeCalls()
+    {
+        string calls = string.Join(", ", _calls);
+        _calls.Clear();
+        return calls;
+    }
+
+    public SnapshotId Open() => throw new NotSupportedException("Only a start opens.");
+
+    public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore) => throw new NotSupportedException("Only a start loads.");
+
+    public SnapshotId OlderThan(SnapshotId snapshot) => throw new NotSupportedException("Only a start falls back.");
+
+    public void SetAside(SnapshotId snapshot) => throw new NotSupportedException("Only a start falls back.");
+
+    public void Remove(SnapshotId snapshot) => Note($"remove {snapshot.Last.Index}");
+
+    public void BeginWrite(LogPosition last, FeatureLevel level = default)
+    {
+        _writing = last;
+        Note($"begin {last.Index} at {level}");
+    }
+
+    public void Write(SnapshotSection section, ReadOnlySpan<byte> piece) => Note($"write {section} {piece.Length}");
+
+    public SnapshotId FinishWrite()
+    {
+        Note("finish");
+        return new SnapshotId(_writing, 100, 7);
+    }
+
+    public void DropWrite() => Note("drop");
+
+    public int Read(SnapshotId snapshot, long offset, Span<byte> bytes)
+    {
+        Note($"read {bytes.Length} at {offset}");
+        bytes.Fill(9);
+        return OnRead(bytes.Length);
+    }
+
+    public ScrubStep Scrub(int bytesMax)
+    {
+        Note($"scrub {bytesMax}");
+        return Found;
+    }
+
+    public long BeginReceive(SnapshotId snapshot)
+    {
+        Note($"expect {snapshot.Last.Index}");
+        return ReceivedBefore;
+    }
+
+    public void Receive(ReadOnlySpan<byte> bytes) => Note($"receive {bytes.Length}");
+
+    public SnapshotCheck FinishReceive(SnapshotRestore restore)
+    {
+        Note("check");
+        return Check(restore);
+    }
+
+    public void Keep(SnapshotId snapshot) => Note($"keep {snapshot.Last.Index}");
+
+    public void DropReceivedBefore(long index) => Note($"drop parts before {index}");
+
+    public void MakeRoom() => Note("make room");
+
+    public void Retain(int count) => Note($"retain {count}");
+
+    public void Dispose()
+    {
+    }
+
+    private void Note(string call)
+    {
+        _calls.Add(call);
+        if (FullAt is not null && call.StartsWith(FullAt, StringComparison.Ordinal)) throw new DiskFullException("No room.");
+    }
+}

@@ -1,0 +1,112 @@
+using System.Runtime.CompilerServices;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.StateMachine.KeyValue;
+
+/// <summary>How full the nodes are, which no reply shows. Here a node has 2 to 8 slots, and two are merged up to 6.</summary>
+public sealed class TreeShapeTests
+{
+    private static readonly NodeFill Fill = new(8);
+
+    private readonly KeyValueTree _tree = new(Fill);
+
+    private int[] Leaves => [.. ((BranchNode)_tree.Root).Children.ToArray().Select(leaf => leaf.Count)];
+
+    [Fact]
+    public void Ascending_keys_leave_nodes_three_quarters_full_and_any_other_node_is_split_in_halves()
+    {
+        PutTens(15);
+        Assert.Equal([6, 6, 3], Leaves);
+        foreach (byte key in (byte[])[11, 12, 13]) _tree.Put([key], [], 1, out _);
+        Assert.Equal([5, 4, 6, 3], Leaves);
+    }
+
+    [Theory]
+    [InlineData(new byte[] { 10, 20, 90, 80 }, new[] { 5, 6, 3 })]
+    [InlineData(new byte[] { 10, 90, 80 }, new[] { 3, 3, 6, 3 })]
+    public void A_poor_node_is_merged_with_its_neighbour_if_they_fill_three_quarters_and_else_shares_with_it(byte[] lastRemoved, int[] leaves)
+    {
+        PutTens(21);
+        foreach (byte key in (byte[])[120, 110, 100, .. lastRemoved]) Assert.NotNull(_tree.Remove([key]));
+        Assert.Equal(leaves, Leaves);
+        Assert.Equal(2, TreeValidator.Validate(_tree.Root, _tree.Count, Fill));
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(20)]
+    public void A_record_that_is_added_replaces_the_one_of_its_key(byte key)
+    {
+        PutTens(2);
+        KeyValueRecord record = Record(key);
+        _tree.Add(record);
+        Assert.Same(record, _tree.Find([key]));
+        Assert.Equal((2, 2), (_tree.Count, _tree.Root.Count));
+    }
+
+    [Fact]
+    public void A_node_does_not_keep_alive_what_it_has_given_up()
+    {
+        LeafNode dropping = new(1), removing = new(1);
+        var branch = new BranchNode(1);
+        WeakReference[] gone = FillAndEmpty(dropping, removing, branch);
+        GC.Collect();
+        Assert.All(gone, reference => Assert.False(reference.IsAlive));
+        Assert.Equal(0, dropping.Count + removing.Count + branch.Count);
+    }
+
+    [Fact]
+    public void The_validator_counts_levels_and_finds_each_kind_of_broken_tree()
+    {
+        Assert.Equal(1, TreeValidator.Validate(Leaf(1), 1, Fill));
+        Assert.Equal(3, TreeValidator.Validate(Branch(null, Branch(null, Leaf(1, 2), 3, Leaf(3, 4)), 5, Upper()), 8, Fill));
+        Broken(Leaf(1, 2), 3, "count");
+        Broken(Leaf(2, 1), 2, "keys ascend");
+        Broken(Branch(null, Leaf(1), 3, Leaf(3, 4)), 3, "neither poor nor overfull");
+        Broken(Branch(null, Leaf(1, 2), 4, Leaf(3, 4)), 4, "no key is below its separator");
+        Broken(Branch(null, Leaf(1, 2), 2, Leaf(3, 4)), 4, "below the next separator");
+        Broken(Branch(null, Leaf(1, 2), 5, Upper()), 6, "one depth");
+        Broken(Branch(null, Branch(null, Leaf(1, 2), 3, Leaf(3, 6)), 5, Upper()), 8, "below the next separator");
+
+        static BranchNode Upper() => Branch([5], Leaf(5, 6), 7, Leaf(7, 8));
+
+        static void Broken(TreeNode root, long count, string words) => Assert.Contains(
+            words, Assert.Throws<InvariantViolationException>(() => TreeValidator.Validate(root, count, Fill)).Message, StringComparison.Ordinal);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference[] FillAndEmpty(LeafNode dropping, LeafNode removing, BranchNode branch)
+    {
+        dropping.Insert(0, Record(1));
+        removing.Insert(0, Record(1));
+        branch.Insert(0, [1], Leaf(1));
+        WeakReference[] gone = [new(dropping.Records[0]), new(removing.Records[0]), new(branch.Children[0]), new(branch.Separators[0])];
+        dropping.DropLast(1);
+        removing.RemoveAt(0);
+        branch.DropLast(1);
+        return gone;
+    }
+
+    private static KeyValueRecord Record(byte key) => KeyValueRecord.Create([key], [], 1);
+
+    private static LeafNode Leaf(params byte[] keys)
+    {
+        var leaf = new LeafNode(1);
+        foreach (byte key in keys) leaf.Insert(leaf.Count, Record(key));
+        return leaf;
+    }
+
+    private static BranchNode Branch(byte[]? bound, TreeNode left, byte separator, TreeNode right)
+    {
+        var branch = new BranchNode(1);
+        branch.Insert(0, bound!, left);
+        branch.Insert(1, right is BranchNode ? right.LowerBound : [separator], right);
+        return branch;
+    }
+
+    private void PutTens(int count)
+    {
+        for (int i = 1; i <= count; i++) _tree.Put([(byte)(10 * i)], [], 1, out _);
+    }
+}

@@ -1,0 +1,65 @@
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Log;
+using DEngine.Storage.Backups;
+using DEngine.Storage.Tests.Snapshots.Files;
+
+namespace DEngine.Storage.Tests.Backups;
+
+public sealed class BackupRestoreTests : SnapshotDirectory
+{
+    private readonly PieceCounter _machine = new();
+
+    /// <summary>The long one is read in several buffers, and checked in several portions.</summary>
+    [Theory]
+    [InlineData(10)]
+    [InlineData(4 << 20)]
+    public void A_backup_becomes_the_one_durable_file_of_the_directory(int length)
+    {
+        byte[] bytes = Encode(At(10), [(SnapshotSection.State, new byte[length]), (SnapshotSection.State, [1])], out SnapshotId id);
+        RestoreFrom(bytes, id);
+        Assert.Equal((2, 0, 0), (_machine.Pieces, _machine.Held, Disk.OpenFiles));
+        LogHarness.LoseEverythingUnsynced(Disk);
+        Assert.True(bytes.AsSpan().SequenceEqual(Disk.Peek(Assert.Single(Disk.Shown()))));
+        Assert.Equal(id, Files.Open());
+    }
+
+    [Fact]
+    public void A_directory_with_any_file_is_refused_and_left_as_it_is()
+    {
+        Put("notes", [1]);
+        byte[] bytes = Encode(10, 3, out SnapshotId id);
+        Assert.StartsWith("db is not empty", Assert.Throws<IOException>(() => RestoreFrom(bytes, id)).Message, StringComparison.Ordinal);
+        Assert.Equal(["notes"], Disk.Shown());
+    }
+
+    [Theory]
+    [InlineData(355, 0)]
+    [InlineData(357, 0)]
+    [InlineData(356, 1)]
+    public void A_backup_that_has_changed_since_its_first_reading_leaves_nothing(int length, byte flipped)
+    {
+        byte[] bytes = Encode(10, 3, out SnapshotId id);
+        Array.Resize(ref bytes, length);
+        bytes[50] ^= flipped;
+        AssertRefused(bytes, id, "The backup has changed");
+    }
+
+    [Theory]
+    [InlineData(SnapshotSection.Omitted, BackupRestore.OfWitness)]
+    [InlineData((SnapshotSection)77, "A snapshot holds a section of kind 77")]
+    public void A_sound_backup_of_no_use_is_refused_with_its_reason_and_leaves_nothing(SnapshotSection section, string words) =>
+        AssertRefused(Encode(At(10), [(section, [])], out SnapshotId id), id, words);
+
+    private void AssertRefused(byte[] bytes, SnapshotId id, string words)
+    {
+        var refused = Assert.Throws<InvalidDataException>(() => RestoreFrom(bytes, id));
+        Assert.StartsWith($"Nothing was restored. {words}", refused.Message, StringComparison.Ordinal);
+        Assert.Equal((0, 0, 0), (Disk.Shown().Count, Disk.OpenFiles, _machine.Held));
+    }
+
+    private void RestoreFrom(byte[] bytes, SnapshotId id)
+    {
+        using var source = new MemoryStream(bytes);
+        BackupRestore.Restore(source, id, Disk, "db", _machine);
+    }
+}

@@ -1,0 +1,129 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Log;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Snapshots.Files;
+
+/// <summary>How much of a snapshot is checked for a read, and when again (Y4).</summary>
+public sealed class SnapshotSendingTests : SnapshotDirectory
+{
+    private readonly SnapshotId _older;
+    private readonly SnapshotId _newer;
+
+    public SnapshotSendingTests() => (_older, _newer) = (Save(10), Save(20, chunks: 30));
+
+    [Theory]
+    [InlineData(3000, 56)]
+    [InlineData(3056, 0)]
+    public void The_end_gives_fewer_bytes_and_is_no_damage(long offset, int count)
+    {
+        Read(_newer, 0, 3000);
+        Assert.Equal(count, Read(_newer, offset, 100));
+    }
+
+    [Fact]
+    public void A_read_checks_the_chunks_that_it_touches_and_no_more()
+    {
+        Disk.FlipBit(Name(20), 200, 0);
+        Assert.Equal(136, Read(_newer, 0, 136));
+        AssertDamaged(136, () => Read(_newer, 136, 1));
+    }
+
+    [Fact]
+    public void A_read_behind_the_last_one_reads_nothing_ahead_and_nothing_again()
+    {
+        Read(_newer, 0, 536);
+        BytesRead = 0;
+        Read(_newer, 536, 100);
+        Assert.InRange(BytesRead, 200, 299);
+    }
+
+    [Theory]
+    [InlineData(20, 0)]
+    [InlineData(50, 36)]
+    public void A_read_at_the_front_checks_anew(int flipped, long offset)
+    {
+        Read(_newer, 0, 536);
+        Disk.FlipBit(Name(20), flipped, 0);
+        AssertDamaged(offset, () => Read(_newer, 0, 100));
+    }
+
+    [Theory]
+    [InlineData(36 + Portion, 0)]
+    [InlineData(37 + Portion, 1)]
+    [InlineData(37 + (2 * Portion), 2)]
+    public void More_than_a_portion_before_the_bytes_is_checked_by_calls_of_its_own(long offset, int calls)
+    {
+        for (int i = 0; i < calls; i++) Assert.Equal(ISnapshotStorage.ReadGoesOn, Read(_newer, offset, 10));
+        Assert.Equal(10, Read(_newer, offset, 10));
+    }
+
+    [Theory]
+    [InlineData(500, 500, 36)]
+    [InlineData(500, 136, 136)]
+    [InlineData(2500, 136, 136)]
+    public void What_the_device_cannot_read_is_damaged(long asked, long unreadable, long offset)
+    {
+        Fault = operation => operation.Kind == DiskOperationKind.Read && operation.Offset == unreadable ? DiskFaultKind.IoError : DiskFaultKind.None;
+        AssertDamaged(offset, () => Read(_newer, asked, 10));
+    }
+
+    [Fact]
+    public void A_file_with_another_end_is_damaged_unless_it_is_another_whole_snapshot()
+    {
+        Assert.Equal(0, Read(_newer with { Checksum = _newer.Checksum ^ 1 }, 0, 10));
+        Disk.FlipBit(Name(20), _newer.Bytes - 10, 0);
+        AssertDamaged(0, () => Read(_newer, 0, 10));
+    }
+
+    [Fact]
+    public void One_file_is_open_whichever_snapshots_are_asked_for()
+    {
+        Assert.Equal((356, 500), (Read(_older, 0, 500), Read(_newer, 0, 500)));
+        Assert.Equal(1, Disk.OpenFiles);
+        Assert.Equal((0, 0), (Read(_newer with { Last = At(99) }, 0, 10), Disk.OpenFiles));
+        Assert.Equal(10, Read(_newer, 500, 10));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void How_far_a_snapshot_is_checked_outlasts_the_turn_and_the_removal_of_another(bool isRemoved)
+    {
+        Read(_newer, 0, 3000);
+        if (isRemoved) Files.Remove(_older);
+        else Read(_older, 0, 10);
+        Assert.Equal(56, Read(_newer, 3000, 100));
+    }
+
+    [Fact]
+    public void A_header_that_is_damaged_between_two_turns_is_found()
+    {
+        Read(_newer, 0, 500);
+        Read(_older, 0, 10);
+        Disk.FlipBit(Name(20), 20, 0);
+        AssertDamaged(0, () => Read(_newer, 500, 10));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_snapshot_that_is_written_again_is_checked_from_its_front(bool wasOpen)
+    {
+        Read(_newer, 0, 500);
+        if (!wasOpen) Read(_older, 0, 10);
+        Assert.Equal(_newer, Save(20, chunks: 30));
+        Disk.FlipBit(Name(20), 50, 0);
+        AssertDamaged(36, () => Read(_newer, 500, 10));
+    }
+
+    private int Read(SnapshotId snapshot, long offset, int length) => Files.Read(snapshot, offset, new byte[length]);
+
+    private void AssertDamaged(long offset, Action read)
+    {
+        var damage = Assert.Throws<StorageDamagedException>(read);
+        Assert.StartsWith($"{Name(20)} is damaged at offset {offset}: the newest", damage.Message, StringComparison.Ordinal);
+        Assert.Equal((0, 0), (Read(_newer, 0, 10), Disk.OpenFiles));
+    }
+}
