@@ -99,9 +99,11 @@ public sealed record NodeRecovery
         var entries = new List<Entry>();
         LogRecovery found = log.Open(entries.Add, snapshot.Last);
 
-        // The log says that there was a newer snapshot, though it may have no entry left to show it (D10).
-        bool isMissing = damaged.Count == 0 && snapshot.Last.Index + 1 < found.DroppedBefore;
-        if (isMissing) damage = $"The snapshot of entries up to {found.DroppedBefore - 1}, on which the log rests, is missing";
+        // The log says that there was a newer snapshot, though it may have no entry left to show it (D10). Or its first entry shows it: damage may once have
+        // taken the note (seed 28939).
+        long restsOn = Math.Max(found.DroppedBefore, entries.Count > 0 && found.Recovery != RecoveryReason.Damaged ? entries[0].Index : 0) - 1;
+        bool isMissing = damaged.Count == 0 && snapshot.Last.Index < restsOn;
+        if (isMissing) damage = $"The snapshot of entries up to {restsOn}, on which the log rests, is missing";
         var assembly = new LogAssembly(snapshot.Last, isIncomplete: found.Recovery == RecoveryReason.Damaged || damaged.Count > 0 || isMissing);
         foreach (Entry entry in entries) assembly.Add(entry);
         RaftLog joined = assembly.Complete(out bool isDiscarded);

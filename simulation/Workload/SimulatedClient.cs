@@ -310,7 +310,11 @@ internal sealed class SimulatedClient : ISessionPort
         operation.RetryAt = TimeSpan.MaxValue;
         int endpoint = operation.Step.Via ?? operation.Tries!.Endpoint;
         TimeSpan now = _world.Queue.Now;
-        if (operation.Step.Via is null && operation.Tries!.PatienceWith(now) is var patience && !_world.Nodes[endpoint].ShowsLife(now + patience))
+
+        // A spare that has not joined keeps a write until its time is over, and owes no service: at the end it is on no list of endpoints (seed 26481).
+        SimulatedNode asked = _world.Nodes[endpoint];
+        bool isListed = !(_world.IsSettled && asked.Node is { Raft.Log.LastIndex: 0 } && !_world.Members.IsMember(asked.Id));
+        if (operation.Step.Via is null && operation.Tries!.PatienceWith(now) is var patience && !(isListed && asked.ShowsLife(now + patience)))
         {
             // No connection comes about, or the node does not answer the question whether it is there: nothing was sent.
             if (!operation.Tries.MayBegin(now)) return;

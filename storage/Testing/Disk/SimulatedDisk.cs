@@ -298,7 +298,10 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
 
     private void OnUnlinking(string name)
     {
-        if (_directory.Shown.TryGetValue(name, out SimulatedInode? inode) && _open.Contains(inode)) _unlinked.Add(inode);
+        if (!_directory.Shown.TryGetValue(name, out SimulatedInode? inode) || !_open.Contains(inode)) return;
+
+        // A loss of power in the middle of a rename may have left the file with both names (seed 27953).
+        if (_directory.Shown.Values.Count(named => named == inode) == 1) _unlinked.Add(inode);
     }
 
     private DiskFault BeginWrite(SimulatedInode inode, long offset, ReadOnlySpan<byte> bytes)

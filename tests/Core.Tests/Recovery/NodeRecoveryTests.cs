@@ -45,11 +45,12 @@ public sealed class NodeRecoveryTests
         Assert.Equal(expected, Start("1:2", log, Sound with { DroppedBefore = 4, Recovery = found }));
 
     [Fact]
-    public void A_log_that_begins_too_late_is_refused_unless_it_is_known_to_be_damaged()
-    {
-        Assert.Throws<StorageDamagedException>(() => Start("1:2", "1:4", Sound));
+    public void A_log_that_begins_too_late_lacks_a_snapshot_though_no_note_says_so() =>
+        Assert.Equal("1:2 to 1:2, Damaged, write Damaged, restart behind 2, sync", Start("1:2", "1:4", Sound));
+
+    [Fact]
+    public void A_damaged_log_that_begins_too_late_is_discarded() =>
         Assert.Equal("1:2 to 1:2, Damaged, restart behind 2, sync", Start("1:2", "1:4", Sound with { Recovery = RecoveryReason.Damaged }));
-    }
 
     [Theory]
     [InlineData("2:3", "1:1 1:2 1:3", 0, "0:0 to 1:3")]

@@ -28,7 +28,10 @@ internal static partial class Census
         using var engine = new SwitchedEngine(root, copyDirectory, options.Jobs);
         Dictionary<string, string> equivalent = Reasons.Load(root, "equivalent.txt");
         var draw = new BlindDraw(0, int.MaxValue, only);
-        BlindChange[] changes = engine.Compiling(BlindChange.Draw(engine.Files, draw.Set).Where(draw.Wants).Where(change => !equivalent.ContainsKey(change.Id)));
+        IEnumerable<BlindChange> wanted = BlindChange.Draw(engine.Files, draw.Set).Where(draw.Wants).Where(change => !equivalent.ContainsKey(change.Id));
+
+        // Not by place: changes are tried in groups, and one may hide its neighbour.
+        BlindChange[] changes = [.. engine.Compiling(wanted).OrderBy(change => change.Id, StringComparer.Ordinal)];
         if (changes.Length == 0) throw new MutantException($"there is no change {only}");
         engine.Compile([.. changes, .. engine.Files.SelectMany(Probe.Of)]);
         BlindResult[] results = [.. changes.Select(BlindResult.Of)];
