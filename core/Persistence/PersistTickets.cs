@@ -44,6 +44,7 @@ internal sealed class PersistTickets(long durableIndex, HardState durableHardSta
         while (_pending.TryPeek(out PendingTicket done) && done.Ticket <= ticket)
         {
             _pending.Dequeue();
+            Invariant.Holds(done.LastIndex >= DurableIndex, "a ticket takes back nothing that is durable (D2)", done.LastIndex, DurableIndex);
             DurableIndex = done.LastIndex;
             DurableHardState = done.HardState;
             Durable = done.Ticket;

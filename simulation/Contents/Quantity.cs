@@ -73,6 +73,9 @@ internal enum Quantity : byte
 
     /// <summary>The most operations of its disk that one start has taken.</summary>
     StartOperations,
+
+    /// <summary>Copies of a directory that were damaged and started on.</summary>
+    Trials,
     OnlineBackups,
     DirectoryBackups,
 

@@ -60,6 +60,9 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     public LogPosition Vouched =>
         Settled is [.., var last] && last.Index > _vouchedIndex ? last : _vouchedIndex > 0 ? Committed[(int)_vouchedIndex - 1] : default;
 
+    /// <summary>Up to here its word rests on a snapshot.</summary>
+    public long RestsOn => _vouchedIndex;
+
     public long LastIndex => Math.Max(_snapshot.Index, LogEnd);
 
     private List<LogPosition> Committed => committedWith(_snapshot);

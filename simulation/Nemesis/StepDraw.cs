@@ -141,6 +141,9 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
             case Moment.Ended or Moment.Received:
                 world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
                 return;
+            case Moment.Outrun:
+                RefuseWrites(node, duration, ref random);
+                return;
             case Moment.Saved:
                 bool damages = plan.Faults.WeightOf(FaultKind.Damage) > 0 && random.Chance(0.5);
                 DrawOfDisk(damages ? FaultKind.Damage : FaultKind.CrashAtName, node, duration, ref random);
@@ -328,6 +331,13 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 if (plan.Faults.RotsAgain) RotAgain(rotting, ref random);
                 break;
         }
+    }
+
+    /// <summary>Several in a row, so that a drop comes while older entries still wait for room.</summary>
+    private void RefuseWrites(int node, TimeSpan duration, ref DeterministicRandom random)
+    {
+        for (long left = random.Between(1, 5); left > 0; left--)
+            world.Perform(new DiskFaultStep(node, DiskFaultKind.Full, DiskOperationKind.Write, 1, (int)random.Next(1 << 20), duration));
     }
 
     /// <summary>Some damage is found by a start, and more comes while it is being put right.</summary>

@@ -15,11 +15,11 @@ internal sealed class DiskTruth
     private readonly List<(WrittenFile File, long Address)> _segments = [];
 
     private readonly int _mendBytesMax;
-    private readonly bool _hasBytesBehindEnd;
 
     public DiskTruth(SimulatedDisk disk, int mendBytesMax)
     {
         _mendBytesMax = mendBytesMax;
+        Copy = VoteCopy.Read(disk);
         foreach (string name in disk.Shown())
         {
             switch (name.Split('-', '.'))
@@ -28,7 +28,8 @@ internal sealed class DiskTruth
                     var segment = new WrittenFile(disk, name);
                     ReadSegment(segment, Convert.ToInt64(number, 16) << 32);
                     EndsInDoubt = IsInDoubt(segment, name);
-                    _hasBytesBehindEnd = Log is [.., var last] && disk.Peek(name).AsSpan().LastIndexOfAnyExcept((byte)0) >= last.Offset + last.Length;
+                    EndsInRecycled = segment.Bytes.Length >= SectorBytes && (segment.U32(56) & 1) != 0;
+                    BytesBehindEnd = Log is [.., var last] ? Math.Max(0, segment.UsedBytes - last.Offset - last.Length) : 0;
                     break;
                 case ["snapshot", var index, var term, "snap"]:
                     ReadSnapshot(new WrittenFile(disk, name), new LogPosition(Convert.ToInt64(term, 16), Convert.ToInt64(index, 16)));
@@ -61,6 +62,15 @@ internal sealed class DiskTruth
     /// </summary>
     public bool EndsInDoubt { get; private set; }
 
+    /// <summary>From the last whole record to the last byte of its segment that is not zero.</summary>
+    public int BytesBehindEnd { get; }
+
+    /// <summary>The last segment has been used before.</summary>
+    public bool EndsInRecycled { get; }
+
+    /// <summary>Null: the copy of term and vote is not as it was written.</summary>
+    public VoteCopy? Copy { get; }
+
     public IEnumerable<DiskPlace> Places => Log.Concat(Copies).Concat(Snapshots.SelectMany(places => places));
 
     /// <summary>Places of segments that the log has dropped. The file of one stays until the next start where the directory had no room for a name.</summary>
@@ -77,7 +87,7 @@ internal sealed class DiskTruth
     public LogPosition ReadableSnapshot => Snapshots.FindLast(IsReadable)?[0].Position ?? default;
 
     /// <summary>Without the copy, which says how far the log was durable, a torn end cannot be told from a damaged one.</summary>
-    public bool IsLogHurt => Log.Exists(IsBeyondRepair) || (_hasBytesBehindEnd && IsCopyHurt);
+    public bool IsLogHurt => Log.Exists(IsBeyondRepair) || (BytesBehindEnd > 0 && IsCopyHurt);
 
     public bool IsSnapshotHurt => Snapshots.Count > 0 && !IsReadable(Snapshots[^1]);
 
@@ -154,7 +164,10 @@ internal sealed class DiskTruth
         // A header says where the segment before it ends.
         if (file.I64(48) is > 0 and var end) Log.RemoveAll(place => place.Address >= address - (1L << 32) + end);
         Log.Add(file.Place(0, SectorBytes, PlaceRole.Header, default) with { Address = address });
-        uint chain = file.U32(44);
+
+        // A header that was made anew may not know what a first record is chained to that is yet to be marked as lost.
+        bool isGuess = (file.U32(56) & 2) != 0 && file.Bytes.Length >= SectorBytes + RecordHeaderBytes;
+        uint chain = file.U32(isGuess ? SectorBytes + 4 : 44);
         for (int at = SectorBytes; at + RecordHeaderBytes <= file.Bytes.Length; at += Log[^1].Length)
         {
             long length = LengthOf(file.Bytes.AsSpan(at));
@@ -194,6 +207,8 @@ internal sealed class DiskTruth
         }
 
         public byte[] Bytes { get; }
+
+        public int UsedBytes => _shown.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
 
         public uint U32(int at) => BitConverter.ToUInt32(Bytes, at);
 

@@ -67,6 +67,7 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
 
         IEnumerable<DiskPlace> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);
         if (used.FirstOrDefault(place => place.WrongBits > 0) is { } left) throw Wrong($"has started, and has neither repaired nor marked {left}");
+        new StartReportJudge(node, before, Harm, past).OnStarted(found, after);
     }
 
     /// <summary>Those whose last record can be read, and that no later record has dropped or replaced.</summary>

@@ -164,4 +164,10 @@ internal enum Concern
 
     /// <summary>How a faulty writer changes pieces of a snapshot.</summary>
     Encoding = 460,
+
+    /// <summary>How many copies of directories a run tries starts on.</summary>
+    Trials = 1800,
+
+    /// <summary>Whether a copy is taken, and what befalls it; by node and ordinal.</summary>
+    Trial,
 }

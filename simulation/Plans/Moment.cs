@@ -66,4 +66,7 @@ public enum Moment : byte
 
     /// <summary>A leader's snapshot is durable, and a log that contradicts it has not been cut yet.</summary>
     Received,
+
+    /// <summary>A node's own snapshot covers entries that its log has yet to write. Drawn apart from the others, see <see cref="TrialDraw"/>.</summary>
+    Outrun,
 }

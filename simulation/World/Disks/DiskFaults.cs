@@ -1,3 +1,4 @@
+using DEngine.Simulation.Invariants.Logs;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Storage.Wal;
 using DEngine.Testing.Disk;
@@ -40,6 +41,9 @@ internal sealed class DiskFaults : IDiskFaults
     /// <summary>Of the process that has been started last.</summary>
     public SyncChecker? Syncs { get; set; }
 
+    /// <summary>Of the process that runs; null while it starts.</summary>
+    public LogFileChecker? Files { get; set; }
+
     /// <summary>What <see cref="TakeRefusal"/> would say.</summary>
     public bool HasRefused => _hasRefused;
 
@@ -81,6 +85,7 @@ internal sealed class DiskFaults : IDiskFaults
         DiskFault fault = Strike(operation);
         if (fault.Kind != DiskFaultKind.Full) Syncs?.Before(operation);
         Reads.Before(operation);
+        Files?.Before(operation, isRefused: fault.Kind == DiskFaultKind.Full);
         return fault;
     }
 

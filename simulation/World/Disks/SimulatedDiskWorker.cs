@@ -139,6 +139,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     private LogStep DoStep()
     {
         if (!_log!.IsDirty) faults.BeginGroup();
+        _log.Groups.BeginStep(world.Queue.Now);
         if (_work!.IsOver)
         {
             HasNotedEnd = _work.Finish();
@@ -148,6 +149,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
 
         LogStep step = _work.Step(world.Queue.Now);
         if (step.Refused) _log.Order.OnRefused();
+        _log.Groups.EndStep(step, _work, _log.FreeBytes);
 
         // It is tried again and again; what counts is the first time.
         if (step.Refused && !node.Node!.IsStorageFull) world.FaultWatcher?.OnDiskFault(world.Queue.Now, node, DiskFaultKind.Full, DiskOperationKind.Write);
@@ -168,6 +170,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         foreach (PersistBatch batch in _submitted)
         {
             _log!.Order.OnSubmitted(batch);
+            _log.Groups.OnSubmitted(batch);
             _work!.Add(batch);
         }
 
@@ -203,6 +206,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         faults.Disarm();
         DiskFaultKind kind = DiskFaultKind.CrashBefore + (byte)random.Next(3);
         faults.Arm(new DiskFaultStep(node.Position, kind, null, (int)random.Between(1, 6), (int)random.Next(1 << 20), TimeSpan.Zero));
+        _log!.Groups.BeginStep(world.Queue.Now);
         try
         {
             if (_work!.IsOver) _work.Finish();

@@ -3,6 +3,7 @@ using DEngine.Core.Scrub;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Logs;
 using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Disks;
@@ -11,7 +12,9 @@ namespace DEngine.Simulation.World.Disks;
 /// A node's log with a witness in front of it, which counts what has been written and not synced by itself: what the log's work believes of that is judged
 /// by it.
 /// </summary>
-internal sealed class WatchedLog(ILogStorage log, SimulatedDisk disk, WriteOrderChecker order, SyncChecker syncs, Action<PersistBatch> onWritten) : ILogStorage
+internal sealed class WatchedLog(
+    ILogStorage log, SimulatedDisk disk, WriteOrderChecker order, SyncChecker syncs, LogFileChecker files, GroupCommitChecker groups,
+    Action<PersistBatch> onWritten) : ILogStorage
 {
     /// <summary>The last write that reached the segment had records, and was taken. One that a full disk refuses may leave zeros, which need no sync.</summary>
     private bool _endsWithRecords;
@@ -27,9 +30,15 @@ internal sealed class WatchedLog(ILogStorage log, SimulatedDisk disk, WriteOrder
 
     public WriteOrderChecker Order => order;
 
+    public GroupCommitChecker Groups => groups;
+
     public long FreeBytes => log.FreeBytes;
 
-    public void GiveBack() => log.GiveBack();
+    public void GiveBack()
+    {
+        log.GiveBack();
+        files.OnGivenBack();
+    }
 
     public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default) => log.Open(onEntry, snapshot);
 
@@ -38,7 +47,19 @@ internal sealed class WatchedLog(ILogStorage log, SimulatedDisk disk, WriteOrder
         order.OnWrite(batch);
         bool hasRecords = batch is not { HardState: null, TruncateFrom: null, Recovery: null, EntryCount: 0, Fills.Count: 0 };
         _endsWithRecords &= !hasRecords && batch.DropBefore is null;
-        log.Write(batch);
+        files.BeginWrite();
+        try
+        {
+            log.Write(batch);
+        }
+        catch (DiskFullException)
+        {
+            files.OnRefused(batch);
+            throw;
+        }
+
+        files.OnWritten(batch);
+        groups.OnWritten(batch);
         _endsWithRecords |= hasRecords;
         onWritten(batch);
         if (batch.HardState is not null) syncs.OnVoteWritten();
@@ -50,14 +71,18 @@ internal sealed class WatchedLog(ILogStorage log, SimulatedDisk disk, WriteOrder
 
     public void Sync()
     {
+        groups.OnSync();
+        files.BeginSync();
         log.Sync();
         OnSynced();
+        files.OnSynced(isFinished: false);
     }
 
     public void Finish()
     {
         log.Finish();
         OnSynced();
+        files.OnSynced(isFinished: true);
     }
 
     public ScrubStep Scrub(int bytesMax) => log.Scrub(bytesMax);

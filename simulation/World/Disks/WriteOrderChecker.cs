@@ -31,6 +31,8 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
     public void OnWrite(PersistBatch write)
     {
         if (write.Recovery == RecoveryReason.None) JudgeEndOfRecovery(write, Waiting.Peek());
+        if (write.TruncateFrom is { } from && !Waiting.Any(batch => batch.TruncateFrom == from && batch.RestartsBehind == write.RestartsBehind))
+            throw new ViolationException($"DUR {node} cuts its log at {from} for a snapshot up to {write.RestartsBehind}, and no batch asks for that");
         if (write.DropBefore is not { } drop) return;
         _triedDrop = Math.Max(_triedDrop, drop);
         if (write.TruncateFrom is not null) return;

@@ -179,6 +179,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         {
             Home.Checker.DiskOf(Position).OnDurable(ticket);
             _conduct!.OnDurable(ticket);
+            DrawTrial();
             if (!HasLeftLoop) Running.OnPersisted(ticket, Now);
         }
 
@@ -200,6 +201,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (isAtEase && hasOlder && _plan.Disk.SnapshotsRetained > 1 && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
             throw new ViolationException($"SNAP {Id} has room, and keeps no older snapshot to fall back on");
         _world.OnMoment(this, Moment.Saved);
+        if (saved.Snapshot.Last.Index > Running.Raft.DurableIndex) _world.OnMoment(this, Moment.Outrun);
     }
 
     public void OnSnapshotResult()

@@ -177,6 +177,7 @@ internal sealed partial class SimulatedNode
         _store = new OnceOnlyStore(Id, _plan.TreeFill);
         _conduct = null;
         Faults.Syncs = new SyncChecker(Id, _plan.Disk.PortionBytes);
+        Faults.Files = null;
         _resume = new ResumeChecker(Id, Disk);
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();
@@ -201,10 +202,11 @@ internal sealed partial class SimulatedNode
         Home.Checker.OnRecovered(Position, Id, recovery);
         _truth = _truth with { Past = _world.Directories.OnStarted(Position, _truth, life.Incarnation, Durable.Losses) };
         _hasLostPower = _mayLackUnsynced = _mayBeTorn = _mayHaveDropped = false;
+        WatchedLog watched = Watch(log, recovery, life);
         Home.Reads.OnStarted(Position, mayForget: Faults.TakeRefusal() || !wasAsStopped || recovery.Storage.Recovery != RecoveryReason.None);
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
-        _worker.Start(new WatchedLog(log, Disk, new WriteOrderChecker(Id, _worker.CountWaiting), Syncs, write => _world.Limits.OnWritten(Id, write, log)));
+        _worker.Start(watched);
         NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), machine, life.Stamp) with { Listed = _world.FileOf(this) };
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
         _conduct = new ConductChecker(Node, _plan.OptionsOf(Position), this, () => _world.HasForged || _world.Rotten.IsAny, Now);

@@ -192,6 +192,12 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         return bytes;
     }
 
+    /// <summary>A part of a file, without counting as an operation: how many bytes there are; none of a file that is not there.</summary>
+    internal int Peek(string file, long offset, Span<byte> bytes) =>
+        _directory.Shown.TryGetValue(file, out SimulatedInode? inode) ? inode.Read(offset, bytes) : 0;
+
+    internal long LengthOf(string file) => Find(file).Length;
+
     /// <summary>Names of all files, in ordinal order, without counting as an operation.</summary>
     public IReadOnlyList<string> Shown() => [.. _directory.Shown.Keys];
 

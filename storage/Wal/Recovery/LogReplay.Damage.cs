@@ -146,7 +146,10 @@ internal sealed partial class LogReplay
         if (end.IsAtChecksum && Chain == end.Checksum) return false;
         _behind = TailScan.Run(reader, address, isRecycled);
         bool wasDurable = !end.IsTail || _behind.IsDamage || (end.IsLast && address.Packed < reach.Packed);
-        var place = new RecordPlace(address, end.Limit, Chain, !wasDurable, isRecycled, options.MendBytesMax);
+
+        // A segment that has a successor was synced, even if damage there hides where it ends (D8).
+        wasDurable |= !end.IsLast && _behind.HasRecords;
+        var place = new RecordPlace(address, end.Limit, Chain, !wasDurable && end.IsLast, isRecycled, options.MendBytesMax);
         switch (RecordRepair.Examine(reader, place, out _repaired, out ByteRepair repair))
         {
             case RecordDamage.Bit:

@@ -36,7 +36,8 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     public FilledGaps Gaps { get; } = new();
 
     /// <inheritdoc cref="DroppedPrefix.Before"/>
-    public long DroppedBefore => _dropped.Before;
+    /// <remarks>The note of a drop may have been lost: where the first segments are gone, a whole log says it by where it begins (D10).</remarks>
+    public long DroppedBefore => IsDamaged || FirstNeeded == 1 ? _dropped.Before : Math.Max(_dropped.Before, _extent.First);
 
     public HardState HardState { get; private set; }
 

@@ -6,7 +6,7 @@ namespace DEngine.Storage.Wal.Recovery;
 /// Looks at everything behind the first record of the last segment that is not believed, to tell a torn tail from damage: a record
 /// anywhere behind it that proves itself and was written when the bad place was known to be durable is a witness of damage (D5).
 /// </summary>
-internal readonly record struct TailScan(bool IsDamage, long WitnessOffset, long HighestIndex, long TornEnd)
+internal readonly record struct TailScan(bool IsDamage, long WitnessOffset, long HighestIndex, long TornEnd, bool HasRecords)
 {
     private const int StepBytes = 64 << 10;
     private const int Word = RecordHeader.Alignment;
@@ -18,6 +18,7 @@ internal readonly record struct TailScan(bool IsDamage, long WitnessOffset, long
     {
         long witness = 0, highest = 0, tornEnd = bad.Offset;
         long offset = bad.Offset;
+        bool hasRecords = false;
         while (reader.Length - offset >= Word)
         {
             ReadOnlySpan<byte> step = reader.Read(offset, (int)Math.Min(StepBytes, (reader.Length - offset) & -Word));
@@ -36,6 +37,7 @@ internal readonly record struct TailScan(bool IsDamage, long WitnessOffset, long
                     if (witness == 0) witness = offset;
                     if (header.Kind is RecordKind.Entry or RecordKind.Restart or RecordKind.Fill) highest = Math.Max(highest, header.Index);
                 }
+                hasRecords = true;
                 offset += header.Total;
                 tornEnd = offset;
                 continue;
@@ -43,6 +45,6 @@ internal readonly record struct TailScan(bool IsDamage, long WitnessOffset, long
             offset += Word;
             if (!isRecycled || RecordHeader.TryRead(reader.Read(address.Offset, RecordHeader.Bytes), bad.Sequence, out _)) tornEnd = offset;
         }
-        return new TailScan(witness != 0, witness, highest, tornEnd);
+        return new TailScan(witness != 0, witness, highest, tornEnd, hasRecords);
     }
 }

@@ -1,0 +1,87 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using DEngine.Core.Persistence;
+using DEngine.Core.Recovery;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+
+namespace DEngine.Simulation.Oracle;
+
+/// <summary>What a start says of the directory, and how it leaves it: repairs, torn bytes, damaged places and the commit index are true.</summary>
+/// <param name="node">Whose.</param>
+/// <param name="before">The directory as the start finds it.</param>
+/// <param name="harm">All that it has suffered since the last start that came to its end.</param>
+/// <param name="past">The part of that which it does not show.</param>
+internal sealed partial class StartReportJudge(NodeId node, DiskTruth before, PastHarm harm, PastHarm past)
+{
+    public void OnStarted(NodeRecovery found, DiskTruth after)
+    {
+        LogRecovery report = found.Storage;
+        if (found.Log.LastIndex > found.Log.Base.Index && report.LastPosition != found.Log.Last)
+            throw Wrong($"says that its log ends at {report.LastPosition}, and gives back one up to {found.Log.Last}");
+        if (harm == PastHarm.None) JudgeCounts(found);
+        if (past == PastHarm.None) JudgePlaces(report.Damage);
+        JudgeCommitted(found);
+        JudgeLeft(found, after);
+    }
+
+    private void JudgeCounts(NodeRecovery found)
+    {
+        LogRecovery report = found.Storage;
+        if (report.IsNew != (before.Log.Count <= 1 && before.Log.TrueForAll(place => place.Address >> 32 == 1)) && report.Repairs == 0)
+            throw Wrong($"says that its log is new: {report.IsNew}, and it has {before.Log.Count} headers and records");
+
+        // A torn write may be one bit away from whole, and is repaired then.
+        bool hasRead = !before.Dropped.Any() && found.Snapshot.Last == before.ReadableSnapshot;
+        int flipped = before.Log.Concat(before.Snapshots.LastOrDefault() ?? []).Count(place => place.WrongBits > 0);
+        if (hasRead && (report.Repairs < flipped || (report.Repairs > flipped && before.BytesBehindEnd == 0)))
+            throw Wrong($"reports {report.Repairs} repairs of {flipped} places");
+
+        // What a recycled segment has behind its end may be of its former life. Whole words count, and a torn record may end with zeros.
+        long least = before.EndsInRecycled || report.Repairs > 0 ? 0 : before.BytesBehindEnd - 7;
+        if (report.TornBytes < least || (report.TornBytes > 0 && before.BytesBehindEnd == 0))
+            throw Wrong($"reports {report.TornBytes} torn bytes, and {before.BytesBehindEnd} are behind the end of its log");
+    }
+
+    /// <summary>An operator is sent to no place that is sound.</summary>
+    private void JudgePlaces(string damage)
+    {
+        foreach (Match named in Place().Matches(damage))
+        {
+            (string file, int offset) = (named.Groups[1].Value, int.Parse(named.Groups[2].Value, CultureInfo.InvariantCulture));
+            DiskPlace? place = before.Places.FirstOrDefault(place => place.File == file && place.Offset <= offset && offset < place.Offset + place.Length);
+            if (place is { WrongBits: 0, Role: not (PlaceRole.Lost or PlaceRole.Header) }) throw Wrong($"reports damage at {offset}, which is {place}");
+        }
+    }
+
+    /// <summary>The copy's word counts for a log that is whole, and for no other (D11).</summary>
+    private void JudgeCommitted(NodeRecovery found)
+    {
+        LogRecovery report = found.Storage;
+        bool isWhole = report.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost;
+        if (!isWhole && report.Committed > 0) throw Wrong($"is recovering, and takes {report.Committed} entries for committed");
+        if (before.Copy is not { } copy) return;
+        bool mustKnow = isWhole && harm == PastHarm.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
+        long known = Math.Min(copy.Committed, found.Log.LastIndex);
+        if (report.Committed > known || (mustKnow && report.Committed < known))
+            throw Wrong($"takes {report.Committed} entries for committed; its copy says {copy.Committed}, and its log ends at {found.Log.Last}");
+    }
+
+    private void JudgeLeft(NodeRecovery found, DiskTruth after)
+    {
+        LogRecovery report = found.Storage;
+        if (after.BytesBehindEnd > 0 && !after.EndsInRecycled) throw Wrong($"leaves {after.BytesBehindEnd} bytes behind the end of its log");
+        if (after.Copy is not { } copy) return;
+        bool mayBeFilled = copy.Standing is VoteCopy.MayBeFilled or VoteCopy.MayBeFilledInMemory;
+        bool isTrue = copy.Vote == report.HardState && copy.Committed >= report.Committed && (mayBeFilled || !report.MayBeFilled)
+            && (!copy.SaysWhole || report.Recovery == RecoveryReason.None) && (report.Recovery != RecoveryReason.None || copy.SaysWhole)
+            && (after.Log is not [.., var last] || copy.Reach <= last.Address + last.Length);
+        if (!isTrue) throw Wrong($"starts with {report.HardState}, recovery {report.Recovery}, and leaves a copy that says {copy}");
+    }
+
+    private ViolationException Wrong(string what) => new($"ROT {node} {what}. Damaged: {before}");
+
+    [GeneratedRegex(@"([\w.-]+) is damaged at offset (\d+)")]
+    private static partial Regex Place();
+}

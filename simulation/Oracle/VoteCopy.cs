@@ -1,0 +1,44 @@
+using DEngine.Core.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.Oracle;
+
+/// <summary>What the copy of term and vote says, read by docs/wal-format.md.</summary>
+/// <param name="Vote">Term and vote.</param>
+/// <param name="Standing">What the log lacks, by the numbers on disk.</param>
+/// <param name="Reach">The address before which the log is durable.</param>
+/// <param name="Owner">The directory's identity.</param>
+/// <param name="Life">The number of the directory's life.</param>
+/// <param name="Committed">Up to where the log is committed; 0: not known.</param>
+internal readonly record struct VoteCopy(HardState Vote, byte Standing, long Reach, ulong Owner, uint Life, long Committed)
+{
+    public const string File = "hard-state";
+    public const byte Whole = 1, MayBeFilled = 2, Incomplete = 3, WholeInMemory = 4, MayBeFilledInMemory = 5;
+
+    private const int PlaceBytes = 512, HalfBytes = 256, CommonBytes = 56;
+
+    public bool SaysWhole => Standing is Whole or WholeInMemory;
+
+    /// <summary>The newer of its two places; null: the file is not there, is damaged, or a write has ended within it.</summary>
+    public static VoteCopy? Read(SimulatedDisk disk)
+    {
+        Span<byte> bytes = stackalloc byte[2 * PlaceBytes];
+        if (disk.Peek(File, 0, bytes) < bytes.Length || disk.FlipsOf(File).Count > 0) return null;
+        if (!IsWhole(bytes) || !IsWhole(bytes[PlaceBytes..])) return null;
+        ReadOnlySpan<byte> said = bytes[(I64(bytes, 8) > I64(bytes, PlaceBytes + 8) ? HalfBytes : PlaceBytes + HalfBytes)..];
+        var vote = new HardState(I64(said, 16), new NodeId(U32(said, 24)));
+        return new VoteCopy(vote, said[28], I64(said, 32), (ulong)I64(said, 40), U32(said, 48), I64(said, CommonBytes));
+    }
+
+    private static bool IsWhole(ReadOnlySpan<byte> place)
+    {
+        ReadOnlySpan<byte> second = place[HalfBytes..];
+        if (I64(place, 0) == 0 || !place[..CommonBytes].SequenceEqual(second[..CommonBytes])) return false;
+        return U32(second, CommonBytes + 8) == (I64(second, CommonBytes) == 0 ? 0 : Crc32C.Compute(second[..(CommonBytes + 8)]));
+    }
+
+    private static long I64(ReadOnlySpan<byte> bytes, int at) => BitConverter.ToInt64(bytes[at..]);
+
+    private static uint U32(ReadOnlySpan<byte> bytes, int at) => BitConverter.ToUInt32(bytes[at..]);
+}

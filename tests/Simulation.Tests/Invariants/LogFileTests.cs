@@ -1,0 +1,142 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Core.Recovery;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Logs;
+using DEngine.Simulation.Oracle;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World.Disks;
+using DEngine.Storage.Snapshots;
+using DEngine.Storage.Wal;
+using DEngine.Testing.Disk;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+/// <summary>The checkers of a log's files get a real log, and accounts of it that are false.</summary>
+public sealed class LogFileTests : IDisposable
+{
+    private static readonly DiskPlan Plan = PlainPlan.Create().Disk;
+    private static readonly WriteAheadLogOptions Options = new() { SegmentBytes = Plan.SegmentBytes, ZeroAheadBytes = 4096 };
+
+    private readonly SimulatedDisk _disk = new();
+    private readonly WriteAheadLog _log;
+    private readonly PersistBatch _batch = new() { Ticket = 1, HardState = new HardState(1, N1), Committed = 2 };
+
+    public LogFileTests()
+    {
+        _log = new WriteAheadLog(_disk, Options);
+        _log.Open(_ => { });
+        for (int index = 1; index <= 3; index++) _batch.Add(new Entry(new LogPosition(1, index), EntryKind.Noop, default));
+    }
+
+    private VoteCopy Copy => VoteCopy.Read(_disk)!.Value;
+
+    private DiskTruth Truth => new(_disk, Options.MendBytesMax);
+
+    public void Dispose()
+    {
+        _log.Dispose();
+        _disk.Dispose();
+    }
+
+    [Fact]
+    public void The_copy_says_what_the_log_was_given()
+    {
+        var checker = new VoteCopyChecker(N1, Copy, isRecovering: false, isInMemory: false);
+        Write();
+        checker.OnWritten(_batch);
+        checker.OnSynced(Copy, Copy.Reach);
+        Red("COPY", "Committed = 1", () => checker.OnSynced(Copy with { Committed = 1 }, Copy.Reach));
+        Red("COPY", "it is to say", () => checker.OnSynced(Copy, Copy.Reach + 48));
+    }
+
+    [Fact]
+    public void A_batch_is_one_write_and_a_sync_syncs_once()
+    {
+        var checker = new LogFileChecker(N1, _disk, Plan, copy: null);
+        _disk.Faults = new DiskFaults { Files = checker };
+        checker.BeginWrite();
+        _log.Write(_batch);
+        checker.OnWritten(_batch);
+        Red("WORK", "for records of 48", () => checker.OnWritten(new PersistBatch { HardState = _batch.HardState }));
+        checker.BeginSync();
+        _log.Sync();
+        checker.OnSynced(isFinished: false);
+        checker.BeginSync();
+        checker.Before(new DiskOperation(DiskOperationKind.Sync, 0, Truth.Log[0].File, 0, 0), isRefused: false);
+        Red("WORK", "syncs its log by", () => checker.OnSynced(isFinished: false));
+    }
+
+    [Fact]
+    public void All_that_a_batch_asks_for_is_written_and_no_sync_is_needless()
+    {
+        var work = new LogWork(_log, new LogWorkOptions(), TimeSpan.Zero);
+        var checker = new GroupCommitChecker(N1, Plan, () => 0);
+        var step = new LogStep(1, Synced: true, Refused: false);
+        checker.OnSubmitted(_batch);
+        Red("DUR", "is done with batches", () => checker.EndStep(step, work, long.MaxValue));
+        checker.OnWritten(_batch);
+        checker.OnSync();
+        checker.EndStep(step, work, long.MaxValue);
+        Red("WORK", "no sync is due", checker.OnSync);
+    }
+
+    [Fact]
+    public void A_start_reports_what_there_is()
+    {
+        Write();
+        var judge = new StartReportJudge(N1, Truth, PastHarm.None, PastHarm.None);
+        NodeRecovery found = Start();
+        judge.OnStarted(found, Truth);
+        Red("ROT", "1 repairs", () => judge.OnStarted(found with { Storage = found.Storage with { Repairs = 1 } }, Truth));
+        Red("ROT", "8 torn bytes", () => judge.OnStarted(found with { Storage = found.Storage with { TornBytes = 8 } }, Truth));
+        Red("ROT", "for committed", () => judge.OnStarted(found with { Storage = found.Storage with { Committed = 1 } }, Truth));
+    }
+
+    [Fact]
+    public void A_trial_notices_a_start_that_forgets()
+    {
+        Write();
+        NodeRecovery found = Start();
+        var owed = new DurableShadow(_ => []);
+        owed.OnRecovered(N1, found);
+        Try(Start);
+        Assert.Throws<ViolationException>(() => Try(_ => found with { HardState = default }));
+
+        void Try(Func<SimulatedDisk, NodeRecovery> start)
+        {
+            using SimulatedDisk copy = _disk.Copy();
+            DeterministicRandom random = DeterministicRandom.For(1, 0);
+            new TrialStarts(N1, copy, owed.Copy(), Options.MendBytesMax, () => start(copy)).Run(isAtRest: true, ref random);
+        }
+    }
+
+    [Fact]
+    public void A_start_leaves_other_files_alone()
+    {
+        StrayFiles.Put(_disk);
+        Start();
+        StrayFiles.TakeBack(N1, _disk);
+        Red("ROT", "none of its files", () => StrayFiles.TakeBack(N1, _disk));
+    }
+
+    private static NodeRecovery Start(SimulatedDisk disk)
+    {
+        using var log = new WriteAheadLog(disk, Options);
+        using var snapshots = new SnapshotFiles(disk);
+        return NodeRecovery.Read(log, snapshots, new KeyValueStore(), new SessionOptions());
+    }
+
+    private NodeRecovery Start() => Start(_disk);
+
+    private void Write()
+    {
+        _log.Write(_batch);
+        _log.Sync();
+    }
+}
