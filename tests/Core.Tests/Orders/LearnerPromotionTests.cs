@@ -96,7 +96,9 @@ public sealed class LearnerPromotionTests
         var watch = new Watch("1 2lpw 3lpw");
         watch.Tick(0);
         Assert.Equal("n1 (n2)", watch.Tick(10_000, heard: 2));
+        watch.Leader.Pump();
         Assert.Equal("n1 (n2)", watch.Tick(9999));
+        Assert.Equal("n1", watch.Tick(1));
     }
 
     [Fact]
