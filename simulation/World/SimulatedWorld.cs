@@ -40,6 +40,8 @@ internal sealed partial class SimulatedWorld
     private TraceHash _trace;
     private long _nextRequest;
     private long _events;
+    private long _pacedEvents;
+    private TimeSpan _lastEventAt;
 
     /// <param name="plan">What the world is made of.</param>
     /// <param name="script">What is done to it; null: the swarm decides, as the plan wants it.</param>
@@ -355,7 +357,10 @@ internal sealed partial class SimulatedWorld
 
     private void Happen(in SimulationEvent happened)
     {
-        if (++_events > EventsMax) throw new ViolationException($"LIVE {EventsMax} events and no end: {Runs.Phases.Describe(this)}");
+        // A scrub of a long log in pieces of one record has any number of steps, and goes in no circle as long as time passes (seed 19919).
+        if (happened.Kind is EventKind.LogScrub or EventKind.SnapshotScrub && Queue.Now > _lastEventAt) _pacedEvents++;
+        _lastEventAt = Queue.Now;
+        if (++_events - _pacedEvents > EventsMax) throw new ViolationException($"LIVE {EventsMax} events and no end: {Runs.Phases.Describe(this)}");
         _trace.Add(happened, Queue.Now);
         Dispatch(happened);
     }
