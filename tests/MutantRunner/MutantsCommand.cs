@@ -23,6 +23,7 @@ internal static class MutantsCommand
         var copy = new Option<string?>("--copy") { Description = "Where the copy of the tree is made, and kept for the next time.", HelpName = "DIR" };
         var shrink = new Option<string?>("--shrink") { Description = "Shrink the first seed of each mutant found to a scenario in this directory.", HelpName = "DIR" };
         var check = new Option<bool>("--check") { Description = "Only check that every mutant applies." };
+        var resume = new Option<bool>("--resume") { Description = "Go on with the last run of the whole bank: what it has found is not tried again." };
         var blind = new Option<int>("--blind") { Description = "Instead of the bank, try so many changes that a script makes.", HelpName = "N" };
         var set = new Option<int>("--set") { Description = "Which blind changes; each release takes the next number.", DefaultValueFactory = _ => 1 };
         var branches = new Option<bool>("--branches") { Description = "Instead of the bank, find the branches that no seed executes." };
@@ -31,7 +32,7 @@ internal static class MutantsCommand
         var tests = new Option<string?>("--tests") { Description = "The census runs the tests whose names match, and not all quick ones.", HelpName = "REGEX" };
         var command = new RootCommand("Puts known bugs into a copy of the tree, one at a time, and counts how many a sweep finds.")
         {
-            only, seeds, jobs, limit, copy, shrink, check, blind, set, branches, page, census, tests, Worker.CreateCommand(),
+            only, seeds, jobs, limit, copy, shrink, check, resume, blind, set, branches, page, census, tests, Worker.CreateCommand(),
         };
         command.SetAction(parsed =>
         {
@@ -46,7 +47,7 @@ internal static class MutantsCommand
                 if (parsed.GetValue(page)) BlindPage.Write(root, BlindResults.Load(root));
                 else if (parsed.GetValue(census) is { } paths) Census.Run(root, paths, Pattern(parsed.GetValue(tests)), options, parsed.GetValue(copy));
                 else if (parsed.GetValue(branches)) BranchPage.Write(root, options, parsed.GetValue(copy));
-                else if (parsed.GetValue(blind) <= 0) return Run(root, parsed.GetValue(only), options, parsed.GetValue(copy));
+                else if (parsed.GetValue(blind) <= 0) return Run(root, parsed.GetValue(only), options, parsed.GetValue(copy), parsed.GetValue(resume));
                 else BlindSet.Run(root, new BlindDraw(parsed.GetValue(set), parsed.GetValue(blind), parsed.GetValue(only)), options, parsed.GetValue(copy));
                 return Done;
             }
@@ -98,40 +99,43 @@ internal static class MutantsCommand
         return apply;
     }
 
-    private static int Run(string root, string? only, TrialOptions options, string? copyDirectory)
+    private static int Run(string root, string? only, TrialOptions options, string? copyDirectory, bool resumes)
     {
         Mutant[] mutants = Select(MutantBank.Load(root), only);
         if (!AllApply(mutants, root)) return Broken;
+        KeptOutcomes? kept = only is null ? new KeptOutcomes(root, resumes) : null;
+        Outcome[] outcomes = [.. mutants.Select(mutant => kept?.Find(mutant)!)];
+        int[] open = [.. Enumerable.Range(0, mutants.Length).Where(i => outcomes[i] is null)];
+        bool isAnew = kept is { IsEmpty: true };
         Console.WriteLine("Building a copy of the tree ...");
         using var copy = new WorkingCopy(root, copyDirectory);
-        var trial = new Trial(copy, options, mutants);
-        foreach (IGrouping<string, MutantTest> project in mutants.Select(mutant => mutant.Test).OfType<MutantTest>().Distinct().GroupBy(test => test.Project))
+        var trial = new Trial(copy, options, [.. open.Select(i => mutants[i])]);
+        foreach (IGrouping<string, MutantTest> project in open.Select(i => mutants[i].Test).OfType<MutantTest>().Distinct().GroupBy(test => test.Project))
             trial.TestUnchanged(new MutantTest(project.Key, string.Join('|', project.Select(test => test.Filter)))).RequirePass(project.Key);
-        if (only is null)
+        if (isAnew)
         {
             Console.WriteLine($"The unchanged tree, seeds 1-{options.Seeds} ...");
             trial.SweepUnchanged(1, options.Seeds, options.Jobs).RequirePass("a seed");
         }
 
-        var outcomes = new Outcome[mutants.Length];
         int done = 0;
         var output = new Lock();
-        int sideBySide = Math.Clamp(options.Jobs, 1, mutants.Length);
-        var next = Partitioner.Create(Enumerable.Range(0, mutants.Length), EnumerablePartitionerOptions.NoBuffering);
-        Parallel.ForEach(next, new ParallelOptions { MaxDegreeOfParallelism = sideBySide }, i =>
+        int sideBySide = Math.Max(1, Math.Min(options.Jobs, open.Length));
+        Parallel.ForEach(Partitioner.Create(open, EnumerablePartitionerOptions.NoBuffering), new ParallelOptions { MaxDegreeOfParallelism = sideBySide }, i =>
         {
             Outcome outcome = trial.Run(mutants[i], Math.Max(1, options.Jobs / sideBySide));
             lock (output)
             {
                 outcomes[i] = outcome;
-                Console.WriteLine(Line(++done, mutants.Length, mutants[i], outcome));
+                kept?.Keep(mutants[i], outcome);
+                Console.WriteLine(Line(++done, open.Length, mutants[i], outcome));
             }
         });
 
         // Of a selection, the unchanged tree has to pass only what the mutants failed with.
-        if (only is not null)
+        if (!isAnew)
         {
-            foreach (long seed in outcomes.Where(outcome => outcome.IsFound && outcome.Seed > 0).Select(outcome => outcome.Seed).Distinct().Order())
+            foreach (long seed in open.Select(i => outcomes[i]).Where(outcome => outcome.IsFound && outcome.Seed > 0).Select(outcome => outcome.Seed).Distinct().Order())
                 trial.SweepUnchanged(seed, seed, 1).RequirePass($"seed {seed}");
         }
 

@@ -1,0 +1,31 @@
+using System.Text.Json;
+
+namespace DEngine.Mutants;
+
+/// <summary>What a run of the whole bank has come to so far. It takes an hour, so one that was ended, or had a broken mutant, can go on. One thread at a time.</summary>
+internal sealed class KeptOutcomes
+{
+    private readonly string _path;
+    private readonly Dictionary<string, Outcome> _outcomes = [];
+
+    /// <param name="root">Of the tree.</param>
+    /// <param name="resumes">False: what an earlier run has left is replaced.</param>
+    public KeptOutcomes(string root, bool resumes)
+    {
+        _path = Path.Combine(root, "artifacts/mutants.json");
+        if (resumes && File.Exists(_path)) _outcomes = JsonSerializer.Deserialize<Dictionary<string, Outcome>>(File.ReadAllText(_path))!;
+    }
+
+    public bool IsEmpty => _outcomes.Count == 0;
+
+    /// <summary>Null: it has to be tried, also if it has survived and its file does not say why.</summary>
+    public Outcome? Find(Mutant mutant) =>
+        _outcomes.TryGetValue(mutant.FileName, out Outcome? kept) && (kept.IsFound || (kept.Checker.Length == 0 && mutant.Survives.Length > 0)) ? kept : null;
+
+    public void Keep(Mutant mutant, Outcome outcome)
+    {
+        _outcomes[mutant.FileName] = outcome;
+        Directory.CreateDirectory(Path.GetDirectoryName(_path)!);
+        File.WriteAllText(_path, JsonSerializer.Serialize(_outcomes));
+    }
+}
