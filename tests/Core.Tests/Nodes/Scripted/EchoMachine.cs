@@ -11,6 +11,8 @@ internal sealed class EchoMachine : IStateMachine
 
     public long PublishedIndex { get; private set; }
 
+    public int Publications { get; private set; }
+
     /// <summary>Restores that were begun, and neither put in place nor disposed of.</summary>
     public int OpenRestores { get; private set; }
 
@@ -18,7 +20,7 @@ internal sealed class EchoMachine : IStateMachine
 
     public bool CanApply(ReadOnlySpan<byte> command) => command is not [Unknown, ..];
 
-    public void Publish(long appliedIndex) => PublishedIndex = appliedIndex;
+    public void Publish(long appliedIndex) => (PublishedIndex, Publications) = (appliedIndex, Publications + 1);
 
     public IStateCapture Capture() => new Nothing(null);
 

@@ -117,6 +117,14 @@ public sealed class NodePassTests
     }
 
     [Fact]
+    public void A_run_is_published_once_and_a_pass_without_one_publishes_nothing()
+    {
+        ScriptedNode node = Following(entries: 3);
+        node.Pump();
+        Assert.Equal(1, node.Machine.Publications);
+    }
+
+    [Fact]
     public void A_later_deadline_does_not_put_off_an_earlier_one()
     {
         ScriptedNode node = Following(options: Usual with { ForwardTimeout = TimeSpan.FromMinutes(1) });

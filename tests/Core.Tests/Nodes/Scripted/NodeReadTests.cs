@@ -80,6 +80,19 @@ public sealed class NodeReadTests
     }
 
     [Fact]
+    public void A_read_is_not_served_by_the_answer_to_a_question_that_was_asked_before_it()
+    {
+        ScriptedNode follower = Following(entries: 1);
+        ulong earlier = Ask(follower);
+        follower.Node.SubmitRead(2, ReadConsistency.Linearizable);
+        follower.Pump();
+        follower.Receive(2, new ReadIndexResponse(earlier, 1));
+        follower.Pump();
+        Assert.Equal([(1, ReadStatus.Ready)], follower.Reads);
+        Assert.Single(follower.Take<ReadIndexRequest>());
+    }
+
+    [Fact]
     public void A_confirmed_read_is_served_in_the_pass_that_applies_its_index()
     {
         ScriptedNode follower = Following();
