@@ -1,3 +1,4 @@
+using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Witnesses;
@@ -105,6 +106,16 @@ public sealed class LeaderTests
         ScriptedRaft node = Start(new() { Members = "1 2 w3" }).Win().Sync().From(2, new AppendAccepted(3, At(2, 3), 0));
         Assert.Equal([new WitnessEvent(WitnessStage.ReliedOn)], node.TimeOut().Events);
         Assert.Equal([new WitnessEvent(WitnessStage.Relieved)], node.Accepted(2).TimeOut().Events);
+    }
+
+    [Fact]
+    public void The_target_of_a_transfer_is_not_told_to_campaign_by_an_acknowledgement_that_makes_the_log_grow()
+    {
+        ScriptedRaft node = Leading(new() { Members = "1 2 3 4 5" });
+        node.Raft.ChangeMembership([new MembershipChange(N4, MembershipTarget.Learner), new MembershipChange(N3, MembershipTarget.Learner)], node.Now);
+        Assert.True(node.Raft.TransferLeadership(N2, node.Now));
+        Assert.Empty(node.Pass().Sync().Accepted(3).Accepted(2).SentTo<TimeoutNow>(2));
+        Assert.Single(node.Accepted(2).SentTo<TimeoutNow>(2));
     }
 
     [Fact]

@@ -66,6 +66,14 @@ public sealed class LossDecisionTests
     }
 
     [Fact]
+    public void Late_answers_that_nothing_was_committed_end_no_recovery_under_a_leader()
+    {
+        ScriptedRaft node = Start(Lost);
+        RecoveryNotice answer = Ask(node) with { Reason = RecoveryReason.None, Last = LogPosition.Origin };
+        Assert.True(node.HearLeader().From(2, answer).From(3, answer).Raft.IsRecovering);
+    }
+
+    [Fact]
     public void An_abandoned_node_judges_no_reports()
     {
         ScriptedRaft node = Start(Lost with { Committed = 3 });

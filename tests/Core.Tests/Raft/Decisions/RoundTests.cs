@@ -46,6 +46,16 @@ public sealed class RoundTests
     }
 
     [Fact]
+    public void A_read_that_expires_before_it_has_a_round_needs_none_and_does_not_hold_up_the_next()
+    {
+        ScriptedRaft node = Leading();
+        Assert.True(node.Raft.RequestRead(default, node.Now, node.Now));
+        Assert.True(node.Raft.TryTakeExpiredRead(node.Now, out _));
+        Assert.Empty(node.Pass().Sent);
+        Assert.Equal(4, Answer(Read(node).Confirmed(2)));
+    }
+
+    [Fact]
     public void A_tenure_begins_a_timeout_after_the_election_and_ends_three_quarters_of_one_after_a_confirmed_round()
     {
         ScriptedRaft node = Leading().Wait(900).Tick().Confirmed(2);

@@ -1,5 +1,7 @@
 using DEngine.Core.Log;
+using DEngine.Core.Members;
 using DEngine.Core.Output;
+using DEngine.Core.Raft;
 using DEngine.Core.Witnesses;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
@@ -170,6 +172,14 @@ public sealed class VoterTests
         ScriptedRaft node = Start(new() { Members = members, Logged = (2, members), AreNamed = true, Directory = directory });
         node.Wait(ms).From(2, new PreVoteRequest(3, At(term, last), DirectoryOf(2), new NodeIdentity(asked))).TimeOut();
         Assert.Equal(campaigns ? 1 : 0, node.SentTo<PreVoteRequest>(3).Length);
+    }
+
+    [Fact]
+    public void A_node_that_has_led_since_a_shorter_candidate_asked_does_not_campaign_for_that_as_a_learner()
+    {
+        ScriptedRaft node = Rested().From(2, new PreVoteRequest(3, At(1, 2))).Win().Sync().Accepted(2);
+        node.Change(1, MembershipTarget.Learner).Sync().Accepted(2).Accepted(3);
+        Assert.Equal(Role.Follower, node.TimeOut().Raft.Role);
     }
 
     private static string? Refusal(ScriptedRaft node) => Assert.Single(node.Events.OfType<VoteAnswered>()).Refusal;
