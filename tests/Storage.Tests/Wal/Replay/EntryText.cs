@@ -1,0 +1,18 @@
+using System.Globalization;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Storage.Tests.Wal.Replay;
+
+/// <summary>Entries as "term:index", and pieces of a log with "|" between them.</summary>
+internal static class EntryText
+{
+    public static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+
+    public static LogPosition Position(string text) => new(Number(text.Split(':')[0]), Number(text.Split(':')[1]));
+
+    public static string Of(ReadOnlySpan<Entry> entries) => string.Join(' ', entries.ToArray().Select(entry => entry.Position));
+
+    public static string Of(ReadOnlySpan<Entry> sound, IEnumerable<IReadOnlyList<Entry>> pieces) =>
+        (Of(sound) + string.Concat(pieces.Select(piece => " | " + Of([.. piece])))).Trim();
+}

@@ -1,0 +1,166 @@
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Storage.Wal.Recovery;
+
+namespace DEngine.Storage.Tests.Wal.Replay;
+
+/// <summary>What a replay says about places that cannot be read. For the scripts see <see cref="ScriptedSegments"/>.</summary>
+public sealed class ReplayedDamageTests
+{
+    private const string UpToBorder = "1:1 1:2 1:3 1:4 1:5 1:6 1:7 1:8 1:9 1:10";
+
+    [Theory]
+    [InlineData("1:1 term=1? 1:2", "0:0", true)]
+    [InlineData("1:1 term=1? term=2", "0:0", false)]
+    [InlineData("1:1 1:2 term=1! @ cut=2", "0:0", false)]
+    [InlineData("1:1 1:2? 1:3", "0:0", false)]
+    [InlineData("1:1 1:2? 1:3", "1:2", true)]
+    [InlineData("|? 1:3", "1:2", true)]
+    [InlineData("|? 1:3", "1:1", false)]
+    public void A_damaged_log_is_whole_if_it_ends_in_an_entry_and_lacks_only_what_the_snapshot_has(string script, string snapshot, bool isWhole)
+    {
+        using var log = new ScriptedSegments(script);
+        Assert.Equal(isWhole, log.Replay(snapshot: EntryText.Position(snapshot)).IsWhole);
+    }
+
+    [Fact]
+    public void A_snapshot_that_covers_the_gap_makes_the_log_begin_behind_it()
+    {
+        using var log = new ScriptedSegments("1:1 1:2? 1:3 1:4 1:5");
+        LogReplay replay = log.Replay(snapshot: new LogPosition(1, 3));
+        Assert.Equal((4L, 4L, new LogExtent(4, 5)), (replay.CoveredBefore, replay.DroppedBefore, replay.Extent));
+        Assert.Equal("1:4 1:5", EntryText.Of(replay.Entries, replay.Pieces));
+    }
+
+    [Fact]
+    public void A_header_is_made_anew_without_loss_if_its_first_record_continues_the_chain()
+    {
+        using var log = new ScriptedSegments("1:1 term=2 |? 2:2");
+        LogReplay replay = log.Replay();
+        Assert.Equal(log.Headers[1] with { IsRecycled = true }, Assert.Single(replay.Headers));
+        Assert.Equal(("1:1 2:2", false, 0), (EntryText.Of(replay.Entries), replay.IsDamaged, replay.LostHeaders.Count));
+    }
+
+    [Theory]
+    [InlineData("1:1 |?")]
+    [InlineData("1:1 |? 1:2? 1:3")]
+    [InlineData("1:1 term=1? 1:2 |? 1:3")]
+    public void A_header_is_a_guess_dated_at_the_end_of_the_log_if_chain_or_term_is_in_doubt(string script)
+    {
+        using var log = new ScriptedSegments(script);
+        LogReplay replay = log.Replay();
+        SegmentHeader guess = Assert.Single(replay.LostHeaders);
+        Assert.Equal((2L, log.End.Packed, log.Headers[1].PreviousChecksum), (guess.Sequence, guess.GuessedAt, guess.PreviousChecksum));
+        Assert.Equal([log.Headers[0], guess], replay.Segments.Select(segment => segment.Header));
+        Assert.Equal((true, false, 0), (replay.IsDamaged, replay.IsHardStateCertain, replay.Headers.Count));
+    }
+
+    [Fact]
+    public void A_segment_without_a_header_is_refused_if_it_does_not_continue_the_one_before()
+    {
+        using var log = new ScriptedSegments("1:1 1:2 |? 1:3");
+        log.CutFile(log.Places[1].Address);
+        Assert.Contains("nor made anew", Assert.Throws<StorageDamagedException>(() => log.Replay()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_header_that_disagrees_with_a_sound_segment_before_it_is_refused()
+    {
+        using var log = new ScriptedSegments("1:1 term=2 unsynced |");
+        SegmentHeader right = log.Headers[1];
+        SegmentHeader[] wrong =
+            [right with { NextIndex = 3 }, right with { HardState = default }, right with { Life = default }, right with { PreviousChecksum = 1 }];
+        foreach (SegmentHeader header in wrong)
+        {
+            log.Write(header);
+            Assert.Contains("does not continue", Assert.Throws<StorageDamagedException>(() => log.Replay()).Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void A_header_that_was_guessed_is_damage_and_is_not_believed()
+    {
+        using var log = new ScriptedSegments("1:1 term=2 |! 1:2 @");
+        LogReplay replay = log.Replay();
+        Assert.Equal((2L, false), (replay.HardState.Term, replay.IsHardStateCertain));
+        Assert.EndsWith("its header had to be made anew", Assert.Single(replay.Damages), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_next_header_gives_back_a_lost_term_and_a_lost_life()
+    {
+        using var log = new ScriptedSegments("1:1 term=2? unsynced? 1:2 | 1:3");
+        LogReplay replay = log.Replay();
+        Assert.Equal((2L, true, RecoveryReason.UnsyncedLost), (replay.HardState.Term, replay.IsHardStateCertain, replay.Life.Recovery));
+    }
+
+    [Theory]
+    [InlineData("1:1 1:2? 1:3", 1)]
+    [InlineData("1:1 1:2? | 1:3", 1)]
+    [InlineData("1:1 1:2? ~1:3", 1)]
+    [InlineData("1:1 |? 1:2? 1:3", 1)]
+    [InlineData("1:1 1:2! 1:3", 1)]
+    [InlineData("1:1 1:2! 1:3 @", -1)]
+    [InlineData("1:1 1:2! 1:3 @ 1:4", -1)]
+    [InlineData("1:1 1:2! 1:3 | 1:4 drop=4=2", -1)]
+    [InlineData("1:1 1:2! 1:3 | 1:4? 1:5 drop=4=2", 3)]
+    public void A_place_is_to_be_marked_if_it_cannot_be_read_or_its_mark_names_an_end_that_is_gone(string script, int record)
+    {
+        using var log = new ScriptedSegments(script);
+        LogReplay replay = log.Replay(reach: log.End);
+        LostPlace[] expected = record < 0 ? [] : [log.Places[record]];
+        Assert.Equal(expected, replay.Lost);
+        Assert.Equal((log.End, log.Chain, false), (replay.End, replay.Chain, replay.IsTailLost));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_log_that_ends_before_what_was_durable_has_lost_its_tail_and_has_no_place_to_mark(bool isCut)
+    {
+        using var log = new ScriptedSegments("1:1 1:2?");
+        if (isCut) log.CutFile(log.Places[1].Address);
+        LogReplay replay = log.Replay(reach: log.End);
+        Assert.Equal((true, false, log.Places[1].Address, 0L, 0), (replay.IsTailLost, replay.IsWhole, replay.End, replay.TornBytes, replay.Lost.Count));
+        Assert.Contains("durable up to offset 608", Assert.Single(replay.Damages), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("1:1 1:2?", false, false)]
+    [InlineData("1:1 1:2?", true, true)]
+    [InlineData("1:1", true, false)]
+    public void A_torn_end_is_a_lost_tail_only_if_the_copy_may_have_said_that_it_was_durable(string script, bool isReachInDoubt, bool isLost)
+    {
+        using var log = new ScriptedSegments(script);
+        LogReplay replay = log.Replay(reach: LogAddress.At(1, 560), isReachInDoubt: isReachInDoubt);
+        Assert.Equal((isLost, isLost, "1:1"), (replay.IsTailLost, replay.IsDamaged, EntryText.Of(replay.Entries)));
+    }
+
+    [Fact]
+    public void What_is_behind_damage_in_an_earlier_segment_is_no_torn_end_of_a_full_last_one()
+    {
+        using var log = new ScriptedSegments("1:1 1:2? 1:3 | 1:4");
+        log.CutFile(log.End);
+        Assert.Equal(0, log.Replay().TornBytes);
+    }
+
+    [Theory]
+    [InlineData("1:11", "what follows index 10")]
+    [InlineData("1:11 ~well", "what follows index 10")]
+    [InlineData("^1:20", "entries 11 to 20")]
+    [InlineData("+1:20", "entries 11 to 20")]
+    [InlineData("cut=20", "what follows index 10")]
+    public void A_last_record_over_two_sectors_of_a_recycled_file_that_is_whole_but_for_a_bit_counts_as_lost(string last, string range)
+    {
+        using var log = new ScriptedSegments($"{UpToBorder} {last}");
+        log.Write(log.Headers[0] with { IsRecycled = true });
+        log.Write(LogAddress.At(1, log.Places[10].Address.Offset + 40), [1]);
+        LogReplay replay = log.Replay();
+        Assert.Equal(log.Places[10], Assert.Single(replay.Lost));
+        Assert.Equal((UpToBorder, log.End, log.Chain, 0), (EntryText.Of(replay.Entries), replay.End, replay.Chain, replay.Repairs.Count));
+        Assert.EndsWith($"{range} cannot be read, though but for one bit the record is whole", Assert.Single(replay.Damages), StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,136 @@
+using DEngine.Core.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Storage.Wal.Recovery;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Wal.Replay;
+
+/// <summary>
+/// Segments written record by record from a script; each record has 48 bytes, and all before it was synced unless it begins with "~". "2:5" is an entry, "+2:5"
+/// a fill, "^2:5" a restart, "|" a segment; "cut=I", "drop=I=SEGMENT" and "term=T" are what they say; "well", "unsynced" and "damaged" are lives. What ends in
+/// "?" cannot be read. What ends in "!" was marked as lost, or made anew, by the opening at the next "@"; without one, by an opening behind the log's end.
+/// </summary>
+internal sealed class ScriptedSegments : IDisposable
+{
+    private readonly List<SegmentHeader> _headers = [];
+    private readonly List<Action<long>> _marks = [];
+    private readonly List<LostPlace> _places = [];
+    private long _nextIndex = 1;
+    private HardState _hardState;
+    private LogLife _life;
+    private long _synced;
+
+    public ScriptedSegments(string script)
+    {
+        foreach (string step in (script.StartsWith('|') ? script : "| " + script).Split(' '))
+        {
+            if (step == "@") Mark(End.Packed);
+            else if (step[0] == '|') AddSegment(step[^1]);
+            else AddRecord(step);
+        }
+
+        Mark(End.Packed + RecordHeader.Bytes);
+    }
+
+    public SimulatedDisk Disk { get; } = new();
+
+    public LogAddress End { get; private set; }
+
+    public uint Chain { get; private set; }
+
+    /// <summary>Every record, as the place that it would be if it were lost.</summary>
+    public IReadOnlyList<LostPlace> Places => _places;
+
+    public IReadOnlyList<SegmentHeader> Headers => _headers;
+
+    public LogReplay Replay(LogAddress reach = default, LogPosition snapshot = default, bool isReachInDoubt = false)
+    {
+        var replay = new LogReplay(Disk, reach, LogHarness.Tiny) { Snapshot = snapshot, IsReachInDoubt = isReachInDoubt };
+        replay.Run([.. _headers.Select(header => header.Sequence).Where(sequence => Disk.Exists(SegmentName.Of(sequence)))]);
+        return replay;
+    }
+
+    public void Write(SegmentHeader header)
+    {
+        byte[] block = new byte[SegmentHeader.Bytes];
+        header.Write(block);
+        Write(LogAddress.At(header.Sequence, 0), block);
+    }
+
+    public void CutFile(LogAddress at)
+    {
+        using IDiskFile file = Disk.Open(SegmentName.Of(at.Sequence));
+        file.SetLength(at.Offset);
+    }
+
+    public void Write(LogAddress at, ReadOnlySpan<byte> bytes)
+    {
+        using IDiskFile file = Disk.Open(SegmentName.Of(at.Sequence));
+        file.Write(at.Offset, bytes);
+        file.Sync();
+    }
+
+    public void Dispose() => Disk.Dispose();
+
+    private void Mark(long end)
+    {
+        foreach (Action<long> mark in _marks) mark(end);
+        _marks.Clear();
+    }
+
+    private void AddSegment(char fate)
+    {
+        var header = new SegmentHeader(End.Sequence + 1, _nextIndex, _hardState, Chain, End.Offset, _life, IsRecycled: false);
+        _headers.Add(header);
+        Disk.Create(SegmentName.Of(header.Sequence)).Dispose();
+        Write(LogAddress.At(header.Sequence, 0), new byte[2048]);
+        End = LogAddress.At(header.Sequence, SegmentHeader.Bytes);
+        if (fate == '!') _marks.Add(end => Write(header with { NextIndex = 1, HardState = default, GuessedAt = end }));
+        else if (fate != '?') Write(header);
+    }
+
+    private void AddRecord(string step)
+    {
+        (RecordKind kind, long index, long term) = Parse(step.Trim('~', '?', '!'));
+        if (kind is RecordKind.Entry or RecordKind.Restart) _nextIndex = index + 1;
+        if (kind == RecordKind.Truncate) _nextIndex = index;
+        if (kind == RecordKind.HardState) _hardState = new HardState(term, default);
+        if (kind == RecordKind.Life) _life = new LogLife(0, (RecoveryReason)term);
+        if (step[0] != '~') _synced = End.Packed;
+        var record = new RecordHeader(0, Chain, 0, kind, 0, index, term, _synced);
+        byte[] bytes = new byte[RecordHeader.Bytes];
+        var place = new LostPlace(End, bytes.Length, Chain, record.Write(bytes, default, End));
+        if (step[^1] == '?') bytes.AsSpan(16, 8).Fill(0xA7);
+        Write(End, bytes);
+        if (step[^1] == '!') _marks.Add(end => MarkAsLost(record, place, end));
+        _places.Add(place);
+        Chain = place.Next;
+        End = LogAddress.At(End.Sequence, End.Offset + bytes.Length);
+    }
+
+    private void MarkAsLost(RecordHeader record, LostPlace place, long end)
+    {
+        byte[] bytes = new byte[place.Bytes];
+        (record with { Kind = RecordKind.Lost, Index = end, Term = place.Next }).Write(bytes, default, place.Address);
+        Write(place.Address, bytes);
+    }
+
+    private static (RecordKind Kind, long Index, long Term) Parse(string step) => step.Split('=') switch
+    {
+        ["well"] => (RecordKind.Life, 0, (long)RecoveryReason.None),
+        ["unsynced"] => (RecordKind.Life, 0, (long)RecoveryReason.UnsyncedLost),
+        ["damaged"] => (RecordKind.Life, 0, (long)RecoveryReason.Damaged),
+        ["term", string term] => (RecordKind.HardState, 0, EntryText.Number(term)),
+        ["cut", string from] => (RecordKind.Truncate, EntryText.Number(from), 0),
+        ["drop", string before, string segment] => (RecordKind.Drop, EntryText.Number(before), EntryText.Number(segment)),
+        [['+', .. string fill]] => Of(RecordKind.Fill, EntryText.Position(fill)),
+        [['^', .. string restart]] => Of(RecordKind.Restart, EntryText.Position(restart)),
+        _ => Of(RecordKind.Entry, EntryText.Position(step)),
+    };
+
+    private static (RecordKind Kind, long Index, long Term) Of(RecordKind kind, LogPosition position) => (kind, position.Index, position.Term);
+}

@@ -1,0 +1,167 @@
+using DEngine.Protocol.Log;
+using DEngine.Storage.Wal.Recovery;
+
+namespace DEngine.Storage.Tests.Wal.Replay;
+
+/// <summary>
+/// In a script "2:5" is an entry, "+2:5" a fill, and "?" a place that cannot be read and could be when what follows was written; "seen" says that from there on
+/// the writer knew of the damage. Results are the part before the first gap, and then the other pieces.
+/// </summary>
+public sealed class SparseLogTests
+{
+    [Theory]
+    [InlineData("1:1 2:2 3:3", "1:1 2:2 3:3")]
+    [InlineData("1:1 1:2 1:3 2:2", "1:1 2:2")]
+    [InlineData("1:1 1:2 2:2", "1:1 2:2")]
+    [InlineData("1:1 ? 1:2", "1:1 1:2")]
+    [InlineData("1:1 ? 1:3", "1:1 | 1:3")]
+    [InlineData("1:1 ? 2:2", "1:1 | 2:2")]
+    [InlineData("? 1:2", "| 1:2")]
+    [InlineData("1:1 ? seen 2:2", "1:1 2:2")]
+    [InlineData("1:1 ? 2:2 3:3", "1:1 | 2:2 3:3")]
+    [InlineData("1:1 1:2 ? 1:3 2:2", "1:1 2:2")]
+    [InlineData("1:1 ? 2:2 3:2", "1:1 | 3:2")]
+    [InlineData("1:1 2:2 ? 3:3 4:2", "1:1 | 4:2")]
+    [InlineData("1:1 +1:2 ? 2:3", "1:1 1:2 | 2:3")]
+    public void Two_entries_are_joined_only_if_the_first_certainly_came_before_the_second(string script, string expected) => Check(script, expected);
+
+    [Theory]
+    [InlineData("1:1 ? 3:4 seen +2:2 +2:3", "1:1 2:2 2:3 | 3:4")]
+    [InlineData("1:1 ? 4:4 seen +2:2 +3:3", "1:1 2:2 3:3 | 4:4")]
+    [InlineData("1:1 ? 1:3 ? 1:5 seen +1:2 +1:4", "1:1 1:2 1:3 1:4 1:5")]
+    [InlineData("1:1 ? 1:3 +1:2 +1:2", "1:1 1:2 1:3")]
+    [InlineData("? 1:2 seen +1:1", "1:1 1:2")]
+    [InlineData("1:1 ? +2:2", "1:1 | 2:2")]
+    [InlineData("1:1 ? +2:2 3:3", "1:1 | 2:2 3:3")]
+    [InlineData("1:1 2:2 ? +2:2", "1:1 2:2")]
+    [InlineData("1:1 2:2 ? +3:2", "1:1 | 3:2")]
+    [InlineData("1:1 ? 2:2 seen +2:2", "1:1 2:2")]
+    [InlineData("1:1 2:2 3:3 4:4 +2:2 +3:3", "1:1 2:2 3:3 4:4")]
+    public void A_fill_takes_the_place_of_its_index_and_forgets_nothing_behind_it(string script, string expected) => Check(script, expected);
+
+    [Theory]
+    [InlineData("1:1 ? 3:4 seen +2:2 +2:3 end", "1:1 2:2 2:3 3:4")]
+    [InlineData("1:1 ? 3:3 seen +2:2 4:4", "1:1 2:2 3:3 4:4")]
+    [InlineData("1:1 ? 3:3 seen +2:2 4:3", "1:1 2:2 4:3")]
+    [InlineData("1:1 ? 3:3 3:4 seen +2:2 cut=4", "1:1 2:2 3:3")]
+    [InlineData("1:1 ? 3:3 3:4 seen +2:2 aside=3", "1:1 2:2 | 3:3 3:4")]
+    [InlineData("1:1 ? 3:4 +2:2 +2:3 end", "1:1 | 2:2 2:3 | 3:4")]
+    [InlineData("1:1 1:2 3:3 +2:2 end", "1:1 2:2 | 3:3")]
+    [InlineData("1:1 ? 3:3 3:4 seen +2:2 end unseen 5:5", "1:1 2:2 3:3 3:4 5:5")]
+    [InlineData("1:1 ? 3:3 ? 4:4 seen +2:2 end unseen 5:5", "1:1 2:2 3:3 | 4:4 | 5:5")]
+    [InlineData("1:1 +1:2 end", "1:1 1:2")]
+    [InlineData("1:1 +1:2 ? seen end", "1:1 1:2")]
+    public void What_is_behind_a_filled_gap_follows_it_once_the_node_has_gone_on_with_it(string script, string expected) => Check(script, expected);
+
+    [Theory]
+    [InlineData("1:1 ? 2:2 seen life end", "1:1 | 2:2")]
+    [InlineData("1:1 ? 2:2 seen life 2:3", "1:1 | 2:2 2:3")]
+    [InlineData("1:1 ? 2:2 seen +2:3 2:4 life end", "1:1 | 2:2 2:3 2:4")]
+    [InlineData("1:1 ? 2:2 seen +2:3 cut=4 life end", "1:1 | 2:2 2:3")]
+    [InlineData("1:1 ? 2:2 seen +2:3 end life end", "1:1 | 2:2 2:3")]
+    public void The_end_of_a_recovery_closes_no_gap_that_was_not_filled(string script, string expected) => Check(script, expected);
+
+    [Theory]
+    [InlineData("1:1 1:2 1:3 cut=3", "1:1 1:2")]
+    [InlineData("1:1 1:2 cut=3", "1:1 1:2")]
+    [InlineData("1:1 +1:2 cut=2", "1:1")]
+    [InlineData("1:1 1:2 unseen cut=2 2:2", "1:1 2:2")]
+    [InlineData("1:1 1:2 ? cut=2 2:2", "1:1 | 2:2")]
+    [InlineData("1:1 1:2 unseen cut=4 2:3", "1:1 1:2 | 2:3")]
+    [InlineData("1:1 +1:2 clear", "")]
+    public void A_cut_removes_a_suffix_and_vouches_only_for_an_entry_that_was_certain(string script, string expected) => Check(script, expected);
+
+    [Theory]
+    [InlineData("1:1 1:2 1:3 aside=2", "1:1 | 1:2 1:3")]
+    [InlineData("1:1 1:2 1:3 aside=2 well", "1:1")]
+    [InlineData("1:1 1:2 cut=1", "")]
+    [InlineData("1:1 1:2 cut=1 keep", "| 1:1 1:2")]
+    [InlineData("1:1 1:2 cut=1 keep keep", "| 1:1 1:2")]
+    [InlineData("1:1 cut=1 2:1 keep", "2:1")]
+    [InlineData("1:1 1:2 cut=2 keep", "1:1")]
+    [InlineData("1:1 ? 1:3 forget +1:2", "1:1 1:2 | 1:3")]
+    [InlineData("1:1 ? 2:2 forget well", "1:1")]
+    [InlineData("1:1 ? +2:2 forget well", "1:1")]
+    public void What_leaves_a_damaged_log_is_kept_for_peers_until_the_log_is_well(string script, string expected) => Check(script, expected);
+
+    [Theory]
+    [InlineData("1:1 1:2 ? seen life unseen 2:3", "1:1 1:2 2:3")]
+    [InlineData("1:1 ? 2:2 seen life unseen 3:3", "1:1 | 2:2 | 3:3")]
+    [InlineData("1:1 1:2 unseen life 2:3", "1:1 1:2 | 2:3")]
+    [InlineData("1:1 +1:2 unseen life 2:3", "1:1 1:2 | 2:3")]
+    public void A_life_vouches_for_what_precedes_the_first_gap_only_if_it_saw_the_same_gaps(string script, string expected) => Check(script, expected);
+
+    [Theory]
+    [InlineData("1:1 2:2 3:3 4:4 drop=3", "3:3 4:4")]
+    [InlineData("1:1 +1:2 +1:3 drop=3", "1:3")]
+    [InlineData("1:1 2:2 2:3 ? 3:4 drop=3", "2:3 | 3:4")]
+    public void A_drop_removes_a_prefix_and_leaves_the_rest_joined_as_it_was(string script, string expected) => Check(script, expected, first: 3);
+
+    [Theory]
+    [InlineData("", true, "")]
+    [InlineData("1:1 1:2", true, "")]
+    [InlineData("1:1 1:2 ?", false, "")]
+    [InlineData("1:1 ? 1:2", true, "")]
+    [InlineData("1:1 ? 1:3 ? 1:5 1:6", false, "1:5 1:6")]
+    [InlineData("1:1 ? 1:3 ?", false, "")]
+    [InlineData("1:1 ? 1:3 +1:2", true, "")]
+    [InlineData("1:1 1:2 ? cut=2", false, "")]
+    [InlineData("1:1 1:2 ? seen cut=2", true, "")]
+    [InlineData("1:1 1:2 unseen cut=3", true, "")]
+    [InlineData("1:1 1:2 unseen cut=4", false, "")]
+    [InlineData("1:1 1:2 1:3 unseen cut=3 cut=4", false, "")]
+    public void A_log_is_whole_or_has_a_last_piece_only_if_its_end_is_known(string script, bool isWhole, string behindGaps)
+    {
+        Assert.Equal(isWhole, Play(script).IsWhole(1));
+        Assert.Equal(behindGaps, EntryText.Of(Play(script).BehindGaps(1)));
+    }
+
+    [Theory]
+    [InlineData("? 1:3", "0:0", false)]
+    [InlineData("1:1 ? 1:3", "1:4", false)]
+    [InlineData("1:1 1:2 ? 1:4", "1:2", false)]
+    [InlineData("1:1 ? 1:3", "1:3", true)]
+    [InlineData("1:1 2:2 ? 2:4 3:5", "3:5", true)]
+    [InlineData("1:1 ? 1:3", "2:3", false)]
+    [InlineData("1:1 ? seen 2:3", "1:3", false)]
+    [InlineData("1:1 ? 3:4", "2:2", true)]
+    [InlineData("1:1 ? 3:4", "2:3", false)]
+    [InlineData("1:1 ? 3:4", "3:3", true)]
+    [InlineData("1:1 2:2 3:3 drop=3", "2:2", true)]
+    [InlineData("1:1 2:2 3:3 drop=3", "1:2", false)]
+    public void A_snapshot_covers_a_gap_unless_what_follows_may_contradict_it(string script, string snapshot, bool covers) =>
+        Assert.Equal(covers, Play(script).GoesOnFrom(EntryText.Position(snapshot), 1));
+
+    private static void Check(string script, string expected, long first = 1) =>
+        Assert.Equal(expected, EntryText.Of(Play(script).Sound(first), Play(script).PiecesBehind(first)));
+
+    private static SparseLog Play(string script)
+    {
+        var log = new SparseLog();
+        foreach (string step in script.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (step == "?") log.Doubt();
+            Action act = step.Split('=') switch
+            {
+                ["?" or "unseen"] => () => log.IsSeen = false,
+                ["seen"] => () => log.IsSeen = true,
+                ["end"] => log.EndFill,
+                ["life"] => () => log.BeginLife(1),
+                ["forget"] => () => log.ForgetBehindGap(1),
+                ["keep"] => log.KeepEmptied,
+                ["well"] => log.ForgetPieces,
+                ["clear"] => log.Clear,
+                ["cut", string from] => () => log.Truncate(EntryText.Number(from), setsAside: false),
+                ["aside", string from] => () => log.Truncate(EntryText.Number(from), setsAside: true),
+                ["drop", string before] => () => log.Drop(EntryText.Number(before)),
+                [['+', .. string fill]] => () => log.Fill(Make(fill)),
+                _ => () => log.Add(Make(step)),
+            };
+            act();
+        }
+
+        return log;
+    }
+
+    private static Entry Make(string position) => new(EntryText.Position(position), EntryKind.Command, default);
+}
