@@ -123,6 +123,9 @@ public sealed partial class Node
         set => _raft.IsStorageFull = value;
     }
 
+    /// <summary>See <see cref="BeginStopping"/>.</summary>
+    internal bool IsStopping => _stopping;
+
     /// <summary>When <see cref="Tick"/> and <see cref="Pump"/> next have something to do. May be now.</summary>
     public TimeSpan NextDeadline
     {

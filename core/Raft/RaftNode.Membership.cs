@@ -104,6 +104,7 @@ public sealed partial class RaftNode
     {
         bool keepsQuorums = membership.HasQuorumsOf(Membership);
         AppendToLog(EntryKind.Membership, MembershipFormat.Write(membership), membership.Level);
+        Invariant.Holds(Membership.Equals(membership), "a configuration is read as it was written", Membership, membership);
         if (!keepsQuorums) _lease.Revoke(roundMin: Round + 1);
     }
 

@@ -125,10 +125,31 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
             throw new ViolationException($"MEM {leader.Id} changes the members to {next} at {entry.Position}, and has committed nothing in term {leader.Term}");
         if (!IsDue(position, before, next))
             throw new ViolationException($"MEM {leader.Id} changes the members from {before} to {next} at {entry.Position}; nobody has asked for that");
+        if (!before.IsInitial && FindLost(position, before, next) is { } lost)
+            throw new ViolationException($"MEM {leader.Id} changes {lost} with the members at {entry.Position}, from {before} to {next}");
         foreach (ref readonly Member member in next.Members)
         {
             if (HasVote(member) && !before.IsVoter(member.Id)) JudgePromotion(leader, member, entry.Position);
         }
+    }
+
+    /// <summary>What a change has not carried over, although it was not about that; null: nothing.</summary>
+    private string? FindLost(int position, Membership before, Membership next)
+    {
+        bool IsNamed(NodeId node) => _asked[position].Exists(changes => changes.Any(change => change.Node == node));
+        if (next.History != before.History || next.Losses != before.Losses || next.Level < before.Level) return "the history or the feature level";
+        NodeId[] removed = [.. before.Removed, .. next.Removed];
+        if (removed.Any(node => before.Removed.Contains(node) != next.Removed.Contains(node) && !IsNamed(node))) return "the removed nodes";
+        if (removed.Any(node => next.Removed.Contains(node) && next.Find(node) is { Role: not MembershipRole.Leaving })) return "a removed node";
+        foreach (Member was in before.Members)
+        {
+            if (next.Find(was.Id) is not { } member) continue;
+            if (!was.Identity.IsNone && (member.Identity != was.Identity || member.Incarnation.Starts < was.Incarnation.Starts)) return "a directory";
+            if (member.Address != was.Address && (member.Address is null || !IsNamed(was.Id))) return "an address";
+            if (member.Attributes != (HasVote(member) ? was.Attributes & MemberAttributes.Witness : was.Attributes)) return "attributes";
+        }
+
+        return null;
     }
 
     /// <summary>A node that gets a vote has what the leader had then, but for as much as a learner may lag (thesis §4.2.1).</summary>
@@ -152,13 +173,13 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         bool keepsRoles = EndOf(before).SequenceEqual(end);
         if (before.IsJoint || before.IsInitial) return keepsRoles && !next.IsJoint;
         bool isJointOfThese = !next.IsJoint || before.Members.ToArray().Where(HasVote).All(voter => next.Find(voter.Id) is { WasVoter: true });
-        int votersChanged = Math.Max(CountNewVoters(before, next), CountNewVoters(next, before));
-        if (!isJointOfThese || (!next.IsJoint && votersChanged > 1)) return false;
+        int votersChanged = CountNewVoters(before, next) + CountNewVoters(next, before);
+        if (!isJointOfThese || next.IsJoint != votersChanged > 1) return false;
         return keepsRoles ? !next.IsJoint : _asked[position].Exists(changes => Change(before, changes).SequenceEqual(end));
     }
 
     private static int CountNewVoters(Membership before, Membership next) =>
-        next.Members.ToArray().Count(member => HasVote(member) && !before.IsVoter(member.Id));
+        next.Members.ToArray().Count(member => HasVote(member) && !HasVote(before.Named(member.Id)));
 
     /// <summary>The members when a configuration is joint no more, and whether each has a vote.</summary>
     private static SortedDictionary<NodeId, bool> EndOf(Membership membership)

@@ -11,6 +11,14 @@ namespace DEngine.Simulation.Invariants;
 /// </summary>
 internal sealed class ReplacementChecker(SafetyChecker checker)
 {
+    /// <summary>A leader has taken the node in again, which listens at this address; null: the run has none.</summary>
+    public static void OnAdded(SimulatedNode leader, SimulatedNode node, string? address)
+    {
+        Member? added = leader.Node!.Raft.Membership.Find(node.Id);
+        if (added is not { IsVoter: false } member || member.Address != address || (member.IsWitness && !node.IsWitness))
+            throw new ViolationException($"RPL {leader.Id} takes {node.Id} in again as {added}");
+    }
+
     /// <summary>A leader has answered.</summary>
     /// <param name="leader">The node that was asked.</param>
     /// <param name="node">The node that is to be replaced.</param>

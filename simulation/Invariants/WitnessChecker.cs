@@ -36,6 +36,8 @@ internal sealed class WitnessChecker(SafetyChecker checker)
         }
 
         LogPosition last = entries[^1].Position;
+        if (leader is { IsLeader: true, ReliesOnWitness: false } && last.Index > leader.CommitIndex)
+            throw new ViolationException($"WIT {leader.Id} sends {last} to {target}, a witness, before it is committed, and does not say that it relies on it");
         bool HasHeld(NodeId node) =>
             checker.DiskOf((int)node.Value - 1) is var disk && (disk.Holds(last) || disk.HasLost(last) || disk.HardState.Term > leader.Term);
         if (last.Index <= leader.CommitIndex || HasHeld(leader.Id)) return;

@@ -22,6 +22,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
     private readonly ForgeryDraw _forgeries = new(plan, world);
     private readonly DamageStepDraw _damage = new(plan, world);
     private readonly LossDraw _losses = new(plan, world);
+    private readonly SuccessorDraw _successors = new(plan, world);
     private int? _wrong;
     private int? _cutOff;
     private int? _unnamed;
@@ -40,6 +41,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
 
                 // Longer than a stop waits for its disk: something is still to be written then.
                 if (random.Chance(0.2)) world.Perform(new DiskHangStep(stopped, plan.Node.Raft.ElectionTimeoutMin * random.Between(7, 10), DiskPart.Log));
+                _successors.BeforeStop(stopped);
                 world.Perform(new StopStep(stopped, DrawDown(ref random)));
                 break;
             case FaultKind.PowerLoss:

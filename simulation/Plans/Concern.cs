@@ -170,4 +170,7 @@ internal enum Concern
 
     /// <summary>Whether a copy is taken, and what befalls it; by node and ordinal.</summary>
     Trial,
+
+    /// <summary>Whether the successor of a leader goes down just before that is stopped; by ordinal.</summary>
+    Successor = 470,
 }

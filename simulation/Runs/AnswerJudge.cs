@@ -11,6 +11,8 @@ namespace DEngine.Simulation.Runs;
 /// <summary>An order that is fulfilled already, or cannot be, gets the one answer that says so, and changes nothing. Under faults it may just wait.</summary>
 internal static class AnswerJudge
 {
+    private const int OrdersMax = 16;
+
     private static readonly NodeId Stranger = new(99);
 
     /// <param name="world">At peace, with addresses.</param>
@@ -33,7 +35,19 @@ internal static class AnswerJudge
             if (!world.Members.Voters.SequenceEqual(before.Voters)) return $"{order} has changed the voters";
         }
 
-        return null;
+        return FindUnlimited(world, follower, MemberOrder.Change([follower.Id], []), patience);
+    }
+
+    /// <summary>A node carries so many orders at once, and refuses the next.</summary>
+    private static string? FindUnlimited(SimulatedWorld world, SimulatedNode node, MemberOrder order, TimeSpan patience)
+    {
+        PendingOrder[] given = [.. Enumerable.Range(0, OrdersMax + 1).Select(_ => node.SubmitOrder(order, patience))];
+
+        // The node's own order to join may take one place.
+        if (given[^3].Result is not null || given[^1].Result != new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false))
+            return $"{node.Id} does not carry {OrdersMax} orders and no more";
+        bool isOver = world.RunUntil(world.Queue.Now + (patience * 2), () => given.All(pending => pending.Result is not null));
+        return isOver ? null : $"{node.Id} does not end {OrdersMax} orders";
     }
 
     private static IEnumerable<(MemberOrder, OrderStatus)> Orders(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower)

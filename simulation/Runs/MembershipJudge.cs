@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Protocol.Identity;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
@@ -27,6 +28,17 @@ internal static class MembershipJudge
         }
 
         return "";
+    }
+
+    /// <summary>A cluster that was formed before the run has no feature level yet. Its leader raises that if all members answer.</summary>
+    /// <returns>That the new level is not committed by that leader; empty: it is, none is proposed, or another node leads.</returns>
+    public static string FindNoUpgrade(SimulatedWorld world, TimeSpan patience)
+    {
+        if (world.LeaderOr(-1) is not (>= 0 and var position)) return "";
+        SimulatedNode leader = world.Nodes[position];
+        if (!world.TakesPart(leader) || !leader.Upgrade()) return "";
+        bool IsOver() => !leader.IsLeader || world.Checker.CommittedMembership?.Level == FeatureLevel.Newest;
+        return world.RunUntil(world.Queue.Now + patience, IsOver) ? "" : $"LIVE the feature level is not raised, at peace: {Phases.Describe(world)}";
     }
 
     /// <summary>A node that is up, and whose vote the others can do without.</summary>

@@ -121,6 +121,7 @@ internal static class Phases
         string unreplaced = ReplacementJudge.FindUnreplaced(world, quiet * 3);
         if (unreplaced.Length > 0) return unreplaced;
         if (plan.HasAddresses && OrderJudge.FindUndone(world, plan, quiet * 3) is { Length: > 0 } undone) return undone;
+        if (MembershipJudge.FindNoUpgrade(world, quiet) is { Length: > 0 } notUpgraded) return notUpgraded;
         CompareDigests(world);
         JudgeCounters(world);
         world.States.JudgeEncoding();

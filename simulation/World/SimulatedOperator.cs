@@ -1,6 +1,7 @@
 using DEngine.Core.Members;
+using DEngine.Core.Raft;
 using DEngine.Protocol.Identity;
-using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
 using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World;
@@ -50,15 +51,25 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
         {
             if (world.LeaderOr(-1) is not (>= 0 and var position)) return;
             leader = world.Nodes[position];
-            request.Turn(leader, node.Id, world.Addresses.Of(node.Position));
+            request.Turn(leader, ReplacementOf(node, leader.Node!.Raft));
         }
 
         if (leader.PausedUntil > world.Queue.Now || leader.HasLeftLoop) return;
         ReplacementStep step = leader.Advance(request.Replacement!);
         if (step.Change is { } change) world.Memberships.OnAsked(leader.Position, [new MembershipChange(node.Id, change)]);
         world.Replacements.OnStep(leader, node, step, request.Directories);
+        if (step.Change == MembershipTarget.Learner) ReplacementChecker.OnAdded(leader, node, world.Addresses.Of(node.Position));
         if (step.Reason == ReplacementReason.NotLeader) request.Leader = null;
         else request.Outcome = step;
+    }
+
+    /// <summary>The leader works out how to replace a voter. Of any other node, and of one whose file is wrong, the operator says what it is to be.</summary>
+    private Replacement ReplacementOf(SimulatedNode node, RaftNode leader)
+    {
+        string? address = world.Addresses.Of(node.Position);
+        return leader.Membership.Find(node.Id) is { IsVoter: true } && world.Addresses.OwnEntryOf(node.Position).Address == address
+            ? Replacement.Of(node.Id, leader)
+            : new Replacement(node.Id, isListed: true, mayBeNew: true) { Address = address };
     }
 
     private void ScheduleNext(int position) =>
@@ -81,11 +92,11 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
 
         public ReplacementStep Outcome { get; set; }
 
-        public void Turn(SimulatedNode leader, NodeId node, string? address)
+        public void Turn(SimulatedNode leader, Replacement replacement)
         {
             Leader = leader;
             Life = leader.Life;
-            Replacement = new Replacement(node, isListed: true, mayBeNew: true) { Address = address };
+            Replacement = replacement;
         }
     }
 }

@@ -1,6 +1,7 @@
 using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Backups;
 using DEngine.Simulation.Checking.Histories;
@@ -65,8 +66,8 @@ internal sealed partial class SimulatedWorld
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
         Member[] members =
         [
-            .. ids.SkipLast(plan.Spares)
-                .Select((id, i) => new Member(id, MembershipRole.Voter, IdentityOf(i, 0), new(1, NonceOf(i, 0)), plan.AttributesOf(i), Addresses.Of(i))),
+            .. ids.SkipLast(plan.Spares).Select((id, i) =>
+                new Member(id, MembershipRole.Voter, IdentityOf(i, 0), new(1, NonceOf(i, 0), FeatureLevel.Newest), plan.AttributesOf(i), Addresses.Of(i))),
         ];
         _formed = new Membership(members, history: FormedHistory());
         _told = new Membership(members.Select(member => member with { Identity = default, Incarnation = default }), isInitial: true);

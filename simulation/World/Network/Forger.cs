@@ -83,7 +83,7 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, Simulated
                 MessageEncoder.Write(_frame, new DigestNotice(term, node.AppliedIndex, node.Digest ^ (ulong)by, ByMajority: true));
                 break;
             case Forgery.UnreadableMembers:
-                Append(term, _hearer.Log.Last, EntryKind.Membership, [9, 9, 9]);
+                Append(term, _hearer.Log.Last, EntryKind.Membership, UnreadableMembers.Write(by + last));
                 break;
             case Forgery.MisfitChunk:
                 foreach (PeerProgress peer in liar.Node!.Raft.Peers)

@@ -22,6 +22,9 @@ internal sealed class SimulatedAddresses(RunPlan plan)
 
     public void SetRoutes(int position, IReadOnlyList<PeerRoute> routes) => _routes[position] = routes;
 
+    /// <summary>Gives what a node has last published; null: the run has no addresses.</summary>
+    public Func<IReadOnlyList<PeerRoute>>? RoutesOf(int position) => plan.HasAddresses ? () => _routes[position] : null;
+
     public bool Reaches(int from, int to) => !plan.HasAddresses || HasRoute(from, to);
 
     /// <summary>What a node's file says of the node itself. Most spares want a vote; some give an address that is not theirs.</summary>

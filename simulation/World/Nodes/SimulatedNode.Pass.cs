@@ -60,8 +60,10 @@ internal sealed partial class SimulatedNode : IPassPort
         _reached = 0;
         bool mustCampaign = !IsWitness && MembershipChecker.MustCampaign(Running.Raft, now);
         _conduct!.Begin(now);
+        _administration!.BeforePass(now);
         _pass!.Run();
         _conduct.OnPass();
+        _administration.OnPass();
         if (mustCampaign && Running.Raft.Role == Role.Follower)
             throw new ViolationException($"LIVE {Id} lets its election timeout pass, and may be the only node that can be elected; the members are {Running.Raft.Membership}");
         if (_plan.Clocks.IsBounded && HasOwnDirectory && _world.Queue.Now == began) _world.Tenures.Look(this, began);

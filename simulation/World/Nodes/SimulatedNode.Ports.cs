@@ -60,6 +60,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         long compared = Running.ConfirmedDigestIndex;
         long confirmed = IsLeader ? Running.Raft.ConfirmedRound : long.MaxValue;
         _conduct!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
+        _administration!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.LifeAt(this, from));
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
             Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);
@@ -68,6 +69,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             throw new ViolationException($"IDN {Id} follows {_world.IdOf(from)}, a leader of another history");
         _world.Contents.OnTaken(Running, _plan.Node, compared, confirmed);
         _world.Directories.OnTaken(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
+        _administration.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes);
         _conduct.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, sent.IsForged);
         OnInput();
     }
@@ -118,16 +120,25 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         OnInput();
     }
 
-    public void ChangeMembership(ReadOnlySpan<MembershipChange> changes)
+    public void ChangeMembership(MembershipChange[] changes)
     {
-        Running.ChangeMembership(changes, Now);
+        _administration!.Changes.Judge(changes, () => Running.ChangeMembership(changes, Now), Now);
         OnInput();
+    }
+
+    /// <summary>An operator asks for the newest feature level; false: nothing is proposed.</summary>
+    public bool Upgrade()
+    {
+        bool isProposed = _administration!.Changes.Upgrade(Now);
+        OnInput();
+        return isProposed;
     }
 
     public PendingOrder SubmitOrder(MemberOrder order, TimeSpan patience)
     {
         PendingOrder pending = Running.SubmitOrder(order, Now + patience);
         _conduct!.OnOrder(pending);
+        _administration!.OnOrder(pending);
         _world.Orders.OnGiven(this, order, pending);
         OnInput();
         return pending;
@@ -298,6 +309,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         CountEffect(PassEffect.Message);
         Home.Promises.OnSend(Running, Position, target, frame, Now);
         _conduct!.OnSent(target, frame);
+        _administration!.OnSent(target, frame);
         if (FrameFormat.KindOf(frame) == MessageKind.IdentityNotice)
             ClaimChecker.OnNotice(Running.Raft, _world.Nodes[(int)target.Value - 1], Heard.Read<IdentityNotice>(frame));
         if (_world.Addresses.Reaches(Position, (int)target.Value - 1)) _world.Network.Send(Position, (int)target.Value - 1, _sendsFrom!, frame);
@@ -354,6 +366,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void INodeObserver.OnEvent(NodeEvent happened)
     {
         _conduct!.OnEvent(happened);
+        _administration!.OnEvent(happened);
         if (happened is MembershipEvent claim) ClaimChecker.OnEvent(_world, this, claim);
         switch (happened)
         {

@@ -3,6 +3,7 @@ using DEngine.Core.Stopping;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Administration;
 using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.World.Nodes;
@@ -11,6 +12,7 @@ namespace DEngine.Simulation.World.Nodes;
 internal sealed partial class SimulatedNode : IStopView
 {
     private StopSequence? _stop;
+    private StopChecker? _stopChecker;
     private TimeSpan _stopBegan;
     private TimeSpan _stopDown;
     private bool _isStopHeldUp;
@@ -40,6 +42,7 @@ internal sealed partial class SimulatedNode : IStopView
     {
         if (IsStopping) return;
         _stop = new StopSequence(Running, StopLimits, this);
+        _stopChecker = new StopChecker(Running, StopLimits, this);
         _conduct!.Requests.IsStopping = true;
         _stopBegan = Now;
         _stopDown = down;
@@ -60,11 +63,8 @@ internal sealed partial class SimulatedNode : IStopView
 
     public void OnStopPoll()
     {
-        NodeId target = Running.Raft.TransferTarget;
         _conduct!.Begin(Now);
-        bool isOver = _stop!.Step(Now);
-        if (Running.Raft.TransferTarget is var successor && successor != target && !((IStopView)this).IsConnected(successor))
-            throw new ViolationException($"STOP {Id} hands over to {successor}, which is down");
+        bool isOver = _stopChecker!.Judge(_stop!.Step, Now);
         OnInput();
         if (!isOver)
         {

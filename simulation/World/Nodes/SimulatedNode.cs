@@ -12,6 +12,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Administration;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Invariants.Conduct;
 using DEngine.Simulation.Machines;
@@ -48,6 +49,7 @@ internal sealed partial class SimulatedNode
     private OnceOnlyStore? _store;
     private ConductChecker? _conduct;
     private ResumeChecker? _resume;
+    private AdministrationChecker? _administration;
     private bool _pumpScheduled;
     private bool _isDropDue;
     private SenderDirectory? _sendsFrom;
@@ -210,6 +212,7 @@ internal sealed partial class SimulatedNode
         NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), machine, life.Stamp) with { Listed = _world.FileOf(this) };
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
         _conduct = new ConductChecker(Node, _plan.OptionsOf(Position), this, () => _world.HasForged || _world.Rotten.IsAny, Now);
+        _administration = new AdministrationChecker(Node, _plan.OptionsOf(Position).Raft, _world.Addresses.RoutesOf(Position), Now);
         BeginPasses();
         _hasRun = true;
         _snapshots.Start(new SnapshotWork(files, _plan.Disk.SnapshotsRetained, Node.BeginRestore, _plan.Disk.Scrub, _world.Queue.Now));

@@ -1,0 +1,97 @@
+using DEngine.Core.Members;
+using DEngine.Core.Nodes;
+using DEngine.Core.Orders;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+using DEngine.Protocol.Wire.Frames;
+using DEngine.Simulation.Invariants.Conduct;
+
+namespace DEngine.Simulation.Invariants.Administration;
+
+/// <summary>
+/// Sees what reaches one life of a node and what leaves it, and has judged what operators rely on: orders, promotions, routes and the standing of directories.
+/// The rules are local, so they hold under any fault and on any clock.
+/// </summary>
+/// <param name="node">Has just started.</param>
+/// <param name="options">Its own.</param>
+/// <param name="routes">What it has last told its network; null: the run has no addresses.</param>
+/// <param name="startedAt">By its clock.</param>
+internal sealed class AdministrationChecker(Node node, RaftOptions options, Func<IReadOnlyList<PeerRoute>>? routes, TimeSpan startedAt)
+{
+    private readonly RaftNode _raft = node.Raft;
+    private readonly OrderServerChecker _server = new(node.Raft, options);
+    private readonly OrderClientChecker _client = new(node, options);
+    private readonly PromotionChecker _promotions = new(node.Raft, options);
+    private readonly StandingChecker _standing = new(node.Raft, options, startedAt);
+    private readonly RouteChecker? _routes = routes is null ? null : new RouteChecker(node.Raft, options, routes);
+    private TimeSpan _now;
+    private int _eventsBefore;
+    private bool _isPlain;
+
+    public ChangeChecker Changes { get; } = new(node.Raft, options);
+
+    public void BeforeFrame(NodeId from, in DirectoryStamp sender, byte[] frame, TimeSpan now)
+    {
+        MessageKind kind = FrameFormat.KindOf(frame);
+        (_now, _eventsBefore) = (now, _raft.Effects.Events.Count);
+        _routes?.NoteMembers();
+        _isPlain = kind is not (MessageKind.OrderRequest or MessageKind.OrderResponse or MessageKind.JoinProbe or MessageKind.PreVoteRequest
+            or MessageKind.IdentityNotice) && _standing.IsFamiliar(from, sender);
+        if (_isPlain) return;
+        _standing.BeforeFrame(from, sender);
+        if (kind == MessageKind.OrderRequest) _server.BeforeRequest();
+        if (kind is MessageKind.OrderRequest or MessageKind.OrderResponse) _routes?.OnOrder();
+    }
+
+    public void AfterFrame(NodeId from, in DirectoryStamp sender, byte[] frame)
+    {
+        if (_isPlain) return;
+        var heard = new Heard(from, frame, sender, _standing.IsAdmitted(from, sender));
+        List<NodeEvent> told = _raft.Effects.Events[_eventsBefore..];
+        _standing.OnFrame(heard, told, _now);
+        if (!heard.IsValid) return;
+        if (heard.Kind == MessageKind.OrderRequest) _server.OnRequest(heard.As<OrderRequest>(), told, _now);
+        if (heard.Kind == MessageKind.OrderResponse) _client.OnResponse(from, heard.As<OrderResponse>(), told, _now);
+        if (heard.Kind == MessageKind.JoinProbe) _server.OnProbe(heard.As<JoinProbe>(), sender.Directory);
+    }
+
+    public void OnSent(NodeId target, ReadOnlySpan<byte> frame)
+    {
+        _routes?.OnSent(target);
+        MessageKind kind = FrameFormat.KindOf(frame);
+        if (kind == MessageKind.OrderRequest) _client.OnSent(target, Heard.Read<OrderRequest>(frame), _now);
+        else if (kind == MessageKind.OrderResponse) _server.OnSent(Heard.Read<OrderResponse>(frame));
+        else if (kind == MessageKind.JoinProbe) _server.OnSent(target, Heard.Read<JoinProbe>(frame));
+        else if (kind == MessageKind.IdentityNotice) _standing.OnNoticeSent(target);
+    }
+
+    public void OnOrder(PendingOrder order) => _client.OnGiven(order);
+
+    public void OnEvent(NodeEvent happened)
+    {
+        _client.OnEvent(happened);
+        _promotions.OnEvent(happened, _now);
+        _standing.OnEvent(happened, _now);
+    }
+
+    public void BeforePass(TimeSpan now)
+    {
+        _now = now;
+        _routes?.NoteMembers();
+        if (_client.HasOrders) _routes?.OnOrder();
+        _promotions.BeforePass(now);
+    }
+
+    public void OnPass()
+    {
+        _client.OnPass(_now);
+        _promotions.OnPass(_now);
+        _standing.OnPass();
+        _routes?.OnPass(_now);
+        Changes.OnPass(_now);
+    }
+}

@@ -1,0 +1,165 @@
+using DEngine.Core.Members;
+using DEngine.Core.Orders;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Invariants.Administration;
+
+/// <summary>
+/// Each answer to a request for an order is true when it is given, also one that says "wait". A token is good once. A leader decides only when a quorum has
+/// confirmed it since the order came, and acts if and only if it says so (Z12).
+/// </summary>
+internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
+{
+    private const ulong TokensKept = 256;
+
+    private readonly Dictionary<ulong, Served> _served = [];
+    private Membership _members = raft.Membership;
+    private long _membersIndex;
+    private bool _isBusy;
+    private NodeId _transferTarget;
+    private OrderResponse? _response;
+    private (NodeId Target, ulong Id) _probe;
+
+    public void BeforeRequest()
+    {
+        (_members, _membersIndex, _transferTarget) = (raft.Membership, raft.MembershipIndex, raft.TransferTarget);
+        _isBusy = ChangeChecker.FindObstacle(raft) is not null;
+        (_response, _probe) = (null, default);
+    }
+
+    public void OnSent(in OrderResponse response) => _response = response;
+
+    public void OnSent(NodeId target, in JoinProbe probe) => _probe = (target, probe.Id);
+
+    public void OnProbe(in JoinProbe probe, NodeIdentity directory)
+    {
+        foreach (Served served in _served.Values)
+        {
+            if (served.ProbeId == probe.Id && probe.Address is not null) served.Reached = (probe.Address, directory);
+        }
+    }
+
+    public void OnRequest(in OrderRequest request, List<NodeEvent> told, TimeSpan now)
+    {
+        if (_response is not { } response) throw new ViolationException($"OPR {raft.Id} does not answer {request.Order}");
+        if (FindWrong(request, response, told, now) is { } wrong)
+            throw new ViolationException($"OPR {raft.Id} answers {request.Order} with {response.Answer}, {wrong}; the members were {_members}");
+    }
+
+    private string? FindWrong(in OrderRequest request, in OrderResponse response, List<NodeEvent> told, TimeSpan now)
+    {
+        (MemberOrder order, OrderAnswer answer) = (request.Order, response.Answer);
+        bool hasActed = !ReferenceEquals(raft.Membership, _members) || raft.TransferTarget != _transferTarget;
+        if (hasActed != (answer.Status == OrderStatus.Begun)) return hasActed ? "and has acted" : "and has not acted";
+        if (response.Id != request.Id || (response.Token == 0) != (answer.IsFinal || !raft.IsLeader)) return "under a wrong number or token";
+        if (!raft.IsLeader)
+            return answer.Status == OrderStatus.NoLeader && answer.Node == (raft.ProtectsLeader() ? raft.Leader : NodeId.None) ? null : "and does not lead";
+
+        bool isKnown = _served.Remove(request.Token, out Served? served) && served.Term == raft.Term
+            && (answer.Status != OrderStatus.Expired || response.Token - request.Token < TokensKept);
+        if (!isKnown || served is null) served = new Served(raft.Term, raft.Round);
+        if (!answer.IsFinal && !_served.TryAdd(response.Token, served)) return "and gives a token twice";
+        (long membersIndex, served.MembersIndex) = (served.MembersIndex, raft.MembershipIndex);
+        if (!isKnown) return answer.Status == (request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired) ? null : "for no valid token";
+
+        if (told.Exists(happened => happened is OrderAnswered) != (answer.Status != served.Status)) return "and tells that twice, or not at all";
+        served.Status = answer.Status;
+        if (!Majorities.Agree(_members, member => HasConfirmed(member.Id, served)))
+            return answer.Status == OrderStatus.Confirming ? null : "before a quorum has confirmed it";
+        if (_isBusy || membersIndex != _membersIndex) return answer.Status == OrderStatus.Busy ? null : "during or after another change";
+
+        bool isOfOther = order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id;
+        bool isRefused = isOfOther && order.Kind == OrderKind.JoinSelf && answer.IsFinal && answer.Status != OrderStatus.Done;
+        if (told.Exists(happened => happened is JoinFailed) != isRefused) return "and does not tell whether a join has failed";
+        if (_probe.Target != (isOfOther && answer.Status == OrderStatus.NotHeard ? order.Node : NodeId.None)) return $"and probes {_probe.Target}";
+        if (!_probe.Target.IsNone) served.ProbeId = _probe.Id;
+        return IsTrue(order, answer, served, now) ? null : "which is not so";
+    }
+
+    private bool IsTrue(MemberOrder order, OrderAnswer answer, Served served, TimeSpan now)
+    {
+        NodeId node = answer.Node;
+        bool IsThere(NodeId voter) => IsHeard(voter, served) && ChangeChecker.IsAlive(raft, options, voter, now);
+        return (answer.Status, order.Kind) switch
+        {
+            (OrderStatus.Begun, _) => IsBegun(order, served),
+            (OrderStatus.Done, OrderKind.Transfer) => order.Node == raft.Id,
+            (OrderStatus.Done, OrderKind.StepDown) => order.Node != raft.Id,
+            (OrderStatus.Done, OrderKind.Change) => order.Promoted.ToArray().All(_members.IsVoter) && order.Removed.ToArray().All(_members.WasRemoved),
+            (OrderStatus.Done, _) =>
+                _members.Find(order.Node) is { } member && (order.Address is null ? IsHeard(member.Id, served) : member.Address == order.Address),
+            (OrderStatus.Busy, not OrderKind.Change) => order.Node == raft.Id && OtherServers().Any() && !OtherServers().Any(other => IsHeard(other, served)),
+            (OrderStatus.NotHeard, OrderKind.Change or OrderKind.Transfer) => _members.IsMember(node) && !IsHeard(node, served),
+            (OrderStatus.NotHeard, _) => order.Address is null || served.Reached.Address is null || served.Reached.Address == order.Address,
+            (OrderStatus.NotCaughtUp, OrderKind.Transfer) => raft.ProgressOf(node) is { Counts: false },
+            (OrderStatus.NotCaughtUp, _) => !_members.IsVoter(node) && ChangeChecker.Lags(raft, options, node),
+            (OrderStatus.NoQuorum, _) => !ChangeChecker.IsMajority(VotersAfter(order), IsThere) || !Majorities.Agree(_members, voter => IsThere(voter.Id)),
+            (OrderStatus.NotJoined, _) => order.Promoted.Contains(node) && !_members.IsMember(node),
+            (OrderStatus.NotMember, _) => !_members.IsMember(node) && (order.Kind == OrderKind.Transfer || !_members.WasRemoved(node)),
+            (OrderStatus.NotVoter, _) => _members.IsMember(node) && !_members.IsVoter(node),
+            (OrderStatus.ReadOnly, _) => _members.Named(node).Attributes.HasFlag(MemberAttributes.ReadOnly),
+            (OrderStatus.Witness, _) => _members.IsWitness(node),
+            (OrderStatus.WasRemoved, OrderKind.JoinSelf) => _members.WasRemoved(node),
+            (OrderStatus.LastVoter, OrderKind.Change) =>
+                VotersAfter(order) is var left && (left.Length == 0 || ChangeChecker.IsMajority(left, _members.IsWitness)),
+            (OrderStatus.LastVoter, _) => !OtherServers().Any(),
+            (OrderStatus.NumberTaken, _) => _members.Find(node) is { } taken && taken.Address != order.Address
+                && (order.Kind == OrderKind.JoinSelf || served.Reached != (order.Address, taken.Identity)),
+            (OrderStatus.AddressTaken, _) => _members.Named(node).Address is { } address && address == answer.Address,
+            (OrderStatus.OtherAddress, _) => !_members.IsMember(node) && answer.Address == served.Reached.Address && answer.Address != order.Address,
+            _ => false,
+        };
+    }
+
+    /// <summary>Leadership goes only to a voter that has answered since the order came, and a change leaves a majority of such voters.</summary>
+    private bool IsBegun(MemberOrder order, Served served)
+    {
+        NodeId target = raft.TransferTarget;
+        if (!target.IsNone && !IsHeard(target, served)) return false;
+        if (order.Kind == OrderKind.Transfer) return target == order.Node;
+        if (order.Kind == OrderKind.Change)
+        {
+            NodeId[] removed = order.Removed.ToArray();
+            bool handsOver = removed.Contains(raft.Id) && OtherServers().Except(removed).Any(other => IsHeard(other, served));
+            return handsOver != target.IsNone && !removed.Contains(target) && removed.All(node => _members.IsMember(node) || _members.WasRemoved(node))
+                && order.Promoted.ToArray().All(node => _members.IsVoter(node) || IsHeard(node, served))
+                && ChangeChecker.IsMajority(VotersAfter(order), voter => IsHeard(voter, served))
+                && (handsOver || raft.Membership.Voters.SequenceEqual(VotersAfter(order)));
+        }
+
+        if (order.Kind == OrderKind.StepDown || (order.Node == raft.Id && OtherServers().Any())) return order.Node == raft.Id && !target.IsNone;
+        Member? known = _members.Find(order.Node);
+        if (raft.Membership.Find(order.Node) is not { } joined || joined.IsVoter != _members.IsVoter(order.Node)) return false;
+        if (order.Kind == OrderKind.JoinSelf && (known is not null || _members.WasRemoved(order.Node))) return false;
+        return joined.Address == (order.Address ?? joined.Address) && !_members.Members.ToArray().Any(member => member.Address == joined.Address)
+            && (order.Node == raft.Id || served.Reached == (joined.Address, known?.Identity ?? served.Reached.Directory));
+    }
+
+    private IEnumerable<NodeId> OtherServers() => _members.Voters.ToArray().Where(voter => voter != raft.Id && !_members.IsWitness(voter));
+
+    private NodeId[] VotersAfter(MemberOrder order) => [.. _members.Voters.ToArray().Union(order.Promoted.ToArray()).Except(order.Removed.ToArray()).Order()];
+
+    private bool HasConfirmed(NodeId member, Served served) => (member == raft.Id ? raft.Round : raft.ProgressOf(member)?.ConfirmedRound) > served.RoundBefore;
+
+    private bool IsHeard(NodeId member, Served served) => member == raft.Id || (raft.ProgressOf(member) is { Counts: true } && HasConfirmed(member, served));
+
+    /// <param name="Term">In which the order came.</param>
+    /// <param name="RoundBefore">The last round that had been started then.</param>
+    private sealed record Served(long Term, long RoundBefore)
+    {
+        /// <summary>Of the members when the last token was given.</summary>
+        public long MembersIndex { get; set; }
+
+        public OrderStatus Status { get; set; } = OrderStatus.Confirming;
+
+        public ulong? ProbeId { get; set; }
+
+        /// <summary>What the node that is to join has last said of itself.</summary>
+        public (string? Address, NodeIdentity Directory) Reached { get; set; }
+    }
+}

@@ -1,0 +1,133 @@
+using DEngine.Core.Members;
+using DEngine.Core.Orders;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Replication;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Invariants.Administration;
+
+/// <summary>
+/// A leader promotes a promotable learner as soon as that has everything, and only while it answers. It warns once of one that makes no progress, and removes
+/// it when its time is over; never one that gets on (Z13).
+/// </summary>
+internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
+{
+    private readonly List<Learner> _learners = [];
+    private long _membersIndex;
+
+    public void BeforePass(TimeSpan now)
+    {
+        if (!raft.IsLeader || !raft.Membership.HasPromotable)
+        {
+            _learners.Clear();
+            return;
+        }
+
+        _membersIndex = raft.MembershipIndex;
+        Refresh(now);
+        foreach (Learner learner in _learners) Watch(learner, now);
+    }
+
+    public void OnEvent(NodeEvent happened, TimeSpan now)
+    {
+        if (happened is LearnerStalls stalls)
+        {
+            if (Find(stalls.Learner) is not { IsReported: false } learner || now - learner.GotOnAt < options.StaleLearnerTimeout / 2)
+                throw Wrong(stalls.Learner, "warns too early or twice of");
+            learner.IsReported = learner.WasReported = true;
+        }
+
+        if (happened is not ChangeProposed { Order: null } proposed) return;
+        foreach (MembershipChange change in proposed.Changes) Judge(change, now);
+    }
+
+    public void OnPass(TimeSpan now)
+    {
+        if (!raft.IsLeader || !raft.Membership.HasPromotable) return;
+
+        // An order of this pass may have added one.
+        Refresh(now);
+        bool mayChange = ChangeChecker.FindObstacle(raft) is null;
+        foreach (Learner learner in _learners)
+        {
+            PeerProgress peer = learner.Peer;
+            long lag = raft.Log.LastIndex - peer.CountedMatch;
+            if (lag < learner.LeastLag) (learner.GotOnAt, learner.WasReported) = (now, false);
+            learner.LeastLag = Math.Min(learner.LeastLag, learner.Lag);
+            TimeSpan idle = now - learner.MayHaveGotOnAt;
+            if (mayChange && lag == 0 && IsAnswering(peer, now) && !raft.Membership.IdentityOf(peer.Id).IsNone && (!peer.IsWitness || MayAddWitness()))
+                throw Wrong(peer.Id, "does not promote");
+            if (mayChange && idle >= options.StaleLearnerTimeout) throw Wrong(peer.Id, "does not remove");
+            if (idle >= options.StaleLearnerTimeout / 2 && now - learner.GotOnAt < options.StaleLearnerTimeout && !learner.WasReported)
+                throw Wrong(peer.Id, "does not warn of");
+        }
+    }
+
+    private void Refresh(TimeSpan now)
+    {
+        _learners.RemoveAll(learner => raft.ProgressOf(learner.Peer.Id) != learner.Peer || !raft.Membership.Named(learner.Peer.Id).IsPromotable);
+        foreach (PeerProgress peer in raft.Peers)
+        {
+            if (raft.Membership.Named(peer.Id).IsPromotable && Find(peer.Id) is null) _learners.Add(new Learner(peer) { GotOnAt = now, MayHaveGotOnAt = now });
+        }
+    }
+
+    private void Watch(Learner learner, TimeSpan now)
+    {
+        PeerProgress peer = learner.Peer;
+        long received = peer.Transfer?.Confirmed ?? 0;
+        if (received > learner.Received) (learner.GotOnAt, learner.WasReported) = (now, false);
+        if (received != learner.Received || peer.CountedMatch != learner.Match || (IsAnswering(peer, now) && !ChangeChecker.Lags(raft, options, peer.Id)))
+            (learner.MayHaveGotOnAt, learner.IsReported) = (now, false);
+        (learner.Received, learner.Match, learner.Lag) = (received, peer.CountedMatch, raft.Log.LastIndex - peer.CountedMatch);
+    }
+
+    private void Judge(in MembershipChange change, TimeSpan now)
+    {
+        if (Find(change.Node) is not { Peer: var peer } learner) throw Wrong(change.Node, "changes without an order");
+        if (change.Target == MembershipTarget.Removed)
+        {
+            if (now - learner.GotOnAt < options.StaleLearnerTimeout) throw Wrong(peer.Id, "removes too early");
+        }
+        else if (!IsAnswering(peer, now) || peer.CountedMatch < _membersIndex || (peer.IsWitness && 2 * CountWitnesses() >= raft.Membership.Voters.Length))
+        {
+            throw Wrong(peer.Id, "promotes too early");
+        }
+    }
+
+    private bool IsAnswering(PeerProgress peer, TimeSpan now) => now - peer.LastContact <= options.HeartbeatInterval;
+
+    private int CountWitnesses() => raft.Membership.Voters.ToArray().Count(raft.Membership.IsWitness);
+
+    private bool MayAddWitness() => _learners.Count == 1 && 2 * (CountWitnesses() + 1) < raft.Membership.Voters.Length + 1;
+
+    private Learner? Find(NodeId node) => _learners.Find(learner => learner.Peer.Id == node);
+
+    private ViolationException Wrong(NodeId learner, string what) => new($"OPR {raft.Id} {what} {learner}; the members are {raft.Membership}");
+
+    private sealed class Learner(PeerProgress peer)
+    {
+        public PeerProgress Peer => peer;
+
+        public long Match { get; set; }
+
+        public long Lag { get; set; }
+
+        public long LeastLag { get; set; } = long.MaxValue;
+
+        public long Received { get; set; }
+
+        /// <summary>When it last came closer than ever, or took in a part of a snapshot.</summary>
+        public TimeSpan GotOnAt { get; set; }
+
+        /// <summary>When anything last moved, or it answered and was close.</summary>
+        public TimeSpan MayHaveGotOnAt { get; set; }
+
+        /// <summary>Since <see cref="MayHaveGotOnAt"/>.</summary>
+        public bool IsReported { get; set; }
+
+        /// <summary>Since <see cref="GotOnAt"/>.</summary>
+        public bool WasReported { get; set; }
+    }
+}

@@ -1,0 +1,91 @@
+using DEngine.Core.Members;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Invariants.Administration;
+
+/// <summary>
+/// A node looks for a peer where its log, the peer itself and its file say, in this order. Other addresses, and links to other nodes, last only for a while
+/// after their last use. Routes are published when there is a reason (Z11).
+/// </summary>
+internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IReadOnlyList<PeerRoute>> routes)
+{
+    private readonly TimeSpan _guestTime = options.ElectionTimeoutMax * 10;
+    private readonly Dictionary<NodeId, TimeSpan> _usedAt = [];
+    private readonly HashSet<NodeId> _used = [];
+    private readonly bool _mayJoin = raft.Listed.Find(raft.Id) is { IsVoter: false };
+    private Membership _noted = raft.Membership;
+    private Membership _members = raft.Membership;
+    private IReadOnlyList<PeerRoute>? _routes;
+    private int _peerChanges;
+    private bool _hadChanged = true;
+    private bool _hasOrder;
+    private TimeSpan? _orderAt;
+
+    /// <summary>Until the first pass from then on a route may come or go although nothing has changed; null: none may.</summary>
+    private TimeSpan? _guestsUntil;
+
+    /// <summary>An order, or the answer to one, may name any node and any address.</summary>
+    public void OnOrder() => _hasOrder = true;
+
+    public void NoteMembers()
+    {
+        if (ReferenceEquals(_noted, raft.Membership)) return;
+        foreach (ref readonly Member member in _noted.Members)
+        {
+            if (!raft.Membership.IsMember(member.Id)) _used.Add(member.Id);
+        }
+
+        _noted = raft.Membership;
+    }
+
+    public void OnSent(NodeId target)
+    {
+        if (raft.Membership.IsMember(target)) return;
+        _used.Add(target);
+        if (raft.SaidBy(target).Address is not null && RouteTo(target) is null) throw Wrong(target, "sends without a route to");
+    }
+
+    public void OnPass(TimeSpan now)
+    {
+        NoteMembers();
+        if (_mayJoin && !raft.Leader.IsNone) _used.Add(raft.Leader);
+        if (_hasOrder) _orderAt = now;
+        if (_hasOrder || _used.Count > 0) _guestsUntil = now + _guestTime;
+        foreach (NodeId peer in _used) _usedAt[peer] = now;
+        _used.Clear();
+        _hasOrder = false;
+
+        bool hasChanged = !ReferenceEquals(_members, raft.Membership) || _peerChanges != raft.PeerChanges;
+        bool isPublished = !ReferenceEquals(_routes, routes());
+
+        // Members that change at the end of a pass are published in the next one.
+        if (isPublished && !hasChanged && !_hadChanged && _guestsUntil is null) throw Wrong(raft.Id, "publishes the same routes again for");
+        if (isPublished || hasChanged || now >= _guestsUntil) JudgeRoutes(now);
+        if (now >= _guestsUntil) _guestsUntil = null;
+        (_members, _routes, _peerChanges, _hadChanged) = (raft.Membership, routes(), raft.PeerChanges, hasChanged);
+    }
+
+    private void JudgeRoutes(TimeSpan now)
+    {
+        foreach (Member left in _members.Members)
+        {
+            if (left.Id != raft.Id && left.Address is not null && RouteTo(left.Id) is null) throw Wrong(left.Id, "has dropped at once the route to");
+        }
+
+        Member[] named = [.. raft.Membership.Members, .. raft.Listed.Members];
+        foreach (NodeId peer in named.Select(member => member.Id).Union(routes().Select(route => route.Peer)))
+        {
+            IReadOnlyList<string> actual = RouteTo(peer)?.Addresses ?? [];
+            string?[] said = [raft.Membership.Named(peer).Address, raft.SaidBy(peer).Address, raft.Listed.Named(peer).Address];
+            string[] due = peer != raft.Id && named.Any(member => member.Id == peer) ? [.. said.OfType<string>().Distinct()] : [];
+            bool isGuest = peer != raft.Id && (now - _orderAt < _guestTime || (_usedAt.TryGetValue(peer, out TimeSpan at) && now - at < _guestTime));
+            if (isGuest ? due.Except(actual).Any() : !actual.SequenceEqual(due))
+                throw Wrong(peer, $"looks at '{string.Join(' ', actual)}' and not at '{string.Join(' ', due)}' for");
+        }
+    }
+
+    private PeerRoute? RouteTo(NodeId peer) => routes().FirstOrDefault(route => route.Peer == peer);
+
+    private ViolationException Wrong(NodeId peer, string what) => new($"OPR {raft.Id} {what} {peer}; the members are {raft.Membership}");
+}

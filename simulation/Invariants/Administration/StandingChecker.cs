@@ -1,0 +1,149 @@
+using DEngine.Core.Identity;
+using DEngine.Core.Members;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Replication;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+using DEngine.Simulation.Invariants.Conduct;
+
+namespace DEngine.Simulation.Invariants.Administration;
+
+/// <summary>
+/// What follows when a node hears another life or directory than it knows (Z4): a leader forgets what the peer has acknowledged, the peer is told, and people
+/// are told once. And what follows when the node is told so itself: it stands aside for as long as the notice is newer than its log.
+/// </summary>
+internal sealed class StandingChecker(RaftNode raft, RaftOptions options, TimeSpan startedAt)
+{
+    private readonly HashSet<(NodeId Peer, Incarnation Life)> _lives = [];
+    private readonly Dictionary<NodeId, (DirectoryStamp Sender, TimeSpan Since, bool IsTold)> _refused = [];
+    private readonly List<NodeId> _owed = [];
+    private Before _before;
+    private LogPosition _excludedAt;
+    private bool _isFormingTold;
+
+    /// <summary>The standing is a peer's word, which the log does not bear out.</summary>
+    private bool IsExcluded => raft.Standing is DirectoryStanding.Removed or DirectoryStanding.Replaced && !raft.Membership.WasRemoved(raft.Id)
+        && raft.Membership.IdentityOf(raft.Id) is var known && (known.IsNone || known == raft.Identity);
+
+    /// <summary>Whether a frame comes from the directory and the life that the node has heard last, and that its log names.</summary>
+    public bool IsFamiliar(NodeId from, in DirectoryStamp sender)
+    {
+        ref readonly Member member = ref raft.Membership.Named(from);
+        return member.Identity == sender.Directory && member.Incarnation == sender.Incarnation && WasHeardLast(from, sender);
+    }
+
+    public void BeforeFrame(NodeId from, in DirectoryStamp sender)
+    {
+        ref readonly DirectoryStamp said = ref raft.SaidBy(from);
+        Member member = raft.Membership.Named(from);
+        bool isRelated = raft.History.IsRelatedTo(sender.History);
+        bool isSame = isRelated && said.Directory == sender.Directory;
+        bool isOlder = (isSame && !sender.Continues(said.Incarnation))
+            || (isRelated && member.Identity == sender.Directory && !sender.Continues(member.Incarnation));
+        bool isNew = _lives.Add((from, sender.Incarnation)) && isSame && !said.Continues(sender.Incarnation);
+        PeerProgress? peer = raft.IsLeader ? raft.ProgressOf(from) : null;
+        _before = new Before(isRelated, isOlder, isNew, member.Identity, peer, peer is { IsReplaced: true }, raft.IsLeader, raft.Log.LastIndex, raft.Standing);
+    }
+
+    /// <summary>After a frame: whether the node has believed what its sender says of itself.</summary>
+    public bool IsAdmitted(NodeId from, in DirectoryStamp sender) =>
+        sender.Directory.IsNone || (_before.IsRelated && !_before.IsOlder && WasHeardLast(from, sender));
+
+    public void OnFrame(in Heard heard, List<NodeEvent> told, TimeSpan now)
+    {
+        if (heard.Sender.Directory.IsNone) return;
+        bool isNotice = heard.Kind == MessageKind.IdentityNotice;
+        if (heard.IsValid && isNotice) OnNotice(heard.As<IdentityNotice>());
+        bool isOther = heard.IsValid && !_before.Known.IsNone && _before.Known != heard.Sender.Directory
+            && (heard.Kind.IsAnswer() || (heard.Kind == MessageKind.RecoveryNotice && _before.WasLeader));
+        bool isReplaced = isOther && _before is { Peer: not null, WasReplaced: false };
+        if (Tells(told, MembershipStage.PeerReplaced) != isReplaced || (isReplaced && _before.Peer!.Counts))
+            throw new ViolationException($"TOLD {raft.Id} does not tell once that {heard.From} answers on another directory, or counts it");
+        if (Tells(told, MembershipStage.PeerOlderImage) != (_before.IsOlder && !isNotice && IsLongRefused(heard, now)))
+            throw new ViolationException($"TOLD {raft.Id} does not tell once, after an election timeout, that {heard.From} speaks on an older image");
+
+        bool isTurnedAway = isOther || (heard is { IsValid: true, Kind: MessageKind.PreVoteRequest } && raft.ProtectsLeader());
+        if ((_before.IsOlder && !isNotice) || (isTurnedAway && IsNoMember(heard))) _owed.Add(heard.From);
+        if (isReplaced || (_before.IsNew && !isNotice && !_before.WasReplaced)) JudgeForgetting(heard, isRead: heard.IsValid && !isOther);
+    }
+
+    public void OnNoticeSent(NodeId target) => _owed.Remove(target);
+
+    public void OnEvent(NodeEvent happened, TimeSpan now)
+    {
+        if (happened is not (MembershipEvent { Stage: MembershipStage.Forming } or RoleChange { To: Role.PreCandidate })) return;
+        bool isDue = !_isFormingTold && raft.Membership.IsInitial && !raft.IsAlone && now - startedAt >= options.ElectionTimeoutMax * 5;
+        if (isDue != happened is MembershipEvent)
+            throw new ViolationException($"TOLD {raft.Id} does not tell once, after five election timeouts, that its cluster does not form");
+        _isFormingTold |= isDue;
+        if (IsExcluded || raft.Standing == DirectoryStanding.OtherCluster) throw new ViolationException($"IDN {raft.Id} campaigns as {raft.Standing}");
+    }
+
+    public void OnPass()
+    {
+        if (_owed.Count > 0) throw new ViolationException($"IDN {raft.Id} does not tell {_owed[0]} that its directory is not the member's");
+        if (raft.Membership.IsWitness(raft.Id) && !raft.IsWitness) throw new ViolationException($"WIT {raft.Id} is a witness, and does not run as one");
+        if (_excludedAt <= raft.Log.Last && IsExcluded && raft.Membership.IsMember(raft.Id))
+            throw new ViolationException($"IDN {raft.Id} calls itself {raft.Standing}; its log is newer than any notice, and has it as a member");
+    }
+
+    private void OnNotice(in IdentityNotice notice)
+    {
+        bool isRight;
+        if (notice.Known == raft.Identity)
+        {
+            isRight = raft.Stamp.Continues(notice.Life)
+                ? raft.Standing == _before.Standing
+                : raft.Standing is DirectoryStanding.OlderImage or DirectoryStanding.Abandoned
+                    && (raft.Role == Role.Follower || raft.Standing == _before.Standing);
+        }
+        else if (_before.WasLeader && notice.At.Term <= raft.Term)
+        {
+            isRight = raft.Standing == _before.Standing;
+        }
+        else
+        {
+            if (notice.At > _excludedAt) _excludedAt = notice.At;
+            isRight = notice.At > raft.Log.Last ? !raft.IsMember : raft.Standing == _before.Standing || !raft.Membership.IsMember(raft.Id);
+        }
+
+        if (!isRight) throw new ViolationException($"IDN {raft.Id} was {_before.Standing}, and is {raft.Standing} and {raft.Role} after {notice}");
+    }
+
+    /// <summary>Where the logs agree is found anew, from the end of the log; after a frame that was refused, only by answers to later rounds.</summary>
+    private void JudgeForgetting(in Heard heard, bool isRead)
+    {
+        if (_before.Peer is not { } peer || !raft.IsLeader || (isRead && heard.IsOfFollower && heard.Kind != MessageKind.HeartbeatResponse)) return;
+        bool probes = peer.State == ReplicationState.Snapshot || (peer.State == ReplicationState.Probe && peer.Next > _before.LastIndex);
+        if (peer.Match > 0 || (!probes && (isRead || !peer.IsReplaced)) || (!isRead && peer.ForkedInRound != raft.Round))
+            throw new ViolationException($"IDN {raft.Id} hears another life of {heard.From}, and keeps match {peer.Match} and next {peer.Next}");
+    }
+
+    private bool IsLongRefused(in Heard heard, TimeSpan now)
+    {
+        if (!_refused.TryGetValue(heard.From, out (DirectoryStamp Sender, TimeSpan Since, bool IsTold) refused) || refused.Sender != heard.Sender)
+            refused = (heard.Sender, now, false);
+        bool isLong = now - refused.Since >= options.ElectionTimeoutMax;
+        _refused[heard.From] = refused with { IsTold = isLong };
+        return isLong && !refused.IsTold;
+    }
+
+    private bool IsNoMember(in Heard heard) => raft.MembershipAt(raft.CommitIndex) is { IsInitial: false } members
+        && (members.Find(heard.From) is not { } member || (!member.Identity.IsNone && member.Identity != heard.Sender.Directory));
+
+    private bool WasHeardLast(NodeId from, in DirectoryStamp sender)
+    {
+        ref readonly DirectoryStamp said = ref raft.SaidBy(from);
+        return said.Directory == sender.Directory && said.Incarnation == sender.Incarnation;
+    }
+
+    private static bool Tells(List<NodeEvent> told, MembershipStage stage) => told.Exists(happened => (happened as MembershipEvent)?.Stage == stage);
+
+    /// <summary>What the node knew before a frame. The sender's life is older than a known one, or new: first heard of, and none before the last one.</summary>
+    private readonly record struct Before(
+        bool IsRelated, bool IsOlder, bool IsNew, NodeIdentity Known, PeerProgress? Peer, bool WasReplaced, bool WasLeader, long LastIndex,
+        DirectoryStanding Standing);
+}

@@ -1,0 +1,110 @@
+using DEngine.Core.Members;
+using DEngine.Core.Orders;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Stopping;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Messages;
+using DEngine.Simulation.Invariants.Administration;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+public sealed class AdministrationTests
+{
+    [Fact]
+    public void An_order_is_not_decided_before_a_quorum_has_confirmed_the_leader()
+    {
+        var stage = new Stage();
+        var checker = new OrderServerChecker(stage.Raft(1), stage.Options);
+        void Answer(ulong token, ulong next, OrderStatus status, params NodeEvent[] told)
+        {
+            checker.BeforeRequest();
+            checker.OnSent(new OrderResponse(1, next, new OrderAnswer(status)));
+            checker.OnRequest(new OrderRequest(1, token, MemberOrder.Transfer(N1)), [.. told], stage[1].Now);
+        }
+
+        Answer(0, 7, OrderStatus.Confirming);
+        Answer(7, 8, OrderStatus.Confirming);
+        Red("OPR", "for no valid token", () => Answer(7, 9, OrderStatus.Confirming));
+        Red("OPR", "before a quorum", () => Answer(8, 0, OrderStatus.Done, new OrderAnswered(MemberOrder.Transfer(N1), default)));
+    }
+
+    [Fact]
+    public void An_order_ends_in_time_and_no_request_leaves_without_one()
+    {
+        var stage = new Stage();
+        var checker = new OrderClientChecker(stage.Node(2), stage.Options);
+        MemberOrder order = MemberOrder.Transfer(N3);
+        checker.OnGiven(new PendingOrder(order, Ms(100)));
+        checker.OnPass(Ms(100));
+        Red("OPR", "has not ended", () => checker.OnPass(Ms(100) + stage.Options.ElectionTimeoutMin));
+        Red("OPR", "without an order", () => checker.OnSent(N1, new OrderRequest(1, 0, order), default));
+    }
+
+    [Fact]
+    public void A_learner_is_not_called_stale_before_its_time()
+    {
+        var stage = new Stage();
+        TimeSpan now = stage[1].Now;
+        stage.Raft(1).ChangeMembership([new(new(4), MembershipTarget.Learner, Attributes: MemberAttributes.Promotable)], now);
+        var checker = new PromotionChecker(stage.Raft(1), stage.Options);
+        var stalls = new LearnerStalls(new(4), 2);
+        checker.BeforePass(now);
+        checker.OnPass(now);
+        Red("OPR", "too early or twice", () => checker.OnEvent(stalls, now));
+        now += stage.Options.StaleLearnerTimeout / 2;
+        Red("OPR", "does not warn", () => checker.OnPass(now));
+        checker.OnEvent(stalls, now);
+        checker.OnPass(now);
+    }
+
+    [Fact]
+    public void A_route_to_a_node_that_is_no_member_ends()
+    {
+        var stage = new Stage();
+        PeerRoute[] routes = [new(new(4), ["n4:1"])];
+        var checker = new RouteChecker(stage.Raft(1), stage.Options, () => routes);
+        checker.OnSent(new(4));
+        checker.OnPass(default);
+        Red("OPR", "looks at 'n4:1'", () => checker.OnPass(stage.Options.ElectionTimeoutMax * 10));
+    }
+
+    [Fact]
+    public void A_leader_forgets_what_an_earlier_life_has_acknowledged()
+    {
+        var stage = new Stage();
+        var checker = new StandingChecker(stage.Raft(1), stage.Options, default);
+        var heard = stage.From(2, new HeartbeatResponse(1, 1, stage[2].Identity));
+        checker.BeforeFrame(N2, heard.Sender);
+        checker.OnFrame(heard, [], default);
+        heard = heard with { Sender = heard.Sender with { Incarnation = new(9, 9) } };
+        checker.BeforeFrame(N2, heard.Sender);
+        Red("IDN", "keeps match 1", () => checker.OnFrame(heard, [], default));
+    }
+
+    [Fact]
+    public void The_answer_to_a_change_is_true()
+    {
+        var stage = new Stage();
+        RaftNode raft = stage.Raft(1);
+        var checker = new ChangeChecker(raft, stage.Options);
+        MembershipChange[] changes = [new(N3, MembershipTarget.Learner)];
+        TimeSpan now = stage[1].Now;
+        Red("MEM", "with WouldStop", () => checker.Judge(changes, () => MembershipStatus.WouldStop, now));
+        Red("MEM", "with Proposed", () => checker.Judge(changes, () => MembershipStatus.Proposed, now));
+        checker.Judge(changes, () => raft.ChangeMembership(changes, now), now);
+    }
+
+    [Fact]
+    public void A_leader_that_stops_waits_for_its_successor()
+    {
+        var stage = new Stage();
+        var limits = new StopLimits(Ms(10), Ms(10), Ms(10));
+        var checker = new StopChecker(stage.Node(1), limits, stage[1]);
+        TimeSpan now = stage[1].Now;
+        Red("STOP", "still takes work", () => checker.Judge(_ => false, now));
+        Assert.False(checker.Judge(new StopSequence(stage.Node(1), limits, stage[1]).Step, now));
+        Red("STOP", "does not wait", () => checker.Judge(_ => true, now));
+    }
+}
