@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Wal;
 using DEngine.Storage.Wal.Format;
@@ -64,6 +65,17 @@ public sealed class SegmentBytesTests
         Assert.Equal(RecordDamage.Unknown, Examine(file, place with { MendBytesMax = total - 1 }));
         Assert.Equal(RecordDamage.Unknown, Examine(file, place with { Chain = Chain + 1 }));
         Assert.Equal(RecordDamage.Unknown, Examine(file, Place(1016)));
+    }
+
+    [Fact]
+    public void A_bit_that_fits_the_checksum_is_not_believed_if_it_gives_the_record_another_length()
+    {
+        using var file = new Bytes(1024);
+        Span<byte> record = file.Content.AsSpan(512, file.Put(512, new byte[8]));
+        record[8] ^= 16;
+        BinaryPrimitives.WriteUInt32LittleEndian(record, RecordHeader.ChecksumOf(record, LogAddress.At(1, 512)));
+        record[8] ^= 16;
+        Assert.Equal(RecordDamage.Unknown, Examine(file, Place(512)));
     }
 
     [Fact]
