@@ -311,9 +311,10 @@ internal sealed class SimulatedClient : ISessionPort
         int endpoint = operation.Step.Via ?? operation.Tries!.Endpoint;
         TimeSpan now = _world.Queue.Now;
 
-        // A spare that has not joined keeps a write until its time is over, and owes no service: at the end it is on no list of endpoints (seed 26481).
+        // A node that is not in the cluster and waits for a leader keeps a write until its time is over. It owes no service, so at the end it is on no list
+        // of endpoints (seeds 26481, 22595).
         SimulatedNode asked = _world.Nodes[endpoint];
-        bool isListed = !(_world.IsSettled && asked.Node is { Raft.Log.LastIndex: 0 } && !_world.Members.IsMember(asked.Id));
+        bool isListed = !(_world.IsSettled && asked.Node is { Raft.Leader.IsNone: true } && !_world.TakesPart(asked));
         if (operation.Step.Via is null && operation.Tries!.PatienceWith(now) is var patience && !(isListed && asked.ShowsLife(now + patience)))
         {
             // No connection comes about, or the node does not answer the question whether it is there: nothing was sent.
