@@ -37,12 +37,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 world.Perform(new CrashStep(node, Unsynced.Stays, DrawDown(ref random)));
                 break;
             case FaultKind.Stop:
-                int stopped = PickFull(node, ref random);
-
-                // Longer than a stop waits for its disk: something is still to be written then.
-                if (random.Chance(0.2)) world.Perform(new DiskHangStep(stopped, plan.Node.Raft.ElectionTimeoutMin * random.Between(7, 10), DiskPart.Log));
-                _successors.BeforeStop(stopped);
-                world.Perform(new StopStep(stopped, DrawDown(ref random)));
+                DrawStop(PickFull(node, ref random), ref random);
                 break;
             case FaultKind.PowerLoss:
                 // A name that could not be synced may be seen, and go with the power.
@@ -230,6 +225,14 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         if (random.Chance(0.2)) return new EchoStep(node, Echoes.FramesKept, Echoes.FramesKept);
         MessageKind kind = random.Chance(0.5) ? favourite : NetworkPlan.PeerKinds[(int)random.Next(NetworkPlan.PeerKinds.Length)];
         return new EchoStep(node, Echoes.OfKindKept, Echoes.OfKindKept, kind);
+    }
+
+    private void DrawStop(int node, ref DeterministicRandom random)
+    {
+        // Longer than a stop waits for its disk: something is still to be written then.
+        if (random.Chance(0.2)) world.Perform(new DiskHangStep(node, plan.Node.Raft.ElectionTimeoutMin * random.Between(7, 10), DiskPart.Log));
+        _successors.BeforeStop(node);
+        world.Perform(new StopStep(node, DrawDown(ref random)));
     }
 
     private void DrawOfNetwork(FaultKind kind, int node, TimeSpan duration, ref DeterministicRandom random)

@@ -13,7 +13,7 @@ namespace DEngine.Simulation.Oracle;
 /// <param name="before">The directory as the start finds it.</param>
 /// <param name="harm">All that it has suffered since the last start that came to its end.</param>
 /// <param name="past">The part of that which it does not show.</param>
-internal sealed partial class StartReportJudge(NodeId node, DiskTruth before, PastHarm harm, PastHarm past)
+internal sealed class StartReportJudge(NodeId node, DiskTruth before, PastHarm harm, PastHarm past)
 {
     public void OnStarted(NodeRecovery found, DiskTruth after)
     {
@@ -47,7 +47,7 @@ internal sealed partial class StartReportJudge(NodeId node, DiskTruth before, Pa
     /// <summary>An operator is sent to no place that is sound.</summary>
     private void JudgePlaces(string damage)
     {
-        foreach (Match named in Place().Matches(damage))
+        foreach (Match named in Regex.Matches(damage, @"([\w.-]+) is damaged at offset (\d+)"))
         {
             (string file, int offset) = (named.Groups[1].Value, int.Parse(named.Groups[2].Value, CultureInfo.InvariantCulture));
             DiskPlace? place = before.Places.FirstOrDefault(place => place.File == file && place.Offset <= offset && offset < place.Offset + place.Length);
@@ -81,7 +81,4 @@ internal sealed partial class StartReportJudge(NodeId node, DiskTruth before, Pa
     }
 
     private ViolationException Wrong(string what) => new($"ROT {node} {what}. Damaged: {before}");
-
-    [GeneratedRegex(@"([\w.-]+) is damaged at offset (\d+)")]
-    private static partial Regex Place();
 }

@@ -28,8 +28,8 @@ internal sealed class FilledGaps
     }
 
     /// <summary>
-    /// Peers cannot fill the gap any more, and what is behind it has been given up by the time of this segment. A recovery may last longer than the disk has room
-    /// for its log, so later segments do not wait for its end (D7).
+    /// Peers cannot fill the gap any more, and what is behind it has been given up by the time of this segment. A recovery may last longer than the disk has
+    /// room for its log, so later segments do not wait for its end (D7).
     /// </summary>
     public void GiveUp(long sequence) => EndRecovery(sequence);
 

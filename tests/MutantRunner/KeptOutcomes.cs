@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace DEngine.Mutants;
 
-/// <summary>What a run of the whole bank has come to so far. It takes an hour, so one that was ended, or had a broken mutant, can go on. One thread at a time.</summary>
+/// <summary>What a run of the whole bank has come to so far. It takes an hour, so one that was ended can go on. One thread at a time.</summary>
 internal sealed class KeptOutcomes
 {
     private readonly string _path;

@@ -135,7 +135,7 @@ internal static class MutantsCommand
         // Of a selection, the unchanged tree has to pass only what the mutants failed with.
         if (!isAnew)
         {
-            foreach (long seed in open.Select(i => outcomes[i]).Where(outcome => outcome.IsFound && outcome.Seed > 0).Select(outcome => outcome.Seed).Distinct().Order())
+            foreach (long seed in open.Select(i => outcomes[i].Seed).Where(seed => seed > 0).Distinct().Order())
                 trial.SweepUnchanged(seed, seed, 1).RequirePass($"seed {seed}");
         }
 

@@ -197,25 +197,25 @@ public sealed class NodeRecoveryTests
 
         public void Remove(SnapshotId snapshot) => changes.Add($"remove {snapshot.Last}");
 
-        public void BeginWrite(LogPosition last, FeatureLevel level = default) => throw new NotSupportedException();
+        public void BeginWrite(LogPosition last, FeatureLevel level = default) => throw new InvalidOperationException("a start does not do this");
 
-        public void Write(SnapshotSection section, ReadOnlySpan<byte> piece) => throw new NotSupportedException();
+        public void Write(SnapshotSection section, ReadOnlySpan<byte> piece) => throw new InvalidOperationException("a start does not do this");
 
-        public SnapshotId FinishWrite() => throw new NotSupportedException();
+        public SnapshotId FinishWrite() => throw new InvalidOperationException("a start does not do this");
 
-        public void DropWrite() => throw new NotSupportedException();
+        public void DropWrite() => throw new InvalidOperationException("a start does not do this");
 
-        public int Read(SnapshotId snapshot, long offset, Span<byte> bytes) => throw new NotSupportedException();
+        public int Read(SnapshotId snapshot, long offset, Span<byte> bytes) => throw new InvalidOperationException("a start does not do this");
 
-        public long BeginReceive(SnapshotId snapshot) => throw new NotSupportedException();
+        public long BeginReceive(SnapshotId snapshot) => throw new InvalidOperationException("a start does not do this");
 
-        public void Receive(ReadOnlySpan<byte> bytes) => throw new NotSupportedException();
+        public void Receive(ReadOnlySpan<byte> bytes) => throw new InvalidOperationException("a start does not do this");
 
-        public SnapshotCheck FinishReceive(SnapshotRestore restore) => throw new NotSupportedException();
+        public SnapshotCheck FinishReceive(SnapshotRestore restore) => throw new InvalidOperationException("a start does not do this");
 
-        public void DropReceivedBefore(long index) => throw new NotSupportedException();
+        public void DropReceivedBefore(long index) => throw new InvalidOperationException("a start does not do this");
 
-        public void Retain(int count) => throw new NotSupportedException();
+        public void Retain(int count) => throw new InvalidOperationException("a start does not do this");
 
         public void Dispose()
         {

@@ -65,7 +65,8 @@ internal static partial class Census
 
         void Report()
         {
-            BlindResult[] missed = [.. results.Where(result => !result.Outcome.IsFound).OrderBy(result => result.Path, StringComparer.Ordinal).ThenBy(result => result.Line)];
+            BlindResult[] missed =
+                [.. results.Where(result => !result.Outcome.IsFound).OrderBy(result => result.Path, StringComparer.Ordinal).ThenBy(result => result.Line)];
             Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(root, ListPath))!);
             File.WriteAllLines(Path.Combine(root, ListPath), missed.Select(Line));
             Console.WriteLine($"{done} of {jobs.Length} tests and seeds: {missed.Length} of {results.Length} changes are not noticed, see {ListPath}");

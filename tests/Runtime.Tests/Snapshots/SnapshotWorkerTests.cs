@@ -85,7 +85,7 @@ public sealed class SnapshotWorkerTests : IDisposable
         var files = new SnapshotFiles(_disk);
         files.Open();
         return new SnapshotWorker(
-            now => new SnapshotWork(files, 2, () => throw new NotSupportedException(), scrub, now), "snapshots under test", onResult, _failures.Enqueue,
-            _scrubbed.Enqueue);
+            now => new SnapshotWork(files, 2, () => throw new InvalidOperationException("nothing is received"), scrub, now), "snapshots under test", onResult,
+            _failures.Enqueue, _scrubbed.Enqueue);
     }
 }

@@ -44,9 +44,9 @@ internal readonly struct ScriptedThreads : IThreads
     }
 
     public static CancellationTokenRegistration Register(Action<object?> callback, object state, CancellationToken cancellationToken) =>
-        throw new NotSupportedException();
+        throw new InvalidOperationException("nothing is cancelled");
 
-    public static void Unregister(CancellationTokenRegistration registration) => throw new NotSupportedException();
+    public static void Unregister(CancellationTokenRegistration registration) => throw new InvalidOperationException("nothing is cancelled");
 
     internal sealed class Script
     {

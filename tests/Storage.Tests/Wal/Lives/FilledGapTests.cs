@@ -77,7 +77,7 @@ public sealed class FilledGapTests
         Assert.Null(left.Behind);
     }
 
-    /// <summary>A leader's entries have taken the place of what was behind the gap, and the node is still recovering: it may have far to go (seed 15285).</summary>
+    /// <summary>A leader's entries have taken the place of what was behind the gap, and the node is still recovering (seed 15285).</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -172,11 +172,11 @@ public sealed class SegmentBytesTests
             return buffer.Length;
         }
 
-        public void Write(long offset, ReadOnlySpan<byte> bytes) => throw new NotSupportedException();
+        public void Write(long offset, ReadOnlySpan<byte> bytes) => throw new InvalidOperationException("it is only read");
 
-        public void SetLength(long length) => throw new NotSupportedException();
+        public void SetLength(long length) => throw new InvalidOperationException("it is only read");
 
-        public void Sync() => throw new NotSupportedException();
+        public void Sync() => throw new InvalidOperationException("it is only read");
 
         public void Dispose()
         {
