@@ -65,7 +65,10 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         var kind = (MessageKind)frame.Bytes[FrameFormat.HeaderBytes];
         string? reason = FindReason(node, heard, new NodeId((uint)speaker + 1), frame.Sender.Stamp, life, kind);
         if (reason is not null || TellsLoss(kind, frame.Bytes)) _told[listener, speaker] = Math.Max(_told[listener, speaker], life.Losses);
-        if (kind == MessageKind.IdentityNotice && IsToldOff(node, (IdentityNotice)Read(frame.Bytes))) _toldOff[listener] = checker.MembershipCount;
+
+        // What a node says that does not count is not listened to, be it true (seed 5195).
+        if (reason is null && kind == MessageKind.IdentityNotice && IsToldOff(node, (IdentityNotice)Read(frame.Bytes)))
+            _toldOff[listener] = checker.MembershipCount;
         return reason;
     }
 

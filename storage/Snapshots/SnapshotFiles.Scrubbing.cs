@@ -66,7 +66,7 @@ public sealed partial class SnapshotFiles
         DropSent(last);
         if (_scrubbed?.Last == last) EndScrub();
         if (IsNewest(last)) return LogDamage.NewestSnapshot(name, offset, last.Index);
-        SetAside(new SnapshotId(last, 1, 0));
+        TrySetAside(last);
         return LogDamage.OlderSnapshot(name, offset, last.Index);
     }
 
@@ -78,7 +78,20 @@ public sealed partial class SnapshotFiles
     {
         foreach (LogPosition other in List())
         {
-            if (other.Index < last.Index && _damaged.Contains(other)) SetAside(new SnapshotId(other, 1, 0));
+            if (other.Index < last.Index && _damaged.Contains(other)) TrySetAside(other);
+        }
+    }
+
+    private void TrySetAside(LogPosition last)
+    {
+        try
+        {
+            SetAside(new SnapshotId(last, 1, 0));
+        }
+        catch (DiskFullException)
+        {
+            // No room for another name: it keeps its own, and is known to be damaged, until the next snapshot.
+            _damaged.Add(last);
         }
     }
 

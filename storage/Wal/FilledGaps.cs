@@ -28,7 +28,7 @@ internal sealed class FilledGaps
     }
 
     /// <summary>
-    /// Peers cannot fill the gap any more, and what is behind it has been given up by the time of this segment. A recovery may last longer than the disk has
+    /// A leader's entries in this segment, or before it, have taken the place of what was behind the gap. A recovery may last longer than the disk has
     /// room for its log, so later segments do not wait for its end (D7).
     /// </summary>
     public void GiveUp(long sequence) => EndRecovery(sequence);

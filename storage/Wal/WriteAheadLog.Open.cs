@@ -63,7 +63,9 @@ public sealed partial class WriteAheadLog
         bool isCut = isMissed && !IsFillable(standing);
         if (isNews || isVoteNews || firstSegment > 0)
             Begin(life, isVoteNews ? hardState : null, replay.CoveredBefore, Math.Max(firstSegment, replay.CoveredBefore > 0 ? replay.FirstNeeded : 0), isCut);
-        if (!IsFillable(standing)) _gaps.GiveUp(Usable().Sequence);
+
+        // What can be read behind a gap may be the last copy: it stays until a leader's entries have taken its place.
+        if (replay.Pieces.Count == 0) _gaps.GiveUp(Usable().Sequence);
         _isReachWithheld = false;
         Sync();
 

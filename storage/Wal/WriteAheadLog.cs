@@ -133,6 +133,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             if (batch.TruncateFrom is { } from) ForgetFrom(segment, from);
             if (batch.HardState is { } hardState) _hardState = hardState;
             if (batch.Fills.Count > 0) _gaps.Fill(segment.Sequence);
+            else if (batch.EntryCount > 0) _gaps.GiveUp(segment.Sequence);
             if (batch.Recovery is { } reason) _life = _life with { Recovery = reason };
             if (batch.Recovery == RecoveryReason.None) _gaps.EndRecovery(segment.Sequence);
             if (batch.EntryCount > 0) segment.HighestIndex = Math.Max(segment.HighestIndex, batch.Entries[^1].Index);
@@ -398,7 +399,6 @@ public sealed partial class WriteAheadLog : ILogStorage
 
         // What is behind the gap has been given up, and keeps no segment.
         ForgetFrom(Usable(), _extent.Last + 1);
-        _gaps.GiveUp(Usable().Sequence);
     }
 
     private void Append(OpenSegment segment, bool isNote = false)

@@ -59,6 +59,18 @@ public sealed class UndecidedSnapshotTests : IDisposable
         Assert.Equal((!isTaken, isTaken), (_disk.Exists(SnapshotName.Of(_own.Last)), _disk.Exists(SnapshotName.Damaged(_own.Last))));
     }
 
+    [Fact]
+    public void A_damaged_snapshot_that_finds_no_room_for_another_name_stays_and_ends_nothing()
+    {
+        _disk.FlipBit(SnapshotName.Of(_own.Last), 50, 1);
+        Assert.Equal([_own], Scrub());
+        SnapshotId sent = Receive();
+        _disk.Faults = new NoRoomForNames();
+        Decide(sent, isTaken: true);
+        Assert.True(_disk.Exists(SnapshotName.Of(_own.Last)));
+        Assert.Empty(Scrub());
+    }
+
     /// <summary>A start takes the newest snapshot that has a name, and would make a witness of the node.</summary>
     [Fact]
     public void A_snapshot_without_data_gets_no_name_on_a_node_that_has_not_agreed()
@@ -112,5 +124,10 @@ public sealed class UndecidedSnapshotTests : IDisposable
         SnapshotResult? result = null;
         while (_work.HasWork) result = _work.Step() ?? result;
         return result;
+    }
+
+    private sealed class NoRoomForNames : IDiskFaults
+    {
+        public DiskFault Before(in DiskOperation operation) => operation.Kind == DiskOperationKind.Rename ? new DiskFault(DiskFaultKind.Full) : DiskFault.None;
     }
 }

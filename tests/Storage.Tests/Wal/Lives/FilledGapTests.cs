@@ -77,6 +77,27 @@ public sealed class FilledGapTests
         Assert.Null(left.Behind);
     }
 
+    /// <summary>The gap begins where the snapshot ends, peers may not fill it, and no leader has come: what is behind it may be the last copy.</summary>
+    [Fact]
+    public void What_can_be_read_behind_a_gap_is_not_given_back_for_room()
+    {
+        using var disk = new SimulatedDisk();
+        using (WriteAheadLog first = LogHarness.Open(disk, MemoryFirst(boot: 1) with { SegmentBytes = LogHarness.Tiny.SegmentBytes }))
+        {
+            LogHarness.Append(first, 1, 1, 160);
+            first.DropBefore(10);
+        }
+
+        Garble(disk, new LogPosition(1, 10));
+        var files = new SegmentFiles(disk, LogHarness.Tiny);
+        using var log = new WriteAheadLog(disk, MemoryFirst(boot: 2) with { SegmentBytes = LogHarness.Tiny.SegmentBytes });
+        LogRecovery found = log.Open(_ => { }, new LogPosition(1, 9));
+        Assert.Equal((false, 160L), (found.MayBeFilled, found.Pieces![^1][^1].Index));
+        List<long> held = files.List();
+        log.GiveBack();
+        Assert.Equal(held, files.List());
+    }
+
     /// <summary>A leader's entries have taken the place of what was behind the gap, and the node is still recovering (seed 15285).</summary>
     [Theory]
     [InlineData(false)]
