@@ -33,7 +33,9 @@ internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
     public void Try(Job job, string name, JobResult plain, Func<Job, JobResult> run)
     {
         if (plain.IsFailure) throw new MutantException($"the unchanged tree does not pass {name}: {plain.Failure}");
-        job = job with { Limit = TimeSpan.FromSeconds(10) + (plain.Elapsed * 20) };
+
+        // A worker's first job is mostly compiling: twenty times that would be minutes for each change that does not end.
+        job = job with { Limit = TimeSpan.FromSeconds(10 + Math.Min(plain.Elapsed.TotalSeconds * 20, 10 + plain.Elapsed.TotalSeconds)) };
         HashSet<int> acted = [.. plain.Acted];
         (List<int[]> byTrace, int[][] byFailure) = Groups(plain.Reached, acted, job);
         foreach (int[] group in byTrace) Search(group, isKnownToAlter: false);
