@@ -79,6 +79,22 @@ public sealed class DropTests : IDisposable
         Assert.Equal(left, _bench.Segments);
     }
 
+    [Fact]
+    public void Entries_in_the_batch_of_a_drop_that_takes_the_open_segment_go_to_its_successor()
+    {
+        _bench.Options = LogHarness.Tiny with { SegmentBytes = 1 << 16 };
+        _bench.Open();
+        _bench.Commit(LogBench.Entry(1, payloadBytes: 9000));
+        _bench.LeaveFree(1 << 16);
+        PersistBatch batch = LogBench.Entry(2);
+        batch.DropBefore = 2;
+        _bench.Commit(batch);
+        Assert.Equal("2", _bench.Segments);
+        LogHarness.LoseEverythingUnsynced(_bench.Disk);
+        LogRecovery found = _bench.Open(snapshot: 1);
+        Assert.Equal((2, RecoveryReason.None), (found.LastPosition.Index, found.Recovery));
+    }
+
     [Theory]
     [InlineData(150, 151, 4096, "6")]
     [InlineData(150, 151, 4095, null)]

@@ -240,5 +240,31 @@ public sealed class OpeningTests : IDisposable
         Assert.Equal((RecoveryReason.None, 0, 6), (found.Recovery, found.Committed, found.DroppedBefore));
     }
 
+    /// <summary>The place is marked already and the vote is certain, so the opening has no other reason to write.</summary>
+    [Fact]
+    public void Damage_that_took_nothing_needed_is_closed_by_the_opening_that_finds_it()
+    {
+        using var segments = new ScriptedSegments("1:1 term=1! 1:2 term=1 @");
+        using (var copy = new HardStateFile(segments.Disk)) copy.Open(new HardState(1, default), LogStanding.Whole, segments.End);
+        Assert.True(segments.Replay().IsDamaged);
+        LogRecovery found = Harm.Reopen(segments.Disk, out _);
+        Assert.Equal((2, RecoveryReason.None), (found.LastPosition.Index, found.Recovery));
+        Assert.False(segments.Replay().IsDamaged);
+    }
+
+    /// <summary>Only a recovering log is excused a missing segment without the note of its drop.</summary>
+    [Fact]
+    public void A_lost_note_of_a_drop_is_written_again_so_that_the_log_still_opens_after_its_recovery()
+    {
+        _bench.Open();
+        _bench.Commit(new PersistBatch { Recovery = RecoveryReason.Damaged });
+        LogHarness.Append(_bench.Log, 1, 1, 40);
+        Disk.Delete(First);
+        _bench.Open(snapshot: 35);
+        _bench.Commit(new PersistBatch { Recovery = RecoveryReason.None });
+        LogRecovery found = _bench.Open(snapshot: 35);
+        Assert.Equal((40, RecoveryReason.None), (found.LastPosition.Index, found.Recovery));
+    }
+
     public void Dispose() => _bench.Dispose();
 }

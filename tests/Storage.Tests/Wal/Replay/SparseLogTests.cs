@@ -35,6 +35,9 @@ public sealed class SparseLogTests
     [InlineData("1:1 ? +2:2 3:3", "1:1 | 2:2 3:3")]
     [InlineData("1:1 2:2 ? +2:2", "1:1 2:2")]
     [InlineData("1:1 2:2 ? +3:2", "1:1 | 3:2")]
+    [InlineData("1:1 ? 2:2 +2:2", "1:1 | 2:2")]
+    [InlineData("1:1 ? 2:2 +3:2", "1:1 | 3:2")]
+    [InlineData("1:1 unseen +2:2", "1:1 2:2")]
     [InlineData("1:1 ? 2:2 seen +2:2", "1:1 2:2")]
     [InlineData("1:1 2:2 3:3 4:4 +2:2 +3:3", "1:1 2:2 3:3 4:4")]
     public void A_fill_takes_the_place_of_its_index_and_forgets_nothing_behind_it(string script, string expected) => Check(script, expected);
@@ -45,6 +48,7 @@ public sealed class SparseLogTests
     [InlineData("1:1 ? 3:3 seen +2:2 4:3", "1:1 2:2 4:3")]
     [InlineData("1:1 ? 3:3 3:4 seen +2:2 cut=4", "1:1 2:2 3:3")]
     [InlineData("1:1 ? 3:3 3:4 seen +2:2 aside=3", "1:1 2:2 | 3:3 3:4")]
+    [InlineData("1:1 ? 3:3 3:4 seen +2:2 aside=2", "1:1 | 2:2 | 3:3 3:4")]
     [InlineData("1:1 ? 3:4 +2:2 +2:3 end", "1:1 | 2:2 2:3 | 3:4")]
     [InlineData("1:1 1:2 3:3 +2:2 end", "1:1 2:2 | 3:3")]
     [InlineData("1:1 ? 3:3 3:4 seen +2:2 end unseen 5:5", "1:1 2:2 3:3 3:4 5:5")]
@@ -110,6 +114,7 @@ public sealed class SparseLogTests
     [InlineData("1:1 1:2 unseen cut=3", true, "")]
     [InlineData("1:1 1:2 unseen cut=4", false, "")]
     [InlineData("1:1 1:2 1:3 unseen cut=3 cut=4", false, "")]
+    [InlineData("1:1 1:2 unseen clear 2:3 cut=3", false, "")]
     public void A_log_is_whole_or_has_a_last_piece_only_if_its_end_is_known(string script, bool isWhole, string behindGaps)
     {
         Assert.Equal(isWhole, Play(script).IsWhole(1));

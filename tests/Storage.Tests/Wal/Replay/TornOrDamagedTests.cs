@@ -4,6 +4,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Wal;
 using DEngine.Storage.Wal.Format;
+using DEngine.Storage.Wal.Recovery;
 using DEngine.Testing;
 using DEngine.Testing.Disk;
 
@@ -97,6 +98,36 @@ public sealed class TornOrDamagedTests
         Harm.LosePlaceOfCopy(disk, place);
         LogRecovery found = Harm.Reopen(disk, out _);
         Assert.Equal((last, 0L, RecoveryReason.None), (found.LastPosition.Index, found.TornBytes, found.Recovery));
+    }
+
+    [Theory]
+    [InlineData("1:1 1:2? ~1:3", false)]
+    [InlineData("1:1 1:2? 1:3", true)]
+    public void An_intact_record_behind_a_bad_one_shows_damage_only_if_a_sync_came_between_them(string script, bool isDamaged)
+    {
+        using var segments = new ScriptedSegments(script);
+        LogReplay replay = segments.Replay();
+        Assert.Equal(("1:1", isDamaged, !isDamaged), (EntryText.Of(replay.Entries), replay.IsDamaged, replay.TornBytes > 0));
+    }
+
+    /// <summary>Its sectors of zeros would pass for a torn write, but a segment that has a successor was synced (D8).</summary>
+    [Fact]
+    public void A_flipped_bit_at_the_end_of_a_closed_segment_is_put_right_though_its_successor_cannot_be_read()
+    {
+        using var disk = new SimulatedDisk();
+        var zeros = new Entry(new LogPosition(1, 1), EntryKind.Command, new byte[2400]);
+        using (WriteAheadLog log = LogHarness.Open(disk))
+        {
+            log.Write(LogHarness.Batch(zeros));
+            log.Write(LogHarness.Batch(StorageUnderTest.MakeEntry(1, 2, 2400)));
+            log.Sync();
+        }
+
+        disk.FlipBit(SegmentName.Of(1), SegmentHeader.Bytes + RecordHeader.Bytes, 0);
+        disk.Poke(SegmentName.Of(2), 0, new byte[SegmentHeader.Bytes + RecordHeader.Bytes]);
+        LogRecovery found = Harm.Reopen(disk, out List<Entry> entries);
+        Assert.Equal((1, RecoveryReason.Damaged), (found.Repairs, found.Recovery));
+        Assert.True(StorageUnderTest.Same(zeros, Assert.Single(entries)));
     }
 
     private static SimulatedDisk EndingWith(Entry last)
