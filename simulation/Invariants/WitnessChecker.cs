@@ -36,16 +36,13 @@ internal sealed class WitnessChecker(SafetyChecker checker)
         }
 
         LogPosition last = entries[^1].Position;
-        if (leader is { IsLeader: true, ReliesOnWitness: false } && last.Index > leader.CommitIndex)
-            throw new ViolationException($"WIT {leader.Id} sends {last} to {target}, a witness, before it is committed, and does not say that it relies on it");
+        if (last.Index <= leader.CommitIndex) return;
         bool HasHeld(NodeId node) =>
             checker.DiskOf((int)node.Value - 1) is var disk && (disk.Holds(last) || disk.HasLost(last) || disk.HardState.Term > leader.Term);
-        if (last.Index <= leader.CommitIndex || HasHeld(leader.Id)) return;
-        foreach (ref readonly Member member in leader.Membership.Members)
-        {
-            if (!member.IsWitness && HasHeld(member.Id)) return;
-        }
-
-        throw new ViolationException($"WIT {leader.Id} sends {last} to {target}, a witness, before any server has it on its disk");
+        bool isHeld = HasHeld(leader.Id);
+        foreach (ref readonly Member member in leader.Membership.Members) isHeld |= !member.IsWitness && HasHeld(member.Id);
+        if (!isHeld) throw new ViolationException($"WIT {leader.Id} sends {last} to {target}, a witness, before any server has it on its disk");
+        if (leader is { IsLeader: true, ReliesOnWitness: false })
+            throw new ViolationException($"WIT {leader.Id} sends {last} to {target}, a witness, before it is committed, and does not say that it relies on it");
     }
 }

@@ -90,6 +90,9 @@ public sealed class PromiseTests
         checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 1, EntryKind.Omitted)]);
         Red("WIT", "a witness", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 1, EntryKind.Command)]));
         Red("WIT", "before any server has it", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 2, EntryKind.Omitted)]));
+        stage[1].Propose(1);
+        stage.World.RunUntil(stage.World.Queue.Now + Ms(9), () => stage.Raft(1).DurableIndex == 2);
+        Red("WIT", "does not say that it relies", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 2, EntryKind.Omitted)]));
         WitnessChecker.OnAppended(stage[3], BatchOf(EntryAt(1, 2, EntryKind.Omitted)));
         Red("WIT", "is no witness", () => WitnessChecker.OnAppended(stage[2], BatchOf(EntryAt(1, 2, EntryKind.Omitted))));
     }
