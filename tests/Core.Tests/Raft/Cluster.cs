@@ -2,6 +2,7 @@ using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
+using DEngine.Core.Tests.Raft.Decisions;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -106,26 +107,7 @@ internal sealed class Cluster
             return;
         }
 
-        switch (message)
-        {
-            case PreVoteRequest m: node.OnPreVoteRequest(sender, m, Now); break;
-            case PreVoteResponse m: node.OnPreVoteResponse(sender, m, Now); break;
-            case VoteRequest m: node.OnVoteRequest(sender, m, Now); break;
-            case VoteResponse m: node.OnVoteResponse(sender, m, Now); break;
-            case TimeoutNow m: node.OnTimeoutNow(sender, m, Now); break;
-            case StaleTerm m: node.OnStaleTerm(sender, m, Now); break;
-            case AppendRequest m: node.OnAppendRequest(sender, m, entries, Now); break;
-            case AppendAccepted m: node.OnAppendAccepted(sender, m, Now); break;
-            case AppendRejected m: node.OnAppendRejected(sender, m, Now); break;
-            case Heartbeat m: node.OnHeartbeat(sender, m, Now); break;
-            case HeartbeatResponse m: node.OnHeartbeatResponse(sender, m, Now); break;
-            case SnapshotChunk m: node.OnSnapshotChunk(sender, m, this[from].BytesOf(m), Now); break;
-            case SnapshotProgress m: node.OnSnapshotProgress(sender, m, Now); break;
-            case RecoveryNotice m: node.OnRecoveryNotice(sender, m, Now); break;
-            case IdentityNotice m: node.OnIdentityNotice(sender, m, Now); break;
-            default: throw new ArgumentException($"no such message: {message}");
-        }
-
+        RaftInput.Dispatch(node, sender, message, entries, message is SnapshotChunk chunk ? this[from].BytesOf(chunk) : [], Now);
         this[to].Pump();
     }
 

@@ -4,6 +4,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Output;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
+using DEngine.Core.Tests.Raft.Decisions;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -169,7 +170,8 @@ internal sealed class ScriptedRaft : INetwork
 
     public void Receive(uint id, object message, params ReadOnlySpan<Entry> entries)
     {
-        if (Admits(id, Says(id), Enum.Parse<MessageKind>(message.GetType().Name))) Dispatch(new NodeId(id), message, entries);
+        if (Admits(id, Says(id), Enum.Parse<MessageKind>(message.GetType().Name)))
+            RaftInput.Dispatch(Raft, new NodeId(id), message, entries, chunk: [], Now);
         Pump();
     }
 
@@ -202,25 +204,6 @@ internal sealed class ScriptedRaft : INetwork
     public string? ConnectedAt(NodeId peer) => Connections.GetValueOrDefault(peer);
 
     private DirectoryStamp Says(uint id) => Stamps.GetValueOrDefault(id, StampOf(id) with { History = Raft.History });
-
-    private void Dispatch(NodeId from, object message, ReadOnlySpan<Entry> entries)
-    {
-        switch (message)
-        {
-            case PreVoteRequest m: Raft.OnPreVoteRequest(from, m, Now); break;
-            case PreVoteResponse m: Raft.OnPreVoteResponse(from, m, Now); break;
-            case VoteResponse m: Raft.OnVoteResponse(from, m, Now); break;
-            case TimeoutNow m: Raft.OnTimeoutNow(from, m, Now); break;
-            case AppendRequest m: Raft.OnAppendRequest(from, m, entries, Now); break;
-            case AppendAccepted m: Raft.OnAppendAccepted(from, m, Now); break;
-            case AppendRejected m: Raft.OnAppendRejected(from, m, Now); break;
-            case Heartbeat m: Raft.OnHeartbeat(from, m, Now); break;
-            case HeartbeatResponse m: Raft.OnHeartbeatResponse(from, m, Now); break;
-            case RecoveryNotice m: Raft.OnRecoveryNotice(from, m, Now); break;
-            case IdentityNotice m: Raft.OnIdentityNotice(from, m, Now); break;
-            default: throw new ArgumentException($"no such message: {message}");
-        }
-    }
 
     private readonly struct Handler(List<(NodeId To, object Message)> sent, NodeId target) : IPeerMessageHandler
     {

@@ -197,27 +197,7 @@ internal sealed class ScriptedRaft : INetwork
 
     public ScriptedRaft From(uint peer, object message, params Entry[] entries)
     {
-        var sender = new NodeId(peer);
-        switch (message)
-        {
-            case PreVoteRequest m: Raft.OnPreVoteRequest(sender, m, Now); break;
-            case PreVoteResponse m: Raft.OnPreVoteResponse(sender, m, Now); break;
-            case VoteRequest m: Raft.OnVoteRequest(sender, m, Now); break;
-            case VoteResponse m: Raft.OnVoteResponse(sender, m, Now); break;
-            case TimeoutNow m: Raft.OnTimeoutNow(sender, m, Now); break;
-            case StaleTerm m: Raft.OnStaleTerm(sender, m, Now); break;
-            case AppendRequest m: Raft.OnAppendRequest(sender, m, entries, Now); break;
-            case AppendAccepted m: Raft.OnAppendAccepted(sender, m, Now); break;
-            case AppendRejected m: Raft.OnAppendRejected(sender, m, Now); break;
-            case Heartbeat m: Raft.OnHeartbeat(sender, m, Now); break;
-            case HeartbeatResponse m: Raft.OnHeartbeatResponse(sender, m, Now); break;
-            case SnapshotChunk m: Raft.OnSnapshotChunk(sender, m, [1, 2, 3], Now); break;
-            case SnapshotProgress m: Raft.OnSnapshotProgress(sender, m, Now); break;
-            case RecoveryNotice m: Raft.OnRecoveryNotice(sender, m, Now); break;
-            case IdentityNotice m: Raft.OnIdentityNotice(sender, m, Now); break;
-            default: throw new ArgumentException($"no such message: {message}");
-        }
-
+        RaftInput.Dispatch(Raft, new NodeId(peer), message, entries, chunk: [1, 2, 3], Now);
         return Pass();
     }
 
