@@ -16,6 +16,7 @@ internal sealed class RottenSnapshots
 
     private readonly Dictionary<(NodeId Node, string File), byte[]> _sound = [];
     private readonly Dictionary<(NodeId Node, string File), int> _begun = [];
+    private readonly HashSet<(NodeId Node, string File)> _offered = [];
 
     /// <summary>Whether any snapshot has been damaged.</summary>
     public bool IsAny => _sound.Count > 0;
@@ -25,13 +26,16 @@ internal sealed class RottenSnapshots
     {
         if (!file.EndsWith(".snap", StringComparison.Ordinal)) return;
         _sound.TryAdd((node, file), content);
-        _begun[(node, file)] = 0;
+
+        // Of a snapshot that no peer has been offered yet nothing has been looked at.
+        _begun[(node, file)] = _offered.Contains((node, file)) ? 0 : BeginningsMax + 1;
     }
 
     /// <summary>A node sends a part of a snapshot.</summary>
     public void JudgeChunk(NodeId node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes)
     {
         string file = string.Create(CultureInfo.InvariantCulture, $"snapshot-{chunk.Snapshot.Last.Index:x16}-{chunk.Snapshot.Last.Term:x16}.snap");
+        _offered.Add((node, file));
         if (!_sound.TryGetValue((node, file), out byte[]? sound) || sound.Length != chunk.Snapshot.Bytes) return;
         int begun = _begun.GetValueOrDefault((node, file));
         if (chunk.Offset == 0) _begun[(node, file)] = ++begun;
