@@ -30,9 +30,10 @@ internal static class MutantsCommand
         var page = new Option<bool>("--page") { Description = "Write the blind set's page from its last results, as after a change of equivalent.txt." };
         var census = new Option<string?>("--census") { Description = "Instead of the bank, try every change of the script with these paths or ids.", HelpName = "PATHS" };
         var tests = new Option<string?>("--tests") { Description = "The census runs the tests whose names match, and not all quick ones.", HelpName = "REGEX" };
+        var noTests = new Option<bool>("--no-tests") { Description = "The census runs seeds alone." };
         var command = new RootCommand("Puts known bugs into a copy of the tree, one at a time, and counts how many a sweep finds.")
         {
-            only, seeds, jobs, limit, copy, shrink, check, resume, blind, set, branches, page, census, tests, Worker.CreateCommand(),
+            only, seeds, jobs, limit, copy, shrink, check, resume, blind, set, branches, page, census, tests, noTests, Worker.CreateCommand(),
         };
         command.SetAction(parsed =>
         {
@@ -45,6 +46,7 @@ internal static class MutantsCommand
                 string root = FindRoot();
                 if (parsed.GetValue(check)) return Check(root);
                 if (parsed.GetValue(page)) BlindPage.Write(root, BlindResults.Load(root));
+                else if (parsed.GetValue(census) is { } files && parsed.GetValue(noTests)) SeedCensus.Run(root, files, options, parsed.GetValue(copy));
                 else if (parsed.GetValue(census) is { } paths) Census.Run(root, paths, Pattern(parsed.GetValue(tests)), options, parsed.GetValue(copy));
                 else if (parsed.GetValue(branches)) BranchPage.Write(root, options, parsed.GetValue(copy));
                 else if (parsed.GetValue(blind) <= 0) return Run(root, parsed.GetValue(only), options, parsed.GetValue(copy), parsed.GetValue(resume));

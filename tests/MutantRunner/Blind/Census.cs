@@ -26,20 +26,12 @@ internal static partial class Census
     {
         bool runsSlowTests = tests is not null;
         using var engine = new SwitchedEngine(root, copyDirectory, options.Jobs);
-        Dictionary<string, string> equivalent = Reasons.Load(root, "equivalent.txt");
-        var draw = new BlindDraw(0, int.MaxValue, only);
-        IEnumerable<BlindChange> wanted = BlindChange.Draw(engine.Files, draw.Set).Where(draw.Wants).Where(change => !equivalent.ContainsKey(change.Id));
-
-        // Not by place: changes are tried in groups, and one may hide its neighbour.
-        BlindChange[] changes = [.. engine.Compiling(wanted).OrderBy(change => change.Id, StringComparer.Ordinal)];
-        if (changes.Length == 0) throw new MutantException($"there is no change {only}");
-        engine.Compile([.. changes, .. engine.Files.SelectMany(Probe.Of)]);
-        BlindResult[] results = [.. changes.Select(BlindResult.Of)];
+        BlindResult[] results = Compile(engine, root, only);
         var search = new GroupSearch(results) { ChanceOfSeed = ChanceOfSeed };
         string[] names = engine.ListTests();
 
         // An exception on one of the runtime's threads ends the worker, and each start of one costs seconds.
-        tests ??= changes.Any(change => change.File.Room == "runtime") ? null : WithoutThreads();
+        tests ??= results.Any(change => change.Path.StartsWith("runtime/", StringComparison.Ordinal)) ? null : WithoutThreads();
         Job[] jobs =
         [
             .. Enumerable.Range(0, names.Length).Where(test => tests?.IsMatch(names[test]) ?? true).Select(test => new Job(0, test)),
@@ -58,19 +50,36 @@ internal static partial class Census
 
             lock (output)
             {
-                if (++done % JobsForProgress == 0) Report();
+                if (++done % JobsForProgress == 0) Progress();
             }
         });
-        Report();
+        Progress();
 
-        void Report()
-        {
-            BlindResult[] missed =
-                [.. results.Where(result => !result.Outcome.IsFound).OrderBy(result => result.Path, StringComparer.Ordinal).ThenBy(result => result.Line)];
-            Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(root, ListPath))!);
-            File.WriteAllLines(Path.Combine(root, ListPath), missed.Select(Line));
-            Console.WriteLine($"{done} of {jobs.Length} tests and seeds: {missed.Length} of {results.Length} changes are not noticed, see {ListPath}");
-        }
+        void Progress() => Report(root, results, $"{done} of {jobs.Length} tests and seeds", _ => "");
+    }
+
+    /// <summary>Compiles the engine with the changes that are meant, but for equivalent ones. A result's place is the number of its site.</summary>
+    public static BlindResult[] Compile(SwitchedEngine engine, string root, string only)
+    {
+        Dictionary<string, string> equivalent = Reasons.Load(root, "equivalent.txt");
+        var draw = new BlindDraw(0, int.MaxValue, only);
+        IEnumerable<BlindChange> wanted = BlindChange.Draw(engine.Files, draw.Set).Where(draw.Wants).Where(change => !equivalent.ContainsKey(change.Id));
+
+        // Not by place: changes are tried in groups, and one may hide its neighbour.
+        BlindChange[] changes = [.. engine.Compiling(wanted).OrderBy(change => change.Id, StringComparer.Ordinal)];
+        if (changes.Length == 0) throw new MutantException($"there is no change {only}");
+        engine.Compile([.. changes, .. engine.Files.SelectMany(Probe.Of)]);
+        return [.. changes.Select(BlindResult.Of)];
+    }
+
+    /// <summary>Writes the list of what is not found so far, each line with its <paramref name="remark"/>, and a line of progress.</summary>
+    public static void Report(string root, BlindResult[] results, string progress, Func<BlindResult, string> remark)
+    {
+        BlindResult[] missed =
+            [.. results.Where(result => !result.Outcome.IsFound).OrderBy(result => result.Path, StringComparer.Ordinal).ThenBy(result => result.Line)];
+        Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(root, ListPath))!);
+        File.WriteAllLines(Path.Combine(root, ListPath), missed.Select(change => Line(change) + remark(change)));
+        Console.WriteLine($"{progress}: {missed.Length} of {results.Length} changes are not noticed, see {ListPath}");
     }
 
     private static string Line(BlindResult change) => $"{change.Id} {change.Path}:{change.Line} {change.Kind}: {Short(change.Old)}  ==>  {Short(change.New)}";

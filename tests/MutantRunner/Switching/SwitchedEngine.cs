@@ -15,13 +15,14 @@ internal sealed class SwitchedEngine : IDisposable
     private readonly Dictionary<string, CSharpCompilation> _rooms = [];
 
     /// <exception cref="MutantException">The unchanged tree does not compile.</exception>
-    public SwitchedEngine(string root, string? copyDirectory, int jobs)
+    public SwitchedEngine(string root, string? copyDirectory, int jobs, bool withTests = true)
     {
         Console.WriteLine("Building a copy of the tree ...");
         _copy = new WorkingCopy(root, copyDirectory);
         Files = SourceFile.Load(_copy.Root);
-        foreach ((string project, _) in Suite.Parts) _copy.Build($"tests/{project}");
-        string[] directories = [_copy.TrialsDirectory, .. Suite.Parts.Select(part => Path.Combine(_copy.Root, "tests", part.Project, "bin/Release/net10.0"))];
+        string[] projects = withTests ? [.. Suite.Parts.Select(part => $"tests/{part.Project}")] : ["simulation/CommandLine", "runtime"];
+        foreach (string project in projects) _copy.Build(project);
+        string[] directories = [_copy.TrialsDirectory, .. projects.Select(project => Path.Combine(_copy.Root, project, "bin/Release/net10.0"))];
         _workers = [.. Enumerable.Range(0, jobs).Select(_ => new WorkerProcess(directories))];
     }
 
