@@ -1,7 +1,7 @@
-using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Globalization;
 using System.Text.RegularExpressions;
+using DEngine.Mutants.Bank;
 using DEngine.Mutants.Blind;
 using DEngine.Mutants.Switching;
 
@@ -106,40 +106,7 @@ internal static class MutantsCommand
         Mutant[] mutants = Select(MutantBank.Load(root), only);
         if (!AllApply(mutants, root)) return Broken;
         KeptOutcomes? kept = only is null ? new KeptOutcomes(root, resumes) : null;
-        Outcome[] outcomes = [.. mutants.Select(mutant => kept?.Find(mutant)!)];
-        int[] open = [.. Enumerable.Range(0, mutants.Length).Where(i => outcomes[i] is null)];
-        bool isAnew = kept is { IsEmpty: true };
-        Console.WriteLine("Building a copy of the tree ...");
-        using var copy = new WorkingCopy(root, copyDirectory);
-        var trial = new Trial(copy, options, [.. open.Select(i => mutants[i])]);
-        foreach (IGrouping<string, MutantTest> project in open.Select(i => mutants[i].Test).OfType<MutantTest>().Distinct().GroupBy(test => test.Project))
-            trial.TestUnchanged(new MutantTest(project.Key, string.Join('|', project.Select(test => test.Filter)))).RequirePass(project.Key);
-        if (isAnew)
-        {
-            Console.WriteLine($"The unchanged tree, seeds 1-{options.Seeds} ...");
-            trial.SweepUnchanged(1, options.Seeds, options.Jobs).RequirePass("a seed");
-        }
-
-        int done = 0;
-        var output = new Lock();
-        int sideBySide = Math.Max(1, Math.Min(options.Jobs, open.Length));
-        Parallel.ForEach(Partitioner.Create(open, EnumerablePartitionerOptions.NoBuffering), new ParallelOptions { MaxDegreeOfParallelism = sideBySide }, i =>
-        {
-            Outcome outcome = trial.Run(mutants[i], Math.Max(1, options.Jobs / sideBySide));
-            lock (output)
-            {
-                outcomes[i] = outcome;
-                kept?.Keep(mutants[i], outcome);
-                Console.WriteLine(Line(++done, open.Length, mutants[i], outcome));
-            }
-        });
-
-        // Of a selection, the unchanged tree has to pass only what the mutants failed with.
-        if (!isAnew)
-        {
-            foreach (long seed in open.Select(i => outcomes[i].Seed).Where(seed => seed > 0).Distinct().Order())
-                trial.SweepUnchanged(seed, seed, 1).RequirePass($"seed {seed}");
-        }
+        Outcome[] outcomes = new BankRun(root, mutants, options, copyDirectory, kept).Run();
 
         // A mutant that cannot be tried says nothing of the simulator: no score then.
         (Mutant Mutant, Outcome Outcome)[] broken = [.. mutants.Zip(outcomes).Where(result => result.Second.Checker == Outcome.NotTried)];
@@ -182,20 +149,6 @@ internal static class MutantsCommand
 
         return [.. all.Where(selected.Contains)];
     }
-
-    private static string Line(int number, int count, Mutant mutant, Outcome outcome)
-    {
-        string found = (outcome.IsFound, outcome.Checker) switch
-        {
-            (_, Outcome.NotTried) => "CANNOT BE TRIED      ",
-            (true, Outcome.FailedTest) => "by a test            ",
-            (true, _) => Invariant($"{outcome.Checker,-9} {outcome.Seed,5} seeds"),
-            _ => $"NOT FOUND {outcome.Checker,11}",
-        };
-        return Invariant($"[{number,3}/{count}] {mutant.Id,-5} {found} {outcome.Seconds,5:F0} s  {mutant.Name}  ({Short(outcome.Reason)})");
-    }
-
-    private static string Short(string reason) => reason.Length <= 140 ? reason : reason[..140] + "...";
 
     private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 

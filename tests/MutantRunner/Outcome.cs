@@ -5,7 +5,7 @@ namespace DEngine.Mutants;
 /// <param name="Checker">What noticed: the first word of the reason, TEST, or what kept the sweep from its end.</param>
 /// <param name="Seed">The first seed that failed: that many were needed. 0 when none did.</param>
 /// <param name="Reason">The reason as printed, or what happened instead.</param>
-/// <param name="Seconds">Of the sweep or test, without the compiler.</param>
+/// <param name="Seconds">Of the sweep or test, without the compiler; 0 if it was tried together with others.</param>
 internal sealed record Outcome(bool IsFound, string Checker, long Seed, string Reason, double Seconds)
 {
     /// <summary>What <see cref="Checker"/> says of a mutant that does not compile, or that changes nothing that its trial runs.</summary>

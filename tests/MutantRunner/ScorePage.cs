@@ -16,7 +16,8 @@ internal static class ScorePage
         page.Append("Written by `make mutants`. Each mutant puts a known bug into the code, and the simulator runs its seeds from 1 on. \"Found by\" is the\n");
         page.Append("[checker](../../docs/simulation.md#phases-and-verdicts) that noticed it; `TEST` is a test, for code that the simulator does not run.\n\n");
         page.Append(culture, $"**{score.Found} of {score.Results.Count} found ({score.Percent:F1} %), median {score.MedianSeeds} seeds**, ");
-        page.Append(culture, $"of at most {options.Seeds} each. The unchanged tree passes all of them.\n\n");
+        page.Append(culture, $"of at most {options.Seeds} each. The unchanged tree passes all of them. After seed {Blind.GroupSearch.ExactSeeds} mutants ");
+        page.Append("that alter most runs are tried\nin groups, so an earlier seed than the one named may find such a mutant.\n\n");
         page.Append("Checkers and draws were made with these in view: [the blind set](blind.md) is the fairer score.\n\n");
         (string, string, Outcome)[] rows =
             [.. score.Results.Select(result => (result.Mutant.Edits[0].Path.Split('/')[0], result.Mutant.Id[..1], result.Outcome))];

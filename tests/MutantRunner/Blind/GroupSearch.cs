@@ -25,6 +25,9 @@ internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
     /// <summary>That a change which acts in a seed alters it, before anything is known of the change.</summary>
     public double ChanceOfSeed { get; init; } = 0.5;
 
+    /// <summary>Whether two sites cannot be on together.</summary>
+    public Func<int, int, bool> Excludes { get; init; } = (_, _) => false;
+
     /// <param name="job">Without changes.</param>
     /// <param name="name">Of the seed or the test.</param>
     /// <param name="plain">What has come of <paramref name="job"/>.</param>
@@ -38,8 +41,8 @@ internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
         job = job with { Limit = TimeSpan.FromSeconds(10 + Math.Min(plain.Elapsed.TotalSeconds * 20, 10 + plain.Elapsed.TotalSeconds)) };
         HashSet<int> acted = [.. plain.Acted];
         (List<int[]> byTrace, int[][] byFailure) = Groups(plain.Reached, acted, job);
-        foreach (int[] group in byTrace) Search(group, isKnownToAlter: false);
-        foreach (int[] group in byFailure)
+        foreach (int[] group in byTrace.SelectMany(Apart)) Search(group, isKnownToAlter: false);
+        foreach (int[] group in byFailure.SelectMany(Apart))
         {
             if (group.Length > 1 && !run(job with { On = group }).IsFailure) continue;
             foreach (int site in group) Search([site], isKnownToAlter: false);
@@ -65,6 +68,18 @@ internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
 
             return alters;
         }
+    }
+
+    private IEnumerable<int[]> Apart(int[] group)
+    {
+        List<List<int>> parts = [];
+        foreach (int site in group)
+        {
+            if (parts.Find(part => !part.Exists(other => Excludes(site, other))) is { } fitting) fitting.Add(site);
+            else parts.Add([site]);
+        }
+
+        return parts.Select(part => part.ToArray());
     }
 
     private void Note((int Site, bool Acts, bool IsTest) key, bool alters)

@@ -30,10 +30,10 @@ internal sealed record SourceFile(string Path, string Text)
     /// <summary>From 1.</summary>
     public int LineOf(int position) => 1 + Text.AsSpan(0, position).Count('\n');
 
-    /// <summary>The text with each wrap around its place. Places nest as syntax does; of two wraps of one place the earlier is the outer.</summary>
+    /// <summary>The text with each wrap around its place. Places nest as syntax does; of two of one place the earlier is the outer, and equal ones are one.</summary>
     public string With(IEnumerable<Wrap> wraps)
     {
-        Wrap[] outerFirst = [.. wraps.OrderByDescending(wrap => wrap.Span.Length)];
+        Wrap[] outerFirst = [.. wraps.Distinct().OrderByDescending(wrap => wrap.Span.Length)];
         IEnumerable<TextChange> insertions = Enumerable.Reverse(outerFirst).Select(wrap => new TextChange(new TextSpan(wrap.Span.End, 0), wrap.After))
             .Concat(outerFirst.Select(wrap => new TextChange(new TextSpan(wrap.Span.Start, 0), wrap.Before)));
         return SourceText.From(Text).WithChanges(insertions.OrderBy(insertion => insertion.Span.Start)).ToString();

@@ -61,6 +61,41 @@ public sealed class BlindTests
     }
 
     [Fact]
+    public void A_mutant_behind_its_switch_does_what_the_mutated_text_does()
+    {
+        var file = new SourceFile("core/B.cs", """
+            using Switches = DEngine.Mutants.Switching.Switches;
+            public static class B
+            {
+                static int _field = 1;
+                static int Twice => _field * 2;
+                static void Set(object to) => _field = to is int number ? number : 0;
+                public static string M(int a, int b)
+                {
+                    Set(a);
+                    return $"{Twice + b}";
+                }
+            }
+            """);
+        Mutant[] mutants = [Of("* 2", "* 3"), Of("* 2", "* 4"), Of("number : 0", "-number : 0"), Of("Twice + b", "Twice - b")];
+        SwitchedMutant[] sites = [.. mutants.Select(mutant => SwitchedMutant.Of(mutant, [file])!)];
+        MethodInfo switched = Compile(file.With(sites.SelectMany((site, number) => site.Wraps(number))));
+        Switches.Begin([], long.MaxValue);
+        Assert.Equal("13", switched.Invoke(null, [5, 3]));
+        foreach ((int site, Mutant mutant) in mutants.Index())
+        {
+            Switches.Begin([site], long.MaxValue);
+            Assert.Equal(Compile(mutant.Edits[0].ApplyTo(file.Text)).Invoke(null, [5, 3]), switched.Invoke(null, [5, 3]));
+        }
+
+        Assert.Equal([true, false, false], sites[1..].Select(sites[0].Excludes));
+        Assert.Null(SwitchedMutant.Of(Of("_field = 1", "_field = 2"), [file]));
+
+        Mutant Of(string old, string other) =>
+            Mutant.Unnamed("M", [new Edit(file.Path, file.Text, file.Text.Replace(old, other, StringComparison.Ordinal))]);
+    }
+
+    [Fact]
     public void Groups_find_each_change_at_its_first_seed_in_fewer_runs_than_changes_alone()
     {
         // Change 7 fails from seed 20 on, change 40 alters each run and fails none, and changes 1 and 2 fail only together.

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace DEngine.Mutants;
+namespace DEngine.Mutants.Bank;
 
 /// <summary>What a run of the whole bank has come to so far. It takes an hour, so one that was ended can go on. One thread at a time.</summary>
 internal sealed class KeptOutcomes
@@ -15,8 +15,6 @@ internal sealed class KeptOutcomes
         _path = Path.Combine(root, "artifacts/mutants.json");
         if (resumes && File.Exists(_path)) _outcomes = JsonSerializer.Deserialize<Dictionary<string, Outcome>>(File.ReadAllText(_path))!;
     }
-
-    public bool IsEmpty => _outcomes.Count == 0;
 
     /// <summary>Null: it has to be tried, also if it has survived and its file does not say why.</summary>
     public Outcome? Find(Mutant mutant) =>
