@@ -76,6 +76,9 @@ internal enum Quantity : byte
 
     /// <summary>Copies of a directory that were damaged and started on.</summary>
     Trials,
+
+    /// <summary>Rounds in which parts of the engine were tried alone.</summary>
+    PartTrials,
     OnlineBackups,
     DirectoryBackups,
 

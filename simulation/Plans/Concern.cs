@@ -173,4 +173,7 @@ internal enum Concern
 
     /// <summary>Whether the successor of a leader goes down just before that is stopped; by ordinal.</summary>
     Successor = 470,
+
+    /// <summary>What befalls a part of the engine that is tried alone; by trial and round.</summary>
+    PartTrials = 2000,
 }

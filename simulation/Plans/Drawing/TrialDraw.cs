@@ -8,7 +8,7 @@ internal static class TrialDraw
     public static RunPlan Draw(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Trials);
-        plan = plan with { Disk = plan.Disk with { TrialsMax = (int)random.Between(0, 2) } };
+        plan = plan with { PartTrials = 1, Disk = plan.Disk with { TrialsMax = (int)random.Between(0, 2) } };
         return random.Chance(plan.Faults.HangsInParts ? 0.7 : 0.2) ? plan with { Faults = plan.Faults.With(Moment.Outrun, 0.5) } : plan;
     }
 }

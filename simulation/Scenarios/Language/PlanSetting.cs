@@ -69,6 +69,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("retained-snapshots", p => p.Disk.SnapshotsRetained, (p, n) => p with { Disk = p.Disk with { SnapshotsRetained = n } }, 1, 100),
         Count("recycled-segments", p => p.Disk.RecycledSegmentsMax, (p, n) => p with { Disk = p.Disk with { RecycledSegmentsMax = n } }, 0, 64),
         Count("trials", p => p.Disk.TrialsMax, (p, n) => p with { Disk = p.Disk with { TrialsMax = n } }, 0, 1000),
+        Count("part-trials", p => p.PartTrials, (p, n) => p with { PartTrials = n }, 0, 1_000_000),
         Count("read-ahead", p => p.Disk.ReadAheadBytes, (p, n) => p with { Disk = p.Disk with { ReadAheadBytes = n } }, 32, 1 << 26),
         Time("retry", p => p.Node.OwnSession.RetryInterval,
             (p, t) => WithNode(p, p.Node with { OwnSession = p.Node.OwnSession with { RetryInterval = t } })),

@@ -11,11 +11,11 @@ public sealed partial class CheckerListTests
     {
         string[] checkers =
         [
-            .. Sources("../../simulation", "Invariants", "Oracle", "Runs")
+            .. Sources("../../simulation", "Invariants", "Oracle", "Runs", "Trials")
                 .Where(file => Fails().IsMatch(File.ReadAllText(file)) || file.EndsWith("Judge.cs", StringComparison.Ordinal))
                 .Select(file => Path.GetFileNameWithoutExtension(file)),
         ];
-        string tests = string.Concat(Sources("../Simulation.Tests", "Invariants", "Runs").Select(File.ReadAllText).Where(text => Expects().IsMatch(text)));
+        string tests = string.Concat(Sources("../Simulation.Tests", "Invariants", "Runs", "Trials").Select(File.ReadAllText).Where(text => Expects().IsMatch(text)));
         Assert.InRange(checkers.Length, 30, int.MaxValue);
         Assert.DoesNotContain(checkers, checker => !Regex.IsMatch(tests, $@"\b{checker}\b"));
     }

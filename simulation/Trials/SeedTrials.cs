@@ -1,0 +1,40 @@
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
+
+namespace DEngine.Simulation.Trials;
+
+/// <summary>
+/// Parts of the engine that a run drives alone, beside its cluster, into states that a cluster reaches too seldom. A trial depends on nothing but its random
+/// numbers, and throws <see cref="Invariants.ViolationException"/> when its part breaks a promise.
+/// </summary>
+internal static class SeedTrials
+{
+    private delegate void Trial(DeterministicRandom random);
+
+    /// <param name="seed">The run's.</param>
+    /// <param name="round">Each gives other trials.</param>
+    public static void Run(ulong seed, int round)
+    {
+        // The log, as a start reads it: streams from 10.
+
+        // The log, as it is written: from 20.
+
+        // Snapshots: from 30.
+
+        // Recovery: from 40.
+
+        // Elections and replication: from 50.
+
+        // The loop and its disk work: from 60.
+
+        // Members and state machines: from 70.
+
+#pragma warning disable CS8321
+        void Try(int stream, double chance, Trial trial)
+        {
+            DeterministicRandom random = new Draws(seed).Of(Concern.PartTrials, stream, round);
+            if (random.Chance(chance)) trial(random);
+        }
+    }
+}
