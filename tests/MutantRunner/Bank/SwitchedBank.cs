@@ -18,11 +18,11 @@ internal static class SwitchedBank
     /// <param name="options">How many seeds.</param>
     /// <param name="copyDirectory">Null: a temporary one.</param>
     /// <param name="onOutcome">Once for each that is tried.</param>
-    /// <exception cref="MutantException">One does not compile, or the unchanged tree fails a seed.</exception>
+    /// <exception cref="MutantException">The unchanged tree fails a seed.</exception>
     public static void Run(string root, IEnumerable<Mutant> mutants, TrialOptions options, string? copyDirectory, Action<Mutant, Outcome> onOutcome)
     {
         using var engine = new SwitchedEngine(root, copyDirectory, options.Jobs, withTests: false);
-        SwitchedMutant[] sites = [.. mutants.Select(mutant => SwitchedMutant.Of(mutant, engine.Files)).OfType<SwitchedMutant>()];
+        SwitchedMutant[] sites = engine.Compiling(mutants.Select(mutant => SwitchedMutant.Of(mutant, engine.Files)).OfType<SwitchedMutant>());
         engine.Compile([.. sites, .. engine.Files.SelectMany(Probe.Of)]);
         BlindResult[] results = [.. sites.Select(site => new BlindResult(site.Mutant.Id, "", site.File.Path, 0, "", ""))];
         var search = new GroupSearch(results) { Excludes = (one, other) => sites[one].Excludes(sites[other]) };
