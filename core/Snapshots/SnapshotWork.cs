@@ -34,6 +34,7 @@ public sealed class SnapshotWork(
     private readonly List<NodeId> _beginning = [];
     private SnapshotCapture? _saving;
     private bool _mayUseReserve;
+    private LogPosition _lastSaved;
     private SnapshotId _receiving;
     private SnapshotRestore? _finishing;
     private SnapshotId _lastReceived;
@@ -91,10 +92,7 @@ public sealed class SnapshotWork(
                 store.Bytes.Release();
                 return result;
             case SnapshotRequest.Remove remove:
-                // Should the same one come again, it is received again.
-                if (_lastReceived == remove.Snapshot) _lastReceived = default;
-                storage.Remove(remove.Snapshot);
-                _undecided.Remove(remove.Snapshot);
+                Remove(remove.Snapshot);
                 return null;
             case SnapshotRequest.Keep keep:
                 storage.Keep(keep.Snapshot);
@@ -108,6 +106,16 @@ public sealed class SnapshotWork(
                 Invariant.Broken($"unknown request {request}");
                 return null;
         }
+    }
+
+    private void Remove(SnapshotId snapshot)
+    {
+        // Should the same one come again, it is received again.
+        if (_lastReceived == snapshot) _lastReceived = default;
+        _undecided.Remove(snapshot);
+
+        // A position has one file. While this request has waited, a save or a later transfer may have replaced it, and the log may rest on that (K2).
+        if (snapshot.Last != _lastSaved && !_undecided.Exists(other => other.Last == snapshot.Last)) storage.Remove(snapshot);
     }
 
     private void Retain() => storage.Retain(retainCount + _undecided.Count);
@@ -144,6 +152,7 @@ public sealed class SnapshotWork(
             }
 
             SnapshotId saved = storage.FinishWrite();
+            _lastSaved = saved.Last;
             Retain();
             if (_finishing is null) DropReceivedBefore(saved.Last.Index);
             EndSave();

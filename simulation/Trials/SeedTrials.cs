@@ -21,6 +21,11 @@ internal static class SeedTrials
         // The log, as it is written: from 20.
 
         // Snapshots: from 30.
+        Try(30, 1, Snapshots.Files.SnapshotWorkTrial.Run);
+        Try(31, 1, Snapshots.Files.SnapshotFileTrial.Run);
+        Try(33, 1, Snapshots.Nodes.SnapshotPaceTrial.Run);
+        Try(34, 1, Snapshots.Nodes.SnapshotDueTrial.Run);
+        Try(35, 1, Snapshots.Nodes.SnapshotRoleTrial.Run);
 
         // Recovery: from 40.
 

@@ -10,7 +10,7 @@ namespace DEngine.Storage.Snapshots;
 /// </summary>
 internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
 {
-    private readonly SnapshotReader _reader = SnapshotReader.Open(file);
+    private readonly SnapshotReader _reader = Rewind(new SnapshotReader(file, mayRepair: false));
 
     public SnapshotId Id => id;
 
@@ -24,7 +24,7 @@ internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
     /// <returns>Bytes read; -1 when they, or what precedes them, are not what was written.</returns>
     public int Read(long offset, Span<byte> bytes)
     {
-        if (offset == 0 && _reader.Sound > SnapshotFormat.HeaderBytes) _reader.Rewind();
+        if (offset == 0 && _reader.Sound > SnapshotFormat.HeaderBytes) Rewind(_reader);
         try
         {
             int count = file.Read(offset, bytes);
@@ -55,4 +55,18 @@ internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
     }
 
     public void Dispose() => file.Dispose();
+
+    private static SnapshotReader Rewind(SnapshotReader reader)
+    {
+        try
+        {
+            reader.Rewind();
+        }
+        catch (IOException)
+        {
+            // A header that cannot be read is damaged: nothing of the file is sound.
+        }
+
+        return reader;
+    }
 }

@@ -253,7 +253,15 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
         using IDiskFile file = _disk.Open(SnapshotName.Of(last));
         Span<byte> end = stackalloc byte[SnapshotFormat.EndBytes];
         end.Clear();
-        file.Read(Math.Max(0, file.Length - end.Length), end);
+        try
+        {
+            file.Read(Math.Max(0, file.Length - end.Length), end);
+        }
+        catch (IOException)
+        {
+            // A read that fails is damage, and the reader meets it too.
+        }
+
         return new SnapshotId(last, Math.Max(1, file.Length), SnapshotFormat.ChecksumIn(end));
     }
 

@@ -15,7 +15,8 @@ internal sealed class SnapshotReader
     private readonly bool _mayRepair;
     private byte[] _chunk = new byte[4 << 10];
 
-    private SnapshotReader(IDiskFile file, bool mayRepair)
+    /// <summary>One that has read nothing yet; see <see cref="Rewind"/>.</summary>
+    public SnapshotReader(IDiskFile file, bool mayRepair)
     {
         _mayRepair = mayRepair;
         _file = file;

@@ -89,6 +89,9 @@ internal sealed class TrafficChecker(RaftNode raft, RaftOptions options, PeerVie
             if (raft.NextDeadline - peer.BeatAt > options.HeartbeatInterval || now - peer.BeatAt > options.HeartbeatInterval)
                 throw Slow($"leaves {account.Id} without a heartbeat for longer than the interval");
             peer.WasProbed = account.State != ReplicationState.Replicate;
+
+            // What has left in this pass may have been decided before the refusal, and a witness may get its entries again only later.
+            if (peer is { MayRewind: true, WasProbed: false, Sent: { } sent }) peer.Sent = (Math.Min(sent.Index, account.Next - 1), sent.At);
             peer.MayRewind = (peer.MayRewind && !peer.IsSentInPass) || account.State == ReplicationState.Snapshot;
             peer.IsSentInPass = false;
             if (!peer.IsDoubtful) JudgeProgress(peer);

@@ -1,3 +1,4 @@
+using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -35,6 +36,29 @@ public sealed class TrafficConductTests
         SendAll(N2);
         _peers.OnFrame(_stage.From(2, new AppendAccepted(1, new LogPosition(1, 3), 0)), Now);
         Red("COST", "has acknowledged 3", () => SendAll(N2));
+    }
+
+    /// <summary>An empty append that was decided before the refusal leaves after it, and the entry itself only in a later pass.</summary>
+    [Fact]
+    public void A_refusal_pays_once_for_what_is_sent_again_passes_later()
+    {
+        RaftNode raft = _stage.Raft(1);
+        void Pass(long previous, int count)
+        {
+            _traffic.OnAppend(N2, new AppendRequest(1, new LogPosition(1, previous), 5, 0, count), Now);
+            _traffic.OnPass(Now);
+        }
+
+        for (int i = 0; i < 2; i++) raft.Propose(EntryKind.Noop, default, Now, out _);
+        raft.FinishPass(Now);
+        Pass(previous: 5, count: 2);
+        var refusal = new AppendRejected(1, 6, new LogPosition(1, 5), 0, raft.Membership.IdentityOf(N2));
+        raft.OnAppendRejected(N2, refusal, Now);
+        _peers.OnFrame(_stage.From(2, refusal), Now);
+        raft.OnAppendAccepted(N2, new AppendAccepted(1, new LogPosition(1, 6), 0, 0, refusal.Follower), Now);
+        Pass(previous: 7, count: 0);
+        Pass(previous: 6, count: 1);
+        Red("COST", "without a refusal", () => Pass(previous: 6, count: 1));
     }
 
     [Fact]

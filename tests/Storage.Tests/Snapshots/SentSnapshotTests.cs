@@ -18,6 +18,7 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
     private readonly SnapshotId _older;
     private readonly SnapshotId _newer;
     private long _bytesRead;
+    private long _unreadableAt = -1;
 
     public SentSnapshotTests()
     {
@@ -30,8 +31,9 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
 
     DiskFault IDiskFaults.Before(in DiskOperation operation)
     {
-        if (operation.Kind == DiskOperationKind.Read) _bytesRead += operation.Length;
-        return DiskFault.None;
+        if (operation.Kind != DiskOperationKind.Read) return DiskFault.None;
+        _bytesRead += operation.Length;
+        return _unreadableAt >= operation.Offset && _unreadableAt < operation.Offset + operation.Length ? new DiskFault(DiskFaultKind.IoError) : DiskFault.None;
     }
 
     public void Dispose()
@@ -109,6 +111,18 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
         _disk.FlipBit(SnapshotName.Of(_older.Last), Portion, 0);
         Assert.IsType<SnapshotResult.Damaged>(Read(2, _older, 0, 2 * Portion));
         Assert.Empty(_files.Scrub(int.MaxValue).Damage);
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    public void A_header_or_an_end_that_cannot_be_read_is_damage_and_the_snapshot_can_be_replaced(bool isHeader, bool wasOpen)
+    {
+        if (wasOpen) Read(2, _newer, 0, Length);
+        _unreadableAt = isHeader ? 0 : _newer.Bytes - 1;
+        Assert.IsType<SnapshotResult.Damaged>(Read(2, _newer, 0, Length));
+        Assert.Equal(30, Save(30).Last.Index);
     }
 
     private SnapshotId Save(long index)

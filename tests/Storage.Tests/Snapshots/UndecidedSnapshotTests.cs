@@ -71,6 +71,28 @@ public sealed class UndecidedSnapshotTests : IDisposable
         Assert.Empty(Scrub());
     }
 
+    /// <summary>The node commits the same entries under another leader, and its save overtakes the removal, which waits behind other requests.</summary>
+    [Fact]
+    public void The_removal_of_a_refused_snapshot_spares_the_own_one_of_the_same_position()
+    {
+        SnapshotId sent = Receive();
+        for (int i = 0; i < 100; i++) _work.Add(new SnapshotRequest.Read(new NodeId(2), 1, _own, 0, 0));
+        _work.Add(new SnapshotRequest.Remove(sent));
+        Do(new SnapshotRequest.Save(new SnapshotHarness().ApplyThrough(20).Applier.Capture()));
+        Assert.True(_disk.Exists(SnapshotName.Of(sent.Last)));
+    }
+
+    [Fact]
+    public void The_removal_of_a_refused_snapshot_spares_a_later_one_of_the_same_position()
+    {
+        SnapshotId sent = Receive();
+        var later = Assert.IsType<SnapshotResult.Received>(Do(WithoutData() with { MayLackData = true }));
+        later.Restore.Dispose();
+        Decide(sent, isTaken: false);
+        Decide(later.Snapshot, isTaken: true);
+        Assert.True(_disk.Exists(SnapshotName.Of(later.Snapshot.Last)));
+    }
+
     /// <summary>A start takes the newest snapshot that has a name, and would make a witness of the node.</summary>
     [Fact]
     public void A_snapshot_without_data_gets_no_name_on_a_node_that_has_not_agreed()
