@@ -66,7 +66,10 @@ public sealed partial class RaftNode
         _reports.GiveUp();
         AcceptLoss(RecoveryStage.LossOrdered);
         (NodeId longest, LogPosition last) = _reports.FindLongestOfVoters(Membership);
-        return last > Log.Last ? new LossAnswer(LossOutcome.Accepted, longest, last) : new LossAnswer(LossOutcome.Accepted, Id, Log.Last);
+
+        // The operator takes the order to the node that is named: a learner or a witness names itself only if it knows no voter's log.
+        bool isOwn = MayLead ? Log.Last >= last : longest.IsNone;
+        return isOwn ? new LossAnswer(LossOutcome.Accepted, Id, Log.Last) : new LossAnswer(LossOutcome.Accepted, longest, last);
     }
 
     /// <summary>A peer has something to say about its recovery or about this node's.</summary>
@@ -228,7 +231,7 @@ public sealed partial class RaftNode
 
     private NodeId[] FindMissing()
     {
-        if (Recovery == RecoveryReason.Superseded || ProtectsLeader()) return [];
+        if (Recovery == RecoveryReason.Superseded || IsAbandoned || ProtectsLeader()) return [];
         if (!Counts) return _reports.FindMissing(Membership);
         return _recovery.IsLossAccepted ? _reports.FindMissingBeyond(Log.Last, Membership) : [];
     }

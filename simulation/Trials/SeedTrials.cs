@@ -28,6 +28,12 @@ internal static class SeedTrials
         Try(35, 1, Snapshots.Nodes.SnapshotRoleTrial.Run);
 
         // Recovery: from 40.
+        Try(40, 1, Recovery.LossTrial.Run);
+        Try(41, 1, Recovery.ReturnTrial.Run);
+        Try(42, 1, Recovery.CountingTrial.Run);
+        Try(43, 1, Recovery.PutBackTrial.Run);
+        Try(44, 1, Recovery.GapTrial.Run);
+        Try(45, 1, Recovery.JoiningTrial.Run);
 
         // Elections and replication: from 50.
 

@@ -136,6 +136,25 @@ public sealed class LossDecisionTests
         Assert.Equal([new RecoveryEvent(RecoveryStage.LossOrdered, Lost.Recovery, At(2, 3), At(2, last))], node.Events);
     }
 
+    [Theory]
+    [InlineData("(1) 2 3", 2)]
+    [InlineData("(1) 2 3", 3)]
+    [InlineData("w1 2 3", 3)]
+    public void A_node_that_cannot_lead_answers_an_order_with_a_voter_although_its_own_log_is_as_long(string members, long reported)
+    {
+        ScriptedRaft node = Start(Lost with { Members = members });
+        node.From(2, Ask(node) with { Last = At(2, reported) });
+        Assert.Equal(new LossAnswer(LossOutcome.Accepted, N2, At(2, reported)), Order(node));
+    }
+
+    [Fact]
+    public void An_abandoned_node_misses_no_member_and_not_itself()
+    {
+        ScriptedRaft node = Start(Lost with { Committed = 3 }).Append(3, At(3, 3), 0);
+        for (int i = 0; i < 12; i++) node.TimeOut();
+        Assert.Empty(node.Raft.MissingMembers);
+    }
+
     [Fact]
     public void A_node_that_may_be_no_voter_any_more_tells_of_its_own_log_as_the_longest()
     {
