@@ -1,6 +1,8 @@
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Trials.LogFiles;
+using DEngine.Simulation.Trials.LogWriting;
 
 namespace DEngine.Simulation.Trials;
 
@@ -19,6 +21,13 @@ internal static class SeedTrials
         // The log, as a start reads it: streams from 10.
 
         // The log, as it is written: from 20.
+        Try(20, 1, LogLifeTrial.Run);
+        Try(21, 1, LogLifeTrial.Run);
+        Try(22, 0.5, VoteCopyTrial.Run);
+        Try(23, 0.5, IdentityTrial.Run);
+        Try(24, 0.5, DirectoryPartsTrial.Run);
+        Try(25, 0.25, MemoryLogTrial.Run);
+        Try(26, 0.5, LogBooksTrial.Run);
 
         // Snapshots: from 30.
         Try(30, 1, Snapshots.Files.SnapshotWorkTrial.Run);

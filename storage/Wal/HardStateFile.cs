@@ -165,7 +165,8 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     /// <exception cref="DiskFullException">It says what it said before, or cannot be read in the place that was not synced.</exception>
     public void Write(HardState hardState, LogAddress reach, long committed = 0)
     {
-        if (reach == Reach && hardState == Written && committed == Committed) return;
+        // What has been refused may be there all the same, and would count as the newest: it is overwritten before anything is synced.
+        if (reach == Reach && hardState == Written && committed == Committed && !_isRefused) return;
         (LogAddress Reach, long Committed) before = (Reach, Committed);
         (Reach, Committed) = (reach, committed);
         try
@@ -185,7 +186,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     /// <summary>Says something else of the log; durable after <see cref="Sync"/>.</summary>
     public void Write(LogStanding standing)
     {
-        if (standing == Standing) return;
+        if (standing == Standing && !_isRefused) return;
         LogStanding before = Standing;
         Standing = standing;
         try

@@ -72,7 +72,9 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     {
         if (_refusedThrough <= End.Offset) return;
         WriteZeros(file, End.Offset, _refusedThrough);
-        file.Sync();
+
+        // It syncs the records before it too, so it is final like their own sync (D6).
+        FinalSync.Of(file, "The log");
         _refusedThrough = 0;
     }
 

@@ -27,10 +27,7 @@ public sealed partial class WriteAheadLog
         _files.FinishNaming();
         List<long> sequences = _files.List();
         if (sequences.Count == 0) return Begin();
-        LogReplay replay = Read(sequences, copy, snapshot);
-
-        // What this opening removes may still seem to follow a damaged place: it is not counted on (S3).
-        if (replay.IsDamaged && sequences[0] < replay.FirstNeeded) replay = Read(sequences.FindAll(sequence => sequence >= replay.FirstNeeded), copy, snapshot);
+        LogReplay replay = ReadNeeded(sequences, copy, snapshot);
         bool isNew = replay.RecordCount == 0 && replay.End.Sequence == 1 && !replay.IsTailLost;
 
         // The copy is there, durably, before the first record is.
@@ -80,6 +77,46 @@ public sealed partial class WriteAheadLog
         return new LogRecovery(
             hardState, last, isNew, replay.TornBytes, life.Recovery, repairs, damage, replay.Pieces, IsFillable(standing), replay.DroppedBefore,
             _committed);
+    }
+
+    /// <summary>
+    /// Dropped segments may still be there, and are not counted on (S3). One may seem to follow a damaged place, have lost the record that cuts its entries, or
+    /// fill a gap in a segment that is gone.
+    /// </summary>
+    private LogReplay ReadNeeded(List<long> sequences, HardState? copy, LogPosition snapshot)
+    {
+        long firstNeeded;
+        try
+        {
+            LogReplay replay = Read(sequences, copy, snapshot);
+            if (!replay.WasDamaged || sequences[0] >= replay.FirstNeeded) return replay;
+            firstNeeded = replay.FirstNeeded;
+        }
+        catch (StorageDamagedException)
+        {
+            firstNeeded = FindFirstNeeded(sequences);
+            if (sequences[0] >= firstNeeded) throw;
+        }
+
+        return Read(sequences.FindAll(sequence => sequence >= firstNeeded), copy, snapshot);
+    }
+
+    /// <summary>By the last drop that can be read, without a replay; 0: there is none.</summary>
+    private long FindFirstNeeded(List<long> sequences)
+    {
+        long firstNeeded = 0;
+        for (int i = sequences.Count - 1; i >= 0 && firstNeeded == 0; i--)
+        {
+            using IDiskFile file = _disk.Open(SegmentName.Of(sequences[i]));
+            var reader = new SegmentReader(file, _options.ReadAheadBytes);
+            long offset = SegmentHeader.Bytes;
+            for (; reader.TryReadRecord(LogAddress.At(sequences[i], offset), reader.Length, out RecordHeader record, out _); offset += record.Total)
+            {
+                if (record.Kind == RecordKind.Drop) firstNeeded = Math.Min(record.Term, sequences[i]);
+            }
+        }
+
+        return firstNeeded;
     }
 
     private LogReplay Read(List<long> sequences, HardState? copy, LogPosition snapshot)

@@ -38,6 +38,9 @@ internal sealed partial class LogReplay
     /// <summary>Part of what was durable once cannot be read, and no later record says that the node lacks nothing.</summary>
     public bool IsDamaged { get; private set; }
 
+    /// <summary>Something could not be read, be it in a segment that is not needed.</summary>
+    public bool WasDamaged => _wasDamaged;
+
     /// <summary>The log ends before what was durable once: how many entries it has lost there is not known.</summary>
     public bool IsTailLost { get; private set; }
 

@@ -96,6 +96,19 @@ public sealed class HardStatePlacesTests : IDisposable
     }
 
     [Fact]
+    public void A_refused_write_that_has_landed_does_not_hide_a_later_vote()
+    {
+        _copy.Write(LogStanding.Incomplete);
+        DiskJournal.Failing(_disk, "write", DiskFaultKind.Full, keptBytes: HardStateFile.SlotBytes);
+        Assert.Throws<DiskFullException>(() => _copy.Write(LogStanding.Whole));
+        _disk.Faults = null;
+        _copy.Write(LogStanding.Incomplete);
+        _copy.Sync();
+        _copy.Write(Later, Reach);
+        Assert.Equal((Later, Reach, 0L, LogStanding.Incomplete), Read());
+    }
+
+    [Fact]
     public void What_a_refused_write_has_left_is_not_taken_for_damage()
     {
         DiskJournal.Failing(_disk, "write", DiskFaultKind.Full, keptBytes: 20);

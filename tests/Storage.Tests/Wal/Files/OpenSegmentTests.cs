@@ -45,6 +45,14 @@ public sealed class OpenSegmentTests : IDisposable
     }
 
     [Fact]
+    public void A_refused_sync_is_final_also_where_it_was_to_erase_a_refused_write()
+    {
+        int count = 0;
+        _ = new DiskJournal(_disk, _ => ++count == 2 ? DiskFault.None : new DiskFault(DiskFaultKind.Full));
+        Assert.IsType<DiskFullException>(Assert.Throws<IOException>(() => _segment.Append(Bytes(100))).InnerException);
+    }
+
+    [Fact]
     public void What_a_refused_write_has_left_is_erased_durably_at_once_and_only_once()
     {
         int count = 0;

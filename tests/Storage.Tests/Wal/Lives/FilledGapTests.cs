@@ -177,6 +177,37 @@ public sealed class FilledGapTests
         Assert.Equal(161, Assert.Single(left).Index);
     }
 
+    /// <summary>The segment with the fill cannot be removed. A loss of power may still take those before it, and leave it.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_log_opens_behind_a_dropped_segment_that_has_filled_a_gap(bool isGapGone)
+    {
+        using var disk = new SimulatedDisk();
+        using (WriteAheadLog first = LogHarness.Open(disk, LogHarness.Tiny))
+        {
+            LogHarness.Append(first, 1, 1, 40);
+            first.Finish();
+        }
+
+        Garble(disk, new LogPosition(1, 2));
+        long next = 41;
+        using (WriteAheadLog log = Open(disk, LogHarness.Tiny, out _, out _))
+        {
+            var fill = new PersistBatch { Ticket = 1, Recovery = RecoveryReason.None, FilledThrough = 40 };
+            fill.Fills.Add(StorageUnderTest.MakeEntry(1, 2, 40));
+            log.Write(fill);
+            while (log.SegmentCount < 3) LogHarness.Append(log, 1, next++, 1);
+            DiskJournal.Failing(disk, "rename 2.log", DiskFaultKind.Full);
+            log.DropBefore(next - 1);
+        }
+
+        disk.Faults = null;
+        Assert.Equal("hard-state 1.log 2.log 3.log", DiskJournal.FilesOf(disk));
+        if (isGapGone) disk.Delete(SegmentName.Of(1));
+        Assert.Equal(next - 1, Assert.Single(LogHarness.Recover(disk).Entries).Index);
+    }
+
     /// <summary>On some file systems an overwrite needs room, and so does a change of the directory (D7).</summary>
     [Theory]
     [InlineData(DiskOperationKind.Write)]
