@@ -68,7 +68,8 @@ internal static class MemoryLogTrial
             batch.TruncateFrom = next = random.Chance(0.2) ? 1 : random.Between(first, next);
         }
 
-        for (long left = random.Between(next < first ? 1 : 0, 3); left > 0; left--) batch.Add(new Entry(new LogPosition(term, next++), EntryKind.Noop, default));
+        for (long left = random.Between(next < first ? 1 : 0, 3); left > 0; left--)
+            batch.Add(new Entry(new LogPosition(term, next++), EntryKind.Noop, default));
         return batch;
     }
 }

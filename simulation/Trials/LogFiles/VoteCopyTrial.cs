@@ -231,7 +231,8 @@ internal sealed class VoteCopyTrial : IDisposable
         long roll = _random.Next(4), version = BitConverter.ToInt64(bytes, newest + 8);
         if (roll == 0) bytes.AsSpan(newest, PlaceBytes).CopyTo(bytes.AsSpan(PlaceBytes - newest));
         else if (roll > 1) bytes[_random.Next(bytes.Length)] ^= 16;
-        for (int at = newest; roll == 1 && at < newest + PlaceBytes; at += HalfBytes) Encode(bytes.AsSpan(at, HalfBytes), version - 2, due with { Committed = 0 });
+        for (int at = newest; roll == 1 && at < newest + PlaceBytes; at += HalfBytes)
+            Encode(bytes.AsSpan(at, HalfBytes), version - 2, due with { Committed = 0 });
         using IDiskFile file = _disk.Open(VoteCopy.File);
         file.Write(0, bytes);
         file.Sync();

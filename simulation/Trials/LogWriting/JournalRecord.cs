@@ -68,8 +68,7 @@ internal sealed class JournalRecord
     /// <summary>A start may have ended while the segment was between two names.</summary>
     public string FileOn(IDisk disk) => disk.Exists(File) ? File : FileOf(Segment, "again");
 
-    public bool Holds(in Entry entry) =>
-        Entry is var own && (own.Position, own.Kind, own.Stamp) == (entry.Position, entry.Kind, entry.Stamp) && own.Payload.Span.SequenceEqual(entry.Payload.Span);
+    public bool Holds(in Entry entry) => Entry with { Payload = entry.Payload } == entry && Entry.Payload.Span.SequenceEqual(entry.Payload.Span);
 
     public override string ToString() => Role == JournalRole.Header ? $"segment {Segment}" : $"{Role}({Index}, {Term}) at {Segment}:{Offset}";
 }

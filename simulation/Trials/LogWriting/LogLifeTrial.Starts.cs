@@ -116,7 +116,8 @@ internal sealed partial class LogLifeTrial
         long committed = isDamaged || found.Recovery == RecoveryReason.Damaged ? 0 : Math.Min(said.Committed, Math.Max(State.Last, found.DroppedBefore - 1));
         bool isInMemory = said.Standing is VoteCopy.WholeInMemory or VoteCopy.MayBeFilledInMemory;
         bool lackedNothing = isInMemory ? before.BootId != 0 && !mayHaveLost : said.Standing != VoteCopy.Incomplete;
-        if (found.Committed != committed || found.MayBeFilled != (before.Gap is not null && lackedNothing)) throw Broken($"has {said}, and starts with {found}");
+        if (found.Committed != committed || found.MayBeFilled != (before.Gap is not null && lackedNothing))
+            throw Broken($"has {said}, and starts with {found}");
     }
 
     private void JudgeStartWrites(LogState before, Harm harm, bool isDamaged)
