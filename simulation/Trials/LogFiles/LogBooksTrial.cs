@@ -7,17 +7,20 @@ namespace DEngine.Simulation.Trials.LogFiles;
 /// <summary>What a log keeps count of, in orders that would take many damages in a row: which segments leave together, and which indexes it holds.</summary>
 internal static class LogBooksTrial
 {
-    public static void Run(DeterministicRandom random)
+    public static void Run(DeterministicRandom random) => Run(random, segment => segment);
+
+    /// <param name="random">Decides everything.</param>
+    /// <param name="told">Gives the segment that the books are told for the one with a gap.</param>
+    public static void Run(DeterministicRandom random, Func<long, long> told)
     {
-        JudgeGaps(ref random, new FilledGaps());
+        JudgeGaps(ref random, told);
         JudgeExtent(ref random);
         JudgeAddress(ref random);
     }
 
-    /// <param name="random">Decides everything.</param>
-    /// <param name="gaps">New.</param>
-    public static void JudgeGaps(ref DeterministicRandom random, FilledGaps gaps)
+    private static void JudgeGaps(ref DeterministicRandom random, Func<long, long> told)
     {
+        var gaps = new FilledGaps();
         List<(long From, long Through)> ties = [];
         long? open = null;
         for (long step = 0, segment = 1; step < 30; step++, segment += random.Next(2))
@@ -27,7 +30,7 @@ internal static class LogBooksTrial
             switch (roll)
             {
                 case < 3:
-                    gaps.Open(segment);
+                    gaps.Open(told(segment));
                     open ??= segment;
                     break;
                 case < 5:

@@ -5,7 +5,6 @@ using DEngine.Simulation.Trials.LogFiles;
 using DEngine.Simulation.Trials.LogWriting;
 using DEngine.Storage;
 using DEngine.Storage.Disk;
-using DEngine.Storage.Wal;
 using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Tests.Trials;
@@ -64,15 +63,10 @@ public sealed class LogWritingTrialTests
     }
 
     [Fact]
-    public void The_books_of_a_log_fail_if_they_have_a_gap_that_there_never_was()
+    public void The_books_of_a_log_fail_if_they_have_a_gap_in_the_wrong_segment()
     {
         Green(LogBooksTrial.Run);
-        Red("is not said to go with", random =>
-        {
-            var gaps = new FilledGaps();
-            gaps.Open(1);
-            LogBooksTrial.JudgeGaps(ref random, gaps);
-        });
+        Red("is not said to go with", random => LogBooksTrial.Run(random, segment => segment + 1));
     }
 
     private static void Green(Action<DeterministicRandom> trial)
