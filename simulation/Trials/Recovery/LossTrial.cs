@@ -148,8 +148,9 @@ internal sealed class LossTrial
     /// <summary>Long enough, or nearly, for a member to count as silent.</summary>
     private void WaitLong()
     {
-        for (int timeouts = _dice.Between(4, 9); timeouts > 0; timeouts--) TimeOut();
-        Poll();
+        for (int timeouts = _dice.Pick(5, 9, 10); timeouts > 0; timeouts--) TimeOut();
+        if (_dice.Chance(0.3)) Order();
+        else Poll();
     }
 
     private void TimeOut()
