@@ -123,10 +123,12 @@ internal sealed class SnapshotFileTrial
             _parts[i].IsLong = length > ShortChunkBytesMax;
             if (!_random.Chance(_parts[i].IsLong ? 2 * chance : chance)) continue;
             _parts[i].Flips = _random.Chance(0.1) ? 2 : 1;
-            long bit = _parts[i].Flips == 2 ? _random.Between(32, (8 * length) - 2) : _random.OneOf(0, 64, 96, _random.Next(96), _random.Next(8 * length));
+            long bit = _parts[i].Flips == 2
+                ? _random.Between(32, (8 * length) - 2)
+                : _random.OneOf(0, 64, 96, _random.Next(96), _random.Next(8 * length)) % (8 * length);
 
-            // Nor is a chunk of a wrong length, but by a chance that grows with that length (docs/recovery.md).
-            if (i > 0 && bit < 16 && (bit > 5 || _parts[i].IsLong)) bit += 16;
+            // A wrong length that fits into the file looks like another flipped bit by a small chance (docs/recovery.md), which no model foresees.
+            if (i > 0 && bit < 16) bit += 16;
             for (long at = bit; at < bit + _parts[i].Flips; at++) bytes[start + (at / 8)] ^= (byte)(1 << (int)(at % 8));
         }
 

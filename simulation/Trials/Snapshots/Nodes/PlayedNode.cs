@@ -20,9 +20,9 @@ internal sealed class PlayedNode : INetwork, IPersistence, ISnapshotPort, IReply
     public static readonly NodeId Second = new(2);
     public static readonly NodeId Third = new(3);
 
-    public PlayedNode(Membership members, Membership listed, SnapshotPolicy policy, DirectoryStamp directory = default)
+    public PlayedNode(Membership members, Membership listed, NodeOptions options, DirectoryStamp directory = default)
     {
-        var start = new NodeStart(Own, members, new NodeOptions { Snapshots = policy }, default, new RaftLog(), Machine, Directory: directory, Listed: listed);
+        var start = new NodeStart(Own, members, options, default, new RaftLog(), Machine, Directory: directory, Listed: listed);
         Node = new Node(start, new NodePorts(this, this, this, this, this), new DeterministicRandom(1), TimeSpan.Zero);
     }
 

@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Core.Nodes;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
 using DEngine.Core.Scrub;
@@ -53,7 +54,7 @@ internal sealed class SnapshotDueTrial
         };
         Membership members = _leads ? new Membership(PlayedNode.Own) : PlayedNode.Three(_isWitness, isInitial: random.Chance(0.6));
         DirectoryStamp directory = _hasIdentity ? new DirectoryStamp(new NodeIdentity(7), default, HistoryId.None) : default;
-        _played = new PlayedNode(members, members, given(_policy), directory) { OnBatch = Judge };
+        _played = new PlayedNode(members, members, new NodeOptions { Snapshots = given(_policy) }, directory) { OnBatch = Judge };
         (_raft, _random) = (_played.Raft, random);
     }
 
@@ -201,6 +202,7 @@ internal sealed class SnapshotDueTrial
         _coveredBytes = _capturedBytes;
         if (last.Index >= _damagedSnapshot) _damagedSnapshot = null;
         _played.Tell(new SnapshotResult.Saved(new SnapshotId(last, 128 * _random.Between(1, 8), 0)));
+        Promise.Holds(_raft.MembershipAt(0).Equals(_raft.MembershipAt(last.Index)), "members from before a snapshot are forgotten (S3)");
     }
 
     /// <summary>Commands leave room for the next snapshot; or, where that has nothing new to cover, for as much as the last one took.</summary>
@@ -218,6 +220,7 @@ internal sealed class SnapshotDueTrial
     private void Pass()
     {
         (long before, long next, bool isLogLong) = (Applied, NextSnapshotBytes, _raft.Log.Bytes > _policy.LogBytesBeside(_raft.Snapshot.Bytes));
+        long spared = Math.Max(_raft.Log.Base.Index, _raft.Snapshot.Last.Index - _policy.RetainedEntries);
         long one = _policy.ReserveBytes + next;
         SetRoom(one + next, one + next - 1, one + _appliedBytes - _coveredBytes, one);
         _played.Clear();
@@ -225,6 +228,7 @@ internal sealed class SnapshotDueTrial
         for (long index = before + 1; index <= Applied; index++) _appliedBytes += _sizes[index];
         bool isShort = IsOutOfRoom || _freeBytes < one + next;
         Promise.Same(_raft.IsRoomShort, isShort && _policy.IsEnabled, "whether room counts as short");
+        Promise.Holds(isLogLong || isShort || _isWitness || _damagedLog > 0 || _raft.Log.Base.Index <= spared, "a log within its limit retains its entries");
         bool mayAct = MaySave && _played.Now >= _retryAt;
         bool saves = mayAct && (IsOwed() || (_policy.IsEnabled && Uncovered > 0 && IsDue(isLogLong, isShort, spareBytes: _freeBytes - one)));
         bool makesRoom = mayAct && !saves && _policy.IsEnabled && IsOutOfRoom && _played.Now >= _roomAt;

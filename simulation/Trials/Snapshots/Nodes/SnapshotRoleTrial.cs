@@ -1,3 +1,4 @@
+using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
@@ -48,7 +49,8 @@ internal sealed class SnapshotRoleTrial
             ChunkBytes = 10,
             WindowBytes = 20,
         };
-        _played = new PlayedNode(PlayedNode.Three(), PlayedNode.Three(given(_mayLackData)), _policy)
+        var options = new NodeOptions { Snapshots = _policy, ApplyEntriesMax = random.OneOf(1, 100) };
+        _played = new PlayedNode(PlayedNode.Three(), PlayedNode.Three(given(_mayLackData)), options)
         {
             OnBatch = batch => _droppedBefore = batch.DropBefore ?? _droppedBefore,
         };
