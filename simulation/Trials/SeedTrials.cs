@@ -19,6 +19,12 @@ internal static class SeedTrials
     public static void Run(ulong seed, int round)
     {
         // The log, as a start reads it: streams from 10.
+        Try(10, 1, Replay.SegmentTrial.Run);
+        Try(11, 1, Replay.ForgedLogTrial.Run);
+        Try(12, 1, Replay.LogLivesTrial.Run);
+        Try(13, 1, Replay.SparseLogTrial.Run);
+        Try(14, 1, Replay.FormatTrial.Run);
+        Try(15, 1, Replay.RaftLogTrial.Run);
 
         // The log, as it is written: from 20.
         Try(20, 1, LogLifeTrial.Run);

@@ -17,7 +17,6 @@ internal sealed partial class LogReplay
     private byte[] _repaired = [];
     private TailScan _behind;
     private bool _isBehindDamage;
-    private bool _wasDamaged;
     private long _damagedAt;
 
     /// <summary>Bytes that have to be written as they were, a bit of each having turned over.</summary>
@@ -38,8 +37,8 @@ internal sealed partial class LogReplay
     /// <summary>Part of what was durable once cannot be read, and no later record says that the node lacks nothing.</summary>
     public bool IsDamaged { get; private set; }
 
-    /// <summary>Something could not be read, be it in a segment that is not needed.</summary>
-    public bool WasDamaged => _wasDamaged;
+    /// <summary>Something could not be read, be it of no account by the end of the log.</summary>
+    public bool WasDamaged { get; private set; }
 
     /// <summary>The log ends before what was durable once: how many entries it has lost there is not known.</summary>
     public bool IsTailLost { get; private set; }
@@ -61,6 +60,9 @@ internal sealed partial class LogReplay
 
     /// <summary>Nothing that cannot be read can have been a newer term or vote.</summary>
     public bool IsHardStateCertain { get; private set; } = true;
+
+    /// <summary>The writer may have had another log or life here than the replay has; also behind damage in segments that have been dropped since.</summary>
+    private bool IsInDoubt => IsDamaged || _isBehindDamage;
 
     private SegmentHeader? ReadHeader(long sequence)
     {
@@ -86,7 +88,9 @@ internal sealed partial class LogReplay
         {
             uint? chain = ChainOfFirst(name, sequence);
             if (!isFirst && chain is not null && chain != Chain) throw LogDamage.Header(name, follows.NextIndex);
-            if (!isFirst && chain is not null && IsHardStateCertain)
+
+            // It is believed when the segments before it are gone, so index and life have to be certain too.
+            if (!isFirst && chain is not null && IsHardStateCertain && !IsInDoubt)
             {
                 _headers.Add(follows);
                 return follows;
@@ -102,7 +106,7 @@ internal sealed partial class LogReplay
 
         // Behind a place where records are lost the header is the first to say how things stood.
         bool isRight = begins.PreviousChecksum == Chain
-            && (IsDamaged || begins.IsGuess || (begins.NextIndex == follows.NextIndex && begins.HardState == HardState && begins.Life == Life));
+            && (IsInDoubt || begins.IsGuess || (begins.NextIndex == follows.NextIndex && begins.HardState == HardState && begins.Life == Life));
         if (!isRight) throw LogDamage.Chain(name, follows.NextIndex);
         if (begins.IsGuess)
         {
@@ -245,7 +249,7 @@ internal sealed partial class LogReplay
     {
         _entries.Doubt();
         IsDamaged = true;
-        _wasDamaged = true;
+        WasDamaged = true;
         _isBehindDamage = true;
         Gaps.Open(sequence);
         IsHardStateCertain = false;

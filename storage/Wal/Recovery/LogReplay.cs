@@ -102,7 +102,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         DateGuesses();
 
         // What cannot be read may have been the note that they are not needed, now or at an opening that ended before it had written that note again.
-        bool isNoteLost = _wasDamaged || Life.Recovery == RecoveryReason.Damaged;
+        bool isNoteLost = WasDamaged || Life.Recovery == RecoveryReason.Damaged;
         if (sequences[first] > FirstNeeded && !isNoteLost) throw LogDamage.Missing(SegmentName.Of(sequences[first] - 1), FirstNeeded, sequences[first]);
         if (!IsDamaged) return;
         Cover();
@@ -201,9 +201,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
                 break;
             case RecordKind.Fill:
                 Gaps.Fill(address.Sequence);
-                if (_extent.IsEmpty) _extent = new LogExtent(record.Index, record.Index);
-                _extent.First = Math.Min(_extent.First, record.Index);
-                _entries.Fill(record.ToEntry(payload));
+                Fill(record.ToEntry(payload));
                 break;
             case RecordKind.Life:
                 OnLife(new LogLife(record.Index, (RecoveryReason)record.Term), address);
@@ -226,6 +224,21 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     {
         _extent.Truncate(from);
         _entries.Truncate(from, IsDamaged);
+    }
+
+    private void Fill(in Entry entry)
+    {
+        // A node that had no entry before the gap fills it from its snapshot on: what can be read of earlier entries may have been replaced (Y5).
+        if (!_entries.ContinuesFills(entry.Index) && _entries.IsSeen && Entries.IsEmpty)
+        {
+            _entries.Drop(entry.Index);
+            _extent.Drop(entry.Index);
+        }
+
+        if (_extent.IsEmpty) _extent = new LogExtent(entry.Index, entry.Index);
+        _extent.First = Math.Min(_extent.First, entry.Index);
+        _entries.Fill(entry);
+        _isStartKnown = true;
     }
 
     private void AddEntry(in RecordHeader record, ReadOnlySpan<byte> payload)

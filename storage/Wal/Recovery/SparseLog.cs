@@ -28,7 +28,16 @@ internal sealed class SparseLog
     private bool _isEndKnown = true;
 
     /// <summary>Whatever cannot be read now could not be read either when the next record was written.</summary>
-    public bool IsSeen { get; set; } = true;
+    public bool IsSeen
+    {
+        get;
+        set
+        {
+            // A fill follows what was certain when it was written, and not what a later start has seen (Y5).
+            if (value != field) Settle();
+            field = value;
+        }
+    } = true;
 
     /// <summary>An entry that takes the place of one with its index and of all that followed.</summary>
     public void Add(in Entry entry)
@@ -47,9 +56,12 @@ internal sealed class SparseLog
     /// <summary>An entry that was lost is put back. Several come in order of index.</summary>
     public void Fill(in Entry entry)
     {
-        if (_fills.Count > 0 && _fills[^1].Index != entry.Index - 1) Settle();
+        if (!ContinuesFills(entry.Index)) Settle();
         _fills.Add(entry);
     }
+
+    /// <summary>Whether the last thing that was done was a fill of the index before this one.</summary>
+    public bool ContinuesFills(long index) => _fills.Count > 0 && _fills[^1].Index == index - 1;
 
     /// <summary>Forgets entries from an index on.</summary>
     /// <param name="from">The first that goes.</param>
@@ -113,6 +125,7 @@ internal sealed class SparseLog
     /// <param name="first">Index of the log's first entry, were it there.</param>
     public bool GoesOnFrom(LogPosition snapshot, long first)
     {
+        Settle();
         int at = Find(snapshot.Index);
         if (snapshot.Index == 0 || at == _entries.Count || CountSound(first) > at) return false;
         Entry next = _entries[at];

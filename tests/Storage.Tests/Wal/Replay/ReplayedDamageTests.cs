@@ -1,4 +1,5 @@
 using DEngine.Core.Persistence;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Wal;
@@ -48,7 +49,8 @@ public sealed class ReplayedDamageTests
     [InlineData("1:1 |?")]
     [InlineData("1:1 |? 1:2? 1:3")]
     [InlineData("1:1 term=1? 1:2 |? 1:3")]
-    public void A_header_is_a_guess_dated_at_the_end_of_the_log_if_chain_or_term_is_in_doubt(string script)
+    [InlineData("1:1 1:2? term=1 |? 1:3")]
+    public void A_header_is_a_guess_dated_at_the_end_of_the_log_if_chain_index_or_term_is_in_doubt(string script)
     {
         using var log = new ScriptedSegments(script);
         LogReplay replay = log.Replay();
@@ -56,6 +58,26 @@ public sealed class ReplayedDamageTests
         Assert.Equal((2L, log.End.Packed, log.Headers[1].PreviousChecksum), (guess.Sequence, guess.GuessedAt, guess.PreviousChecksum));
         Assert.Equal([log.Headers[0], guess], replay.Segments.Select(segment => segment.Header));
         Assert.Equal((true, false, 0), (replay.IsDamaged, replay.IsHardStateCertain, replay.Headers.Count));
+    }
+
+    [Theory]
+    [InlineData("1:1 1:2 1:3 cut=2? | drop=2=2")]
+    [InlineData("1:1 1:2 1:3 cut=2? | drop=2=2 |")]
+    public void Entries_do_not_come_back_whose_cut_is_lost_in_a_dropped_segment_that_is_still_there(string script)
+    {
+        using var log = new ScriptedSegments(script);
+        LogRecovery found = Harm.Reopen(log.Disk, out List<Entry> entries, isForReading: true);
+        Assert.Equal((RecoveryReason.None, 0), (found.Recovery, entries.Count));
+    }
+
+    [Theory]
+    [InlineData("1:1! 1:2 ^2:2! 2:3 @ damaged +2:2 well", "2:2 2:3")]
+    [InlineData("1:1! 1:2 2:2! 2:3! 2:4 @ damaged +2:3", "2:3 2:4")]
+    [InlineData("|! 1:2! @ damaged +1:2 1:3", "1:2 1:3")]
+    public void A_log_that_had_no_entry_before_its_gap_begins_with_the_first_fill(string script, string entries)
+    {
+        using var log = new ScriptedSegments(script);
+        Assert.Equal(entries, EntryText.Of(log.Replay().Entries));
     }
 
     [Fact]

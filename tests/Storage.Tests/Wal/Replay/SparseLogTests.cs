@@ -32,6 +32,7 @@ public sealed class SparseLogTests
     [InlineData("1:1 ? 1:3 +1:2 +1:2", "1:1 1:2 1:3")]
     [InlineData("? 1:2 seen +1:1", "1:1 1:2")]
     [InlineData("1:1 ? +2:2", "1:1 | 2:2")]
+    [InlineData("1:1 ? +2:2 seen", "1:1 | 2:2")]
     [InlineData("1:1 ? +2:2 3:3", "1:1 | 2:2 3:3")]
     [InlineData("1:1 2:2 ? +2:2", "1:1 2:2")]
     [InlineData("1:1 2:2 ? +3:2", "1:1 | 3:2")]
