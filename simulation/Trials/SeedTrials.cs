@@ -3,6 +3,8 @@ using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Trials.LogFiles;
 using DEngine.Simulation.Trials.LogWriting;
+using DEngine.Simulation.Trials.Members;
+using DEngine.Simulation.Trials.StateMachines;
 
 namespace DEngine.Simulation.Trials;
 
@@ -55,6 +57,18 @@ internal static class SeedTrials
         // The loop and its disk work: from 60.
 
         // Members and state machines: from 70.
+        Try(70, 1, OptionsTrial.Run);
+        Try(71, 0.5, MembershipTrial.Run);
+        Try(72, 1, LeaderTrial.Run);
+        Try(73, 0.2, AddressTrial.Run);
+        Try(74, 0.8, OrderClientTrial.Run);
+        Try(75, 1, ComparisonTrial.Run);
+        Try(76, 0.3, ApplierTrial.Run);
+        Try(77, 0.5, TreeTrial.Run);
+        Try(78, 0.5, MachineSetTrial.Run);
+        Try(79, 0.3, StateShapeTrial.Run);
+        Try(80, 0.5, RoundTripTrial.Run);
+        Try(81, 0.05, JsonMachineTrial.Run);
 
 #pragma warning disable CS8321
         void Try(int stream, double chance, Trial trial)

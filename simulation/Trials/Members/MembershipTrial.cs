@@ -1,0 +1,156 @@
+using DEngine.Core.Members;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Machines;
+
+namespace DEngine.Simulation.Trials.Members;
+
+/// <summary>Drawn configurations against plain lists: what they answer, when two are equal, their bytes with and without damage, and their history.</summary>
+internal static class MembershipTrial
+{
+    private const int Rounds = 8;
+
+    public static void Run(DeterministicRandom random)
+    {
+        var dice = new Dice(random.NextUInt64());
+        var list = MemberList.Draw(dice);
+        JudgeAnswers(list, list.Build(), dice);
+        for (int round = 0; round < Rounds; round++)
+        {
+            MemberList other = Vary(list, dice);
+            if (other.IsSound) JudgePair(list, other);
+            JudgeBytes(other.ToBytes(), other.IsSound);
+            JudgeBytes(Damage(list.ToBytes(), dice), isSound: null);
+        }
+
+        TryHistory(dice);
+    }
+
+    public static void JudgeAnswers(MemberList list, Membership built, Dice dice)
+    {
+        Expect(MemberList.Of(built).IsSameAs(list), "is not what it was made of", list);
+        Expect(MembershipFormat.Write(built).AsSpan().SequenceEqual(list.ToBytes()), "is not written as documented", list);
+        for (var node = new NodeId(1); node.Value <= MemberList.NodesMax; node = new NodeId(node.Value + 1))
+        {
+            bool isMember = list.Members.Any(member => member.Id == node);
+            Expect(built.WasRemoved(node) == (list.Removed.Contains(node) && !isMember), $"is wrong about the removal of {node}", list);
+            Expect(built.IsAlone(node) == list.IsQuorum(voter => voter == node), $"is wrong about {node} as a quorum", list);
+        }
+
+        // A member that has not been heard from knows the first level.
+        int level =
+            list.Members.Select(member => member.Incarnation.IsNone ? FeatureLevel.First : member.Incarnation.Level).Append(FeatureLevel.Newest).Min().Value;
+        Expect(Membership.LevelOf(built.Members).Value == level, "has another level than all members know", list);
+
+        var said = new DirectoryStamp(new NodeIdentity((ulong)dice.Next(3)), MemberList.DrawLife(dice), HistoryId.None);
+        foreach ((Member before, Member after) in list.Members.Zip(built.WithDirectories(_ => said, list.History).Members.ToArray()))
+        {
+            bool isFirst = before.Identity.IsNone && !said.Directory.IsNone;
+            bool isLater = !said.Directory.IsNone && before.Identity == said.Directory && before.Incarnation.Starts < said.Incarnation.Starts;
+            Member due = isFirst || isLater ? before with { Identity = said.Directory, Incarnation = said.Incarnation } : before;
+            Expect(after == due, $"makes {after} of {before} when it hears {said}", list);
+        }
+    }
+
+    private static void JudgePair(MemberList list, MemberList other)
+    {
+        (Membership left, Membership right) = (list.Build(), other.Build());
+        Expect(left.Equals(right) == list.IsSameAs(other), $"is wrong about being equal to {other}", list);
+        Expect(left.HasQuorumsOf(right) == list.HasQuorumsOf(other), $"is wrong about having the quorums of {other}", list);
+        Expect(!left.Equals(null), "is equal to nothing", list);
+    }
+
+    /// <summary>Each configuration has one encoding: so what is read must be sound, and give these bytes.</summary>
+    private static void JudgeBytes(byte[] bytes, bool? isSound)
+    {
+        MemberList? read = MembershipFormat.TryRead(bytes) is { } membership ? MemberList.Of(membership) : null;
+        bool isRight = read is null ? isSound != true : read.IsSound && read.ToBytes().AsSpan().SequenceEqual(bytes);
+        if (!isRight) throw new ViolationException($"MEM {Convert.ToHexString(bytes)} is read as {read?.ToString() ?? "no configuration"}");
+        int level = bytes is [>= 3, var low, var high, ..] ? low + (high << 8) : 0;
+        if (MembershipFormat.LevelOf(bytes).Value != level) throw new ViolationException($"MEM the level of {Convert.ToHexString(bytes)} is misread");
+    }
+
+    /// <summary>Differs in one thing at most, and may be impossible.</summary>
+    private static MemberList Vary(MemberList list, Dice dice)
+    {
+        Member[] members = [.. list.Members];
+        int at = dice.Next(members.Length);
+        switch (dice.Next(12))
+        {
+            case 0: return list with { IsInitial = true };
+            case 1: return list with { History = MemberList.DrawHistory(dice) };
+            case 2: return list with { Level = FeatureLevel.From((ushort)dice.Next(FeatureLevel.Newest.Value + 2)) };
+            case 3: return list with { Losses = MemberList.DrawLosses(dice) };
+            case 4: return list with { Removed = [.. list.Removed, new NodeId((uint)dice.Next(3))] };
+            case 5: return list with { Members = [.. members.Select(member => member with { Role = (MembershipRole)dice.Pick(0, 2, 3) })] };
+            case 6: members[at] = members[at] with { Id = new NodeId((uint)dice.Next(3)) }; break;
+            case 7: members[at] = members[at] with { Attributes = (MemberAttributes)(1 << dice.Next(8)) }; break;
+            case 8: members[at] = members[at] with { Address = new string('b', MemberList.AddressBytesMax + dice.Between(-1, 1)) }; break;
+            default: members[at] = members[at] with { Role = (MembershipRole)dice.Next(7) }; break;
+        }
+
+        return list with { Members = members };
+    }
+
+    private static byte[] Damage(byte[] bytes, Dice dice)
+    {
+        switch (dice.Next(6))
+        {
+            case 0: return bytes[..dice.Next(dice.Pick(6, 32, bytes.Length))];
+            case 1: return bytes[..^dice.Between(1, 9)];
+            case 2: return [.. bytes, .. dice.Bytes(1, 2)];
+            case 3: bytes[0] = (byte)dice.Next(6); break;
+            default: bytes[dice.Next(bytes.Length)] ^= (byte)(1 << dice.Next(8)); break;
+        }
+
+        return bytes;
+    }
+
+    /// <summary>A log of configurations, each of which is known by its branch, grows, is cut, compacted and replaced by a snapshot.</summary>
+    private static void TryHistory(Dice dice)
+    {
+        long start = dice.Next(2), last = start;
+        ulong named = 1;
+        List<(long Index, ulong Name)> log = [(start, named)];
+        var history = new MembershipHistory(start, Named(named).Build());
+        for (int step = 0; step < 2 * Rounds; step++)
+        {
+            long index = start + dice.Next((int)(last - start) + 1);
+            switch (dice.Next(8))
+            {
+                case 0:
+                    history.Restart(start = last += 2, Named(++named).Build());
+                    log = [(start, named)];
+                    break;
+                case 1:
+                    history.ForgetBefore(start = index);
+                    log.RemoveRange(0, log.FindLastIndex(entry => entry.Index <= index));
+                    break;
+                case 2:
+                    last = index;
+                    Expect(history.TruncateFrom(index + 1) == log.RemoveAll(entry => entry.Index > index) > 0, "says wrongly whether it was cut", Named(named));
+                    break;
+                default:
+                    log.Add((last += dice.Between(1, 2), ++named));
+                    history.Append(new Entry(new LogPosition(1, last), EntryKind.Membership, Named(named).ToBytes()));
+                    break;
+            }
+
+            long asked = dice.Next((int)last + 2);
+            ulong[] since = [.. log.Skip(Math.Max(0, log.FindLastIndex(entry => entry.Index <= asked))).Select(entry => entry.Name)];
+            ulong sought = (ulong)dice.Between(1, (int)named);
+            bool isRight = (history.CurrentIndex, history.Current.History.Branch) == log[^1] && history.At(asked).History.Branch == since[0]
+                && history.IsCut == log[0].Index > 0 && history.IsAnyFrom(asked, members => members.History.Branch == sought) == since.Contains(sought);
+            if (!isRight) throw new ViolationException($"MEM the history {string.Join(' ', log)} is wrong about index {asked} or configuration {sought}");
+        }
+
+        static MemberList Named(ulong name) => new([new Member(new NodeId(1), MembershipRole.Voter)], new HistoryId(0, 1, name), default, [], []);
+    }
+
+    private static void Expect(bool holds, string what, MemberList list)
+    {
+        if (!holds) throw new ViolationException($"MEM the configuration {list} {what}");
+    }
+}
