@@ -1,9 +1,11 @@
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Trials.BareRaft;
 using DEngine.Simulation.Trials.LogFiles;
 using DEngine.Simulation.Trials.LogWriting;
 using DEngine.Simulation.Trials.Members;
+using DEngine.Simulation.Trials.RaftParts;
 using DEngine.Simulation.Trials.StateMachines;
 
 namespace DEngine.Simulation.Trials;
@@ -53,6 +55,14 @@ internal static class SeedTrials
         Try(45, 1, Recovery.JoiningTrial.Run);
 
         // Elections and replication: from 50.
+        Try(50, 1, PeerGateTrial.Run);
+        Try(51, 1, PeerConnectionsTrial.Run);
+        Try(52, 1, OtherClusterTrial.Run);
+        Try(53, 1, ReadQueueTrial.Run);
+        Try(54, 1, ForwardedCopiesTrial.Run);
+        Try(55, 1, PeerProgressTrial.Run);
+        Try(56, 1, DepartureTrial.Run);
+        Try(57, 1, BareRaftTrial.Run);
 
         // The loop and its disk work: from 60.
 
