@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using DEngine.Core.EventLoop;
 using DEngine.Core.Identity;
 using DEngine.Core.Output;
 using DEngine.Core.Persistence;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using DEngine.Core.EventLoop;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Threading.Tasks.Sources;
+using DEngine.Core.EventLoop;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
-using DEngine.Runtime.EventLoop;
 using DEngine.Threads;
 
 namespace DEngine.Engine;

@@ -1,11 +1,11 @@
 using DEngine.Connection;
+using DEngine.Core.EventLoop;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Limits;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
-using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Network.Clients;
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using DEngine.Connection;
+using DEngine.Core.EventLoop;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Limits;
 using DEngine.Protocol.KeyValue;

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using DEngine.Connection;
+using DEngine.Core.EventLoop;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;

@@ -1,8 +1,8 @@
+using DEngine.Core.EventLoop;
 using DEngine.Core.Members;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Greeting;
-using DEngine.Runtime.EventLoop;
 using DEngine.Threads;
 
 namespace DEngine.Network.Peers;

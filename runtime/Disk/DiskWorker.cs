@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using DEngine.Core.EventLoop;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Runtime.Threads;
@@ -7,12 +8,12 @@ using DEngine.Threads;
 namespace DEngine.Runtime.Disk;
 
 /// <summary>
-/// The disk's own thread, the lock that hands batches over to it, and its waiting. What it does with them, and when, is for <see cref="LogWork"/> to say.
+/// The disk's own thread, the lock that hands batches over to it, and its waiting. What it does with them, and when, is for <see cref="LogLoop"/> to say.
 /// </summary>
-internal sealed class DiskWorker<TThreads> : IPersistence
+internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
     where TThreads : struct, IThreads
 {
-    private readonly LogWork _work;
+    private readonly LogLoop _loop;
     private readonly long _origin = Stopwatch.GetTimestamp();
     private readonly Action<long> _onDurable;
     private readonly Action<bool> _onFullChanged;
@@ -21,10 +22,7 @@ internal sealed class DiskWorker<TThreads> : IPersistence
     private readonly Action<ScrubStep>? _onScrubbed;
     private readonly Action<long>? _onRoom;
     private readonly Submissions<PersistBatch, TThreads> _submissions = new();
-    private readonly Func<TimeSpan> _timeToWait;
     private readonly Thread _thread;
-    private bool _isFull;
-    private long _room = long.MaxValue;
     private long _syncs;
     private long _committed;
     private int _buffered;
@@ -42,14 +40,13 @@ internal sealed class DiskWorker<TThreads> : IPersistence
         ILogStorage storage, LogWorkOptions options, string name, Action<long> onDurable, Action<bool> onFullChanged, Action<Exception> onFailed,
         Action<TimeSpan>? onSynced = null, Action<ScrubStep>? onScrubbed = null, Action<long>? onRoom = null)
     {
-        _work = new LogWork(storage, options, Now);
+        _loop = new LogLoop(new LogWork(storage, options, Now), this);
         _onScrubbed = onScrubbed;
         _onRoom = onRoom;
         _onDurable = onDurable;
         _onFullChanged = onFullChanged;
         _onFailed = onFailed;
         _onSynced = onSynced;
-        _timeToWait = TimeToWait;
         _thread = new Thread(Run) { Name = name, IsBackground = true };
     }
 
@@ -59,7 +56,9 @@ internal sealed class DiskWorker<TThreads> : IPersistence
     /// <summary>Entries written and not synced at this moment.</summary>
     public int BufferedEntries => Volatile.Read(ref _buffered);
 
-    private TimeSpan Now => Stopwatch.GetElapsedTime(_origin);
+    public TimeSpan Now => Stopwatch.GetElapsedTime(_origin);
+
+    long ILogLoopHost.CommittedAtStop => Volatile.Read(ref _committed);
 
     public void Start() => _thread.Start();
 
@@ -81,14 +80,7 @@ internal sealed class DiskWorker<TThreads> : IPersistence
     {
         try
         {
-            while (!_work.IsOver)
-            {
-                TakeSubmitted();
-                if (_work.IsDue(Now)) Step();
-                if (_work.IsScrubDue(Now)) _onScrubbed?.Invoke(_work.Scrub(Now));
-            }
-
-            _ = _work.Finish();
+            _loop.Run();
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
@@ -97,37 +89,21 @@ internal sealed class DiskWorker<TThreads> : IPersistence
         }
     }
 
-    private void TakeSubmitted()
-    {
-        List<PersistBatch> taken = _submissions.Take(_timeToWait, out bool isStopping);
-        foreach (PersistBatch batch in taken) _work.Add(batch);
-        if (isStopping) _work.BeginStop(Volatile.Read(ref _committed));
-    }
+    List<PersistBatch> ILogLoopHost.Take(Func<TimeSpan> timeToWait, out bool isStopping) => _submissions.Take(timeToWait, out isStopping);
 
-    /// <summary>Until the log itself wants something.</summary>
-    private TimeSpan TimeToWait()
-    {
-        TimeSpan now = Now;
-        if (_work.IsDue(now) || _work.IsScrubDue(now)) return TimeSpan.Zero;
-        TimeSpan next = _work.NextAt ?? TimeSpan.MaxValue;
-        if (_work.NextScrubAt < next) next = _work.NextScrubAt.Value;
-        return next - now;
-    }
+    void ILogLoopHost.OnFullChanged(bool isFull) => _onFullChanged(isFull);
 
-    private void Step()
-    {
-        long started = Stopwatch.GetTimestamp();
-        LogStep step = _work.Step(Now);
-        if (_work.IsFull != _isFull) _onFullChanged(_isFull = _work.IsFull);
-        if (_work.FreeBytes != _room) _onRoom?.Invoke(_room = _work.FreeBytes);
-        Volatile.Write(ref _buffered, _work.BufferedEntries);
-        if (step.Synced) CountSync(Stopwatch.GetElapsedTime(started));
-        if (step.Ticket > 0) _onDurable(step.Ticket);
-    }
+    void ILogLoopHost.OnRoom(long freeBytes) => _onRoom?.Invoke(freeBytes);
 
-    private void CountSync(TimeSpan duration)
+    void ILogLoopHost.OnBuffered(int entries) => Volatile.Write(ref _buffered, entries);
+
+    void ILogLoopHost.OnSynced(TimeSpan duration)
     {
         Volatile.Write(ref _syncs, _syncs + 1);
         _onSynced?.Invoke(duration);
     }
+
+    void ILogLoopHost.OnDurable(long ticket) => _onDurable(ticket);
+
+    void ILogLoopHost.OnScrubbed(ScrubStep step) => _onScrubbed?.Invoke(step);
 }

@@ -1,66 +1,55 @@
 using System.Diagnostics;
+using DEngine.Core.EventLoop;
 using DEngine.Runtime.Threads;
 using DEngine.Threads;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>
-/// What has arrived for the loop and was not taken yet: many producers, one consumer, in order of arrival. Peers and clients each have so many places and
-/// so many bytes, and take none of the others' (S3).
-/// </summary>
-internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax)
+/// <summary>The lock around an <see cref="InboxQueue"/>, and the waiting at it: many producers, one consumer.</summary>
+internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax) : IInbox
     where TThreads : struct, IThreads
 {
     private readonly Gate<TThreads> _gate = new();
-    private readonly Queue<InboxItem> _items = new();
+    private readonly InboxQueue _queue = new(itemsMax, bytesMax, static () => Stopwatch.GetElapsedTime(0));
     private TaskCompletionSource? _room;
-    private Share _peers;
-    private Share _clients;
-    private long _waitingSince;
-    private long _batches;
-    private TimeSpan _lag;
-    private bool _isClosed;
 
-    /// <summary>Whether nothing waits at this moment.</summary>
+    /// <inheritdoc/>
     public bool IsEmpty
     {
         get
         {
-            using (_gate.Hold()) return _items.Count == 0;
+            using (_gate.Hold()) return _queue.IsEmpty;
         }
     }
 
-    /// <summary>The lag includes the present wait, so it grows while the loop hangs.</summary>
+    /// <inheritdoc cref="InboxQueue.Load"/>
     public InboxLoad Load
     {
         get
         {
-            using (_gate.Hold()) return new InboxLoad(_items.Count, _batches, _items.Count == 0 ? _lag : _lag + Stopwatch.GetElapsedTime(_waitingSince));
+            using (_gate.Hold()) return _queue.Load;
         }
     }
 
-    /// <summary>Takes an item unless the inbox is full or closed. What is short, like a heartbeat, needs a place only.</summary>
+    /// <inheritdoc/>
     public PostResult TryPost(in InboxItem item)
     {
         using (_gate.Hold())
         {
-            if (_isClosed) return PostResult.Closed;
-            Share share = ShareOf(item);
-            bool isWeighed = share.Bytes > 0 && item.BytesHeld > bytesMax / itemsMax;
-            if (share.Count >= itemsMax || (isWeighed && share.Bytes + item.BytesHeld > bytesMax)) return PostResult.Full;
-            Add(item);
-            return PostResult.Accepted;
+            PostResult result = _queue.TryPost(item);
+            if (result == PostResult.Accepted) _gate.Wake();
+            return result;
         }
     }
 
-    /// <summary>Takes an item of a kind of which there are never many; false when closed.</summary>
+    /// <inheritdoc/>
     public bool Post(in InboxItem item)
     {
         using (_gate.Hold())
         {
-            if (_isClosed) return false;
-            Add(item);
-            return true;
+            bool isTaken = _queue.Post(item);
+            if (isTaken) _gate.Wake();
+            return isTaken;
         }
     }
 
@@ -69,28 +58,21 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax)
     {
         using (_gate.Hold())
         {
-            bool full = !_isClosed && _peers.Count > 0;
-            if (!full) return Task.CompletedTask;
+            if (!_queue.HoldsUpPeers) return Task.CompletedTask;
             _room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             return _room.Task;
         }
     }
 
-    /// <summary>Moves what has arrived, up to the length of <paramref name="output"/>; waits for the first item at most that long.</summary>
+    /// <inheritdoc/>
     public int Take(InboxItem[] output, TimeSpan wait)
     {
         TaskCompletionSource? room;
-        int count = 0;
+        int count;
         using (_gate.Hold())
         {
-            if (_items.Count == 0 && wait > TimeSpan.Zero && !_isClosed) _gate.Wait(wait);
-            if (_items.Count > 0) CountBatch();
-            while (count < output.Length && _items.TryDequeue(out InboxItem item))
-            {
-                Count(item, -1);
-                output[count++] = item;
-            }
-
+            if (_queue.LetsSleep(wait)) _gate.Wait(wait);
+            count = _queue.Take(output);
             room = _room;
             _room = null;
         }
@@ -99,13 +81,13 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax)
         return count;
     }
 
-    /// <summary>Refuses everything from now on; what is inside can still be taken.</summary>
+    /// <inheritdoc/>
     public void Close()
     {
         TaskCompletionSource? room;
         using (_gate.Hold())
         {
-            _isClosed = true;
+            _queue.Close();
             room = _room;
             _room = null;
             _gate.Wake();
@@ -113,30 +95,4 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax)
 
         room?.SetResult();
     }
-
-    private ref Share ShareOf(in InboxItem item) => ref item.Kind == InboxKind.PeerFrames ? ref _peers : ref _clients;
-
-    private void Count(in InboxItem item, int sign)
-    {
-        ref Share share = ref ShareOf(item);
-        share = new Share(share.Count + sign, share.Bytes + (sign * item.BytesHeld));
-    }
-
-    private void CountBatch()
-    {
-        long now = Stopwatch.GetTimestamp();
-        _lag += Stopwatch.GetElapsedTime(_waitingSince, now);
-        _waitingSince = now;
-        _batches++;
-    }
-
-    private void Add(in InboxItem item)
-    {
-        if (_items.Count == 0) _waitingSince = Stopwatch.GetTimestamp();
-        _items.Enqueue(item);
-        Count(item, 1);
-        _gate.Wake();
-    }
-
-    private readonly record struct Share(int Count, long Bytes);
 }

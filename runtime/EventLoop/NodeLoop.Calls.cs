@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using DEngine.Core.EventLoop;
 using DEngine.Core.Nodes;
 
 namespace DEngine.Runtime.EventLoop;

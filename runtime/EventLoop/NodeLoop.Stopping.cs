@@ -1,9 +1,8 @@
 using DEngine.Core.Stopping;
-using DEngine.Protocol.Primitives;
 
 namespace DEngine.Runtime.EventLoop;
 
-public sealed partial class NodeLoop : IStopView
+public sealed partial class NodeLoop
 {
     private static readonly TimeSpan StopPoll = TimeSpan.FromMilliseconds(5);
 
@@ -13,10 +12,6 @@ public sealed partial class NodeLoop : IStopView
     /// Completes after a stop, when no thread of this loop uses log and snapshots any more: only then may they be disposed of. Never if the disk hangs on.
     /// </summary>
     public Task StorageReleased => _released.Task;
-
-    bool IStopView.IsIdle => _replies.Count == 0;
-
-    bool IStopView.IsConnected(NodeId peer) => _network.IsConnected(peer);
 
     /// <summary>
     /// Refuses new work, stops the node in the order that costs clients least (<see cref="StopSequence"/>), ends the threads. Never throws. Ends always, within
@@ -29,7 +24,7 @@ public sealed partial class NodeLoop : IStopView
         {
             try
             {
-                var sequence = new StopSequence(_node, new StopLimits(_options.StopDrain, _options.HandOverTimeout, _options.DiskDrain), this);
+                var sequence = new StopSequence(_node, new StopLimits(_options.StopDrain, _options.HandOverTimeout, _options.DiskDrain), _body);
                 while (!await CallAsync((_, now) => sequence.Step(now)).ConfigureAwait(false)) await Task.Delay(StopPoll).ConfigureAwait(false);
             }
             catch (ObjectDisposedException)

@@ -1,6 +1,6 @@
-using DEngine.Connection;
+using System.Buffers;
+using DEngine.Core.EventLoop;
 using DEngine.Core.Nodes;
-using DEngine.Core.Output;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
@@ -17,39 +17,27 @@ using DEngine.Threads;
 namespace DEngine.Runtime.EventLoop;
 
 /// <summary>
-/// Runs one <see cref="Node"/> on a thread of its own, with a second thread for its log and a third for its snapshots. A pass takes everything that has
-/// arrived (up to a limit), steps the node with it, pumps once, writes once to each peer, and waits for the next arrival or deadline.
+/// Runs one <see cref="Node"/> on a thread of its own, with a second thread for its log and a third for its snapshots. What the first one does is
+/// for <see cref="LoopBody"/> to say.
 /// </summary>
-public sealed partial class NodeLoop : IPassPort
+public sealed partial class NodeLoop : ILoopHost
 {
-    private const int ManyCallers = 8;
-
-    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
-
     private readonly NodeLoopOptions _options;
     private readonly MonotonicClock _clock;
-    private readonly INodeNetwork _network;
     private readonly Inbox<RealThreads> _inbox;
     private readonly DiskWorker<RealThreads> _disk;
     private readonly SnapshotWorker _snapshots;
-    private readonly ReplyTable _replies = new();
     private readonly Action<Exception> _onFatal;
-    private readonly INodeObserver _observer;
     private readonly Action<ScrubStep>? _onScrubbed;
     private readonly Thread _thread;
-    private readonly InboxItem[] _items;
     private readonly List<IFlushable> _dirty = [];
     private readonly Node _node;
-    private readonly NodePass _pass;
+    private readonly LoopBody _body;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Action<DirectoryStamp>? _onDirectory;
-    private DirectoryStamp _directory;
     private volatile bool _refusing;
     private volatile bool _endRequested;
-    private bool _hasManyCallers;
     private int _failed;
-    private int _arrivals;
-    private int _stepped;
 
     /// <param name="start">What the node starts from; the log as it was recovered from the storage.</param>
     /// <param name="ports">The world outside.</param>
@@ -60,24 +48,22 @@ public sealed partial class NodeLoop : IPassPort
         ArgumentNullException.ThrowIfNull(options);
         _options = options;
         _clock = ports.Clock;
-        _network = ports.Network;
         _onFatal = ports.OnFatal;
-        _observer = ports.Observer;
         _onDirectory = ports.OnDirectory;
         _inbox = new Inbox<RealThreads>(options.InboxItemsMax, options.InboxBytesMax);
-        _items = new InboxItem[options.PassItemsMax];
         _onScrubbed = ports.OnScrubbed;
         _disk = new DiskWorker<RealThreads>(
-            ports.Storage, new LogWorkOptions { Flush = options.Flush, Scrub = options.Scrub }, $"dengine-disk-{start.Id.Value}", OnDurable, OnDiskFull, Fail,
-            ports.OnDiskSync, OnLogScrubbed, OnRoom);
+            ports.Storage, new LogWorkOptions { Flush = options.Flush, Scrub = options.Scrub }, $"dengine-disk-{start.Id.Value}",
+            ticket => _body!.PostDurable(ticket), isFull => _body!.PostDiskFull(isFull), Fail, ports.OnDiskSync, OnLogScrubbed,
+            freeBytes => _body!.PostRoom(freeBytes));
         ISnapshotStorage snapshots = ports.Snapshots;
         _snapshots = new SnapshotWorker(
             now => new SnapshotWork(snapshots, options.SnapshotsRetained, () => _node!.BeginRestore(), options.Scrub, now),
-            $"dengine-snapshots-{start.Id.Value}", OnSnapshot, Fail, ports.OnScrubbed);
-        var node = new NodePorts(ports.Network, _disk, _snapshots, _replies, ports.Observer, new PublishedPermit());
+            $"dengine-snapshots-{start.Id.Value}", result => _body!.PostSnapshot(result), Fail, ports.OnScrubbed);
+        var replies = new ReplyTable();
+        var node = new NodePorts(ports.Network, _disk, _snapshots, replies, ports.Observer, new PublishedPermit());
         _node = new Node(start, node, new DeterministicRandom(seed), ports.Clock.Now);
-        _directory = _node.Raft.Stamp;
-        _pass = new NodePass(_node, this);
+        _body = new LoopBody(_node, replies, new LoopPorts(this, _inbox, ports.Network, ports.Observer, ArrayPool<byte>.Shared), options.PassItemsMax);
         _thread = new Thread(Run) { Name = $"dengine-loop-{start.Id.Value}", IsBackground = true };
         Counters.Update(_node);
     }
@@ -103,10 +89,10 @@ public sealed partial class NodeLoop : IPassPort
     public bool TryGet(IKeyValueReader store, ReadConsistency consistency, ReadOnlySpan<byte> key, out KeyValueRecord? record) =>
         _node.Gate.TryGet(store, consistency, _clock.Now, key, out record);
 
-    TimeSpan IPassPort.Now => _clock.Now;
+    TimeSpan ILoopHost.Now => _clock.Now;
 
     /// <summary>What the node says of its directory when it starts. Before <see cref="Start"/> only; then it is told.</summary>
-    public DirectoryStamp Directory => _directory;
+    public DirectoryStamp Directory => _body.Directory;
 
     /// <summary>Starts the threads. Once.</summary>
     public void Start()
@@ -124,10 +110,7 @@ public sealed partial class NodeLoop : IPassPort
         _refusing ? PostResult.Closed : _inbox.TryPost(InboxItem.Operation(receiver, command, deadline));
 
     /// <summary>Has an accepted operation answered in the next pass, unless it has been answered. Its receiver is not used again. Any thread.</summary>
-    public void Cancel(IOperationReceiver receiver) => _inbox.Post(InboxItem.Action((node, _) =>
-    {
-        if (node is not null && _replies.IsWaiting(receiver)) node.CancelOperation(receiver.Token);
-    }));
+    public void Cancel(IOperationReceiver receiver) => _body.PostCancel(receiver);
 
     /// <summary>One attempt at a command of a client's own session. Any thread.</summary>
     /// <param name="receiver">Answered once if, and only if, accepted.</param>
@@ -148,8 +131,7 @@ public sealed partial class NodeLoop : IPassPort
         _inbox.TryPost(InboxItem.PeerFrames(from, sender, frames, length));
 
     /// <summary>A peer has said in a greeting what its directory is. Any thread; dropped when the inbox is full, for peers greet again.</summary>
-    public void PostGreeting(NodeId from, DirectoryStamp sender) =>
-        _inbox.TryPost(InboxItem.Action((node, now) => node?.OnGreeting(from, sender, now)));
+    public void PostGreeting(NodeId from, DirectoryStamp sender) => _body.PostGreeting(from, sender);
 
     /// <summary>Completes when the inbox has room again.</summary>
     internal Task WaitForRoomAsync() => _inbox.WaitForRoomAsync();
@@ -163,8 +145,7 @@ public sealed partial class NodeLoop : IPassPort
         {
             while (!_endRequested)
             {
-                _pass.Run();
-                PublishDirectory();
+                _body.RunPass();
                 Counters.Update(_node);
             }
         }
@@ -175,159 +156,33 @@ public sealed partial class NodeLoop : IPassPort
             Fail(error is InvariantViolationException ? new InvariantViolationException($"{error.Message} ({_node.Raft})", error) : error);
         }
 
-        _node.Gate.Close();
-        Counters.Close();
-        _refusing = true;
-        _inbox.Close();
-        _replies.FailAll();
-        for (; _stepped < _arrivals; _stepped++) FailArrival(_items[_stepped]);
-        FailArrivals();
-        FlushReceivers();
+        _body.End();
         _ended.SetResult();
     }
 
-    void IPassPort.TakeArrivals()
-    {
-        // Where processors are few, many callers run first: else the first of their next requests would wake the loop for a pass of its own. A single
-        // caller gains nothing, and would wait for a whole time slice of another program.
-        if (_hasManyCallers && _inbox.IsEmpty) Thread.Yield();
-        _arrivals = _inbox.Take(_items, TimeToWait(_node.NextDeadline));
-    }
+    void ILoopHost.Yield() => Thread.Yield();
 
-    void IPassPort.StepArrivals(TimeSpan now)
-    {
-        // Counted before it is handled: if one throws, the node may have taken it already, and not those behind it.
-        for (_stepped = 0; _stepped < _arrivals;) Handle(_items[_stepped++], now);
-        Array.Clear(_items, 0, _arrivals);
-        _hasManyCallers = _replies.Count >= ManyCallers;
-    }
+    void ILoopHost.OnProposal() => Counters.CountProposal();
 
-    void IPassPort.FlushLinks() => _network.Flush();
+    void ILoopHost.OnDirectory(in DirectoryStamp stamp) => _onDirectory?.Invoke(stamp);
 
-    void IPassPort.WakeCallers() => FlushReceivers();
-
-    /// <summary>Greetings say which history the log belongs to by now.</summary>
-    private void PublishDirectory()
-    {
-        DirectoryStamp current = _node.Raft.Stamp;
-        if (current == _directory) return;
-        _directory = current;
-        _onDirectory?.Invoke(current);
-    }
-
-    private TimeSpan TimeToWait(TimeSpan deadline)
-    {
-        TimeSpan wait = deadline - _clock.Now;
-        if (wait <= TimeSpan.Zero) return TimeSpan.Zero;
-        if (wait > WaitMax) return WaitMax;
-
-        // Waits are in whole milliseconds: rounded up, or the last one would be spent spinning.
-        return TimeSpan.FromMilliseconds(Math.Ceiling(wait.TotalMilliseconds));
-    }
-
-    private void Handle(in InboxItem item, TimeSpan now)
-    {
-        switch (item.Kind)
-        {
-            case InboxKind.PeerFrames:
-                Deliver(item.From, item.Sender, (byte[])item.Reference!, item.Length, now);
-                break;
-            case InboxKind.Command:
-                Counters.CountProposal();
-                _node.SubmitCommand(_replies.Add(item.Kind, item.Reference!, item.Id), item.EntryKind, item.Payload, now);
-                break;
-            case InboxKind.Operation:
-                Counters.CountProposal();
-                ulong token = ((IOperationReceiver)item.Reference!).Token = _replies.Add(item.Kind, item.Reference!, item.Id);
-                _node.SubmitOperation(token, new CommandBuffer(item.Payload), item.Deadline, now);
-                break;
-            case InboxKind.Read:
-                _node.SubmitRead(_replies.Add(item.Kind, item.Reference!, item.Id), item.Consistency);
-                break;
-            case InboxKind.Persisted:
-                _node.OnPersisted((long)item.Id, now);
-                break;
-            case InboxKind.Action:
-                ((Action<Node?, TimeSpan>)item.Reference!)(_node, now);
-                break;
-            case InboxKind.Snapshot:
-                var result = (SnapshotResult)item.Reference!;
-                _node.OnSnapshot(result, now);
-                _observer.OnEvent(result);
-                break;
-            default:
-                Invariant.Broken($"unknown arrival {item.Kind}");
-                break;
-        }
-    }
-
-    private void Deliver(NodeId from, in DirectoryStamp sender, byte[] frames, int length, TimeSpan now)
-    {
-        Incarnation answering = _network.AnsweringAt(from);
-        for (int at = 0; at < length;)
-        {
-            int whole = FrameWalk.LengthAt(frames, at);
-            _node.Deliver(from, sender, frames.AsSpan(at, whole), now, answering);
-            at += whole;
-        }
-
-        System.Buffers.ArrayPool<byte>.Shared.Return(frames);
-    }
-
-    private void FlushReceivers()
+    void ILoopHost.WakeCallers()
     {
         foreach (IFlushable receiver in _dirty) receiver.Flush();
         _dirty.Clear();
     }
 
-    private void FailArrivals()
+    void ILoopHost.OnEnding()
     {
-        for (int count = _inbox.Take(_items, TimeSpan.Zero); count > 0; count = _inbox.Take(_items, TimeSpan.Zero))
-        {
-            for (int i = 0; i < count; i++) FailArrival(_items[i]);
-        }
+        Counters.Close();
+        _refusing = true;
     }
-
-    private static void FailArrival(in InboxItem item)
-    {
-        switch (item.Kind)
-        {
-            case InboxKind.PeerFrames:
-            case InboxKind.Persisted:
-            case InboxKind.Snapshot:
-                break;
-            case InboxKind.Action:
-                ((Action<Node?, TimeSpan>)item.Reference!)(null, default);
-                break;
-            case InboxKind.Command:
-            case InboxKind.Operation:
-            case InboxKind.Read:
-                ReplyTable.Fail(item.Kind, item.Reference!, item.Id, submitted: false);
-                break;
-            default:
-                Invariant.Broken($"unknown arrival {item.Kind}");
-                break;
-        }
-    }
-
-    private void OnDurable(long ticket) => _inbox.Post(InboxItem.Persisted(ticket));
-
-    private void OnSnapshot(SnapshotResult result) => _inbox.Post(InboxItem.Snapshot(result));
 
     private void OnLogScrubbed(ScrubStep step)
     {
         _onScrubbed?.Invoke(step);
-        if (step.DropThrough > 0) _inbox.Post(InboxItem.Action((node, now) => node?.OnLogDamaged(step.DropThrough, now)));
+        _body.PostScrubbed(step);
     }
-
-    private void OnRoom(long freeBytes) => _inbox.Post(InboxItem.Action((node, _) => node?.OnRoom(freeBytes)));
-
-    private void OnDiskFull(bool isFull) => _inbox.Post(InboxItem.Action((node, _) =>
-    {
-        if (node is null) return;
-        node.IsStorageFull = isFull;
-        _observer.OnEvent(new LogRoomChange(isFull));
-    }));
 
     /// <summary>The node cannot go on: once, from the loop's, the log's or the snapshots' thread.</summary>
     private void Fail(Exception error)

@@ -1,10 +1,10 @@
+using DEngine.Core.EventLoop;
 using DEngine.Threads;
 
 namespace DEngine.Runtime.Threads;
 
 /// <summary>
-/// Hands work over to a thread that does nothing else: the loop submits and goes on, the worker takes all that has gathered. Two lists change places, so that
-/// nothing is copied or allocated.
+/// Hands work over to a thread that does nothing else: the loop submits and goes on, the worker takes all that has gathered.
 /// </summary>
 internal sealed class Submissions<TWork, TThreads>
     where TThreads : struct, IThreads
@@ -13,18 +13,14 @@ internal sealed class Submissions<TWork, TThreads>
     private static readonly TimeSpan WaitMax = TimeSpan.FromHours(1);
 
     private readonly Gate<TThreads> _gate = new();
-    private List<TWork> _submitted = [];
-    private List<TWork> _taken = [];
-    private bool _isStopping;
+    private readonly WorkQueue<TWork> _queue = new();
 
     /// <summary>Any thread. What comes after <see cref="Stop"/> is dropped.</summary>
     public void Submit(TWork work)
     {
         using (_gate.Hold())
         {
-            if (_isStopping) return;
-            _submitted.Add(work);
-            _gate.Wake();
+            if (_queue.TrySubmit(work)) _gate.Wake();
         }
     }
 
@@ -33,7 +29,7 @@ internal sealed class Submissions<TWork, TThreads>
     {
         using (_gate.Hold())
         {
-            _isStopping = true;
+            _queue.Stop();
             _gate.Wake();
         }
     }
@@ -44,15 +40,13 @@ internal sealed class Submissions<TWork, TThreads>
     /// <returns>In the order of submission; the worker's until it takes again.</returns>
     public List<TWork> Take(Func<TimeSpan> timeToWait, out bool isStopping)
     {
-        _taken.Clear();
+        _queue.Release();
         using (_gate.Hold())
         {
-            while (_submitted.Count == 0 && !_isStopping && timeToWait() is var wait && wait > TimeSpan.Zero) _gate.Wait(InMilliseconds(wait));
-            (_taken, _submitted) = (_submitted, _taken);
-            isStopping = _isStopping;
+            while (_queue.LetsSleep && timeToWait() is var wait && wait > TimeSpan.Zero) _gate.Wait(Waits.Round(wait, WaitMax));
+            isStopping = _queue.IsStopping;
+            return _queue.Take();
         }
-
-        return _taken;
     }
 
     /// <summary>Waits for so long, whatever is submitted, unless a stop begins.</summary>
@@ -61,10 +55,7 @@ internal sealed class Submissions<TWork, TThreads>
     {
         using (_gate.Hold())
         {
-            while (!_isStopping && timeLeft() is var left && left > TimeSpan.Zero) _gate.Wait(InMilliseconds(left));
+            while (!_queue.IsStopping && timeLeft() is var left && left > TimeSpan.Zero) _gate.Wait(Waits.Round(left, WaitMax));
         }
     }
-
-    /// <summary>Waits are in whole milliseconds: rounded up, or the last one would be spent spinning.</summary>
-    private static TimeSpan InMilliseconds(TimeSpan time) => time > WaitMax ? WaitMax : TimeSpan.FromMilliseconds(Math.Ceiling(time.TotalMilliseconds));
 }

@@ -1,3 +1,4 @@
+using DEngine.Core.EventLoop;
 using DEngine.Core.Log;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Log;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using DEngine.Core.EventLoop;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;

@@ -1,3 +1,4 @@
+using DEngine.Core.EventLoop;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
 using DEngine.Runtime.EventLoop;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using DEngine.Core.EventLoop;
 using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;

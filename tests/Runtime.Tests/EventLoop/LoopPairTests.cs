@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using DEngine.Core.EventLoop;
 using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;

@@ -1,3 +1,4 @@
+using DEngine.Core.EventLoop;
 using DEngine.Core.Identity;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;

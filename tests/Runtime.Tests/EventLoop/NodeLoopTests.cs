@@ -1,3 +1,4 @@
+using DEngine.Core.EventLoop;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;

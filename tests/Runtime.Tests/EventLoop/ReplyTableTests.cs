@@ -1,7 +1,7 @@
+using DEngine.Core.EventLoop;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
-using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Runtime.Tests.EventLoop;
 

@@ -4,7 +4,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Runtime.EventLoop;
+namespace DEngine.Core.EventLoop;
 
 /// <summary>
 /// The callers that wait for an answer of the node. A token is a place in the table, so that nothing is hashed or allocated. Loop thread only.

@@ -6,7 +6,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Runtime.EventLoop;
+namespace DEngine.Core.EventLoop;
 
 /// <summary>What has arrived for the loop.</summary>
 internal enum InboxKind : byte

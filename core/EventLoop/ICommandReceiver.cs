@@ -2,7 +2,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Runtime.EventLoop;
+namespace DEngine.Core.EventLoop;
 
 /// <summary>Gets what became of commands. Called on the loop thread, once for each: must not block.</summary>
 public interface ICommandReceiver
@@ -30,10 +30,4 @@ public interface IReadReceiver
 {
     /// <param name="status">Ready: the published state is recent enough from now on.</param>
     void OnReadResult(ReadStatus status);
-}
-
-/// <summary>Has gathered something to send during a pass of the loop.</summary>
-internal interface IFlushable
-{
-    void Flush();
 }

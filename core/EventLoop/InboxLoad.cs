@@ -1,4 +1,4 @@
-namespace DEngine.Runtime.EventLoop;
+namespace DEngine.Core.EventLoop;
 
 /// <summary>How well the loop keeps up with its arrivals.</summary>
 /// <param name="Length">Arrivals that wait now.</param>

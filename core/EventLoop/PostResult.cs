@@ -1,4 +1,4 @@
-namespace DEngine.Runtime.EventLoop;
+namespace DEngine.Core.EventLoop;
 
 /// <summary>Whether the loop has taken something on.</summary>
 public enum PostResult : byte

@@ -2,7 +2,7 @@ using DEngine.Core.Nodes;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Runtime.EventLoop;
+namespace DEngine.Core.EventLoop;
 
 /// <summary>Frames leave in one write per peer and pass.</summary>
 public interface INodeNetwork : INetwork

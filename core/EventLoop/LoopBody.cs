@@ -1,0 +1,245 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using DEngine.Core.Nodes;
+using DEngine.Core.Output;
+using DEngine.Core.Scrub;
+using DEngine.Core.Snapshots;
+using DEngine.Core.Stopping;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire.Frames;
+
+namespace DEngine.Core.EventLoop;
+
+/// <summary>
+/// The body of a node's thread. A pass takes everything that has arrived (up to a limit), steps the node with it, pumps once, writes once to each peer, and
+/// waits for the next arrival or deadline. The <c>Post…</c> methods touch nothing but the inbox, and are for any thread.
+/// </summary>
+internal sealed class LoopBody : IPassPort, IStopView
+{
+    private const int ManyCallers = 8;
+
+    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
+
+    private readonly Node _node;
+    private readonly ReplyTable _replies;
+    private readonly ILoopHost _host;
+    private readonly IInbox _inbox;
+    private readonly INodeNetwork _network;
+    private readonly INodeObserver _observer;
+    private readonly ArrayPool<byte> _pool;
+    private readonly InboxItem[] _items;
+    private readonly NodePass _pass;
+    private bool _hasManyCallers;
+    private int _arrivals;
+    private int _stepped;
+
+    /// <param name="node">Which.</param>
+    /// <param name="replies">Where that node leaves its answers.</param>
+    /// <param name="ports">The world outside.</param>
+    /// <param name="passItemsMax">Most arrivals that one pass takes on.</param>
+    public LoopBody(Node node, ReplyTable replies, in LoopPorts ports, int passItemsMax)
+    {
+        _node = node;
+        _replies = replies;
+        (_host, _inbox, _network, _observer, _pool) = ports;
+        _items = new InboxItem[passItemsMax];
+        _pass = new NodePass(node, this);
+        Directory = node.Raft.Stamp;
+    }
+
+    /// <summary>What the node said of its directory after the last pass.</summary>
+    public DirectoryStamp Directory { get; private set; }
+
+    TimeSpan IPassPort.Now => _host.Now;
+
+    bool IStopView.IsIdle => _replies.Count == 0;
+
+    bool IStopView.IsConnected(NodeId peer) => _network.IsConnected(peer);
+
+    /// <summary>One pass, and the wait before it. After an exception only <see cref="End"/> may be called.</summary>
+    public void RunPass()
+    {
+        _pass.Run();
+        PublishDirectory();
+    }
+
+    /// <summary>No pass follows: everything that was accepted is answered, with what is true of a node that is gone.</summary>
+    public void End()
+    {
+        _node.Gate.Close();
+        _host.OnEnding();
+        _inbox.Close();
+        _replies.FailAll();
+        for (; _stepped < _arrivals; _stepped++) FailArrival(_items[_stepped]);
+        FailArrivals();
+        _host.WakeCallers();
+    }
+
+    /// <summary>Has an accepted operation answered in the next pass, unless it has been answered.</summary>
+    public void PostCancel(IOperationReceiver receiver) => _inbox.Post(InboxItem.Action((node, _) =>
+    {
+        if (node is not null && _replies.IsWaiting(receiver)) node.CancelOperation(receiver.Token);
+    }));
+
+    /// <summary>Dropped when the inbox is full, for peers greet again.</summary>
+    public void PostGreeting(NodeId from, DirectoryStamp sender) => _inbox.TryPost(InboxItem.Action((node, now) => node?.OnGreeting(from, sender, now)));
+
+    public void PostDurable(long ticket) => _inbox.Post(InboxItem.Persisted(ticket));
+
+    public void PostSnapshot(SnapshotResult result) => _inbox.Post(InboxItem.Snapshot(result));
+
+    /// <summary>A piece of the log has been read again.</summary>
+    public void PostScrubbed(ScrubStep step)
+    {
+        if (step.DropThrough > 0) _inbox.Post(InboxItem.Action((node, now) => node?.OnLogDamaged(step.DropThrough, now)));
+    }
+
+    public void PostRoom(long freeBytes) => _inbox.Post(InboxItem.Action((node, _) => node?.OnRoom(freeBytes)));
+
+    public void PostDiskFull(bool isFull) => _inbox.Post(InboxItem.Action((node, _) =>
+    {
+        if (node is null) return;
+        node.IsStorageFull = isFull;
+        _observer.OnEvent(new LogRoomChange(isFull));
+    }));
+
+    void IPassPort.TakeArrivals()
+    {
+        // Where processors are few, many callers run first: else the first of their next requests would wake the loop for a pass of its own. A single
+        // caller gains nothing, and would wait for a whole time slice of another program.
+        if (_hasManyCallers && _inbox.IsEmpty) _host.Yield();
+        _arrivals = _inbox.Take(_items, Waits.Round(_node.NextDeadline - _host.Now, WaitMax));
+    }
+
+    void IPassPort.StepArrivals(TimeSpan now)
+    {
+        // Counted before it is handled: if one throws, the node may have taken it already, and not those behind it.
+        for (_stepped = 0; _stepped < _arrivals;) Handle(_items[_stepped++], now);
+        Array.Clear(_items, 0, _arrivals);
+        _hasManyCallers = _replies.Count >= ManyCallers;
+    }
+
+    void IPassPort.FlushLinks() => _network.Flush();
+
+    void IPassPort.WakeCallers() => _host.WakeCallers();
+
+    /// <summary>Greetings say which history the log belongs to by now.</summary>
+    private void PublishDirectory()
+    {
+        DirectoryStamp current = _node.Raft.Stamp;
+        if (current == Directory) return;
+        Directory = current;
+        _host.OnDirectory(current);
+    }
+
+    private void Handle(in InboxItem item, TimeSpan now)
+    {
+        switch (item.Kind)
+        {
+            case InboxKind.PeerFrames:
+                Deliver(item.From, item.Sender, (byte[])item.Reference!, item.Length, now);
+                break;
+            case InboxKind.Command:
+                _host.OnProposal();
+                _node.SubmitCommand(_replies.Add(item.Kind, item.Reference!, item.Id), item.EntryKind, item.Payload, now);
+                break;
+            case InboxKind.Operation:
+                _host.OnProposal();
+                ulong token = ((IOperationReceiver)item.Reference!).Token = _replies.Add(item.Kind, item.Reference!, item.Id);
+                _node.SubmitOperation(token, new CommandBuffer(item.Payload), item.Deadline, now);
+                break;
+            case InboxKind.Read:
+                _node.SubmitRead(_replies.Add(item.Kind, item.Reference!, item.Id), item.Consistency);
+                break;
+            case InboxKind.Persisted:
+                _node.OnPersisted((long)item.Id, now);
+                break;
+            case InboxKind.Action:
+                ((Action<Node?, TimeSpan>)item.Reference!)(_node, now);
+                break;
+            case InboxKind.Snapshot:
+                var result = (SnapshotResult)item.Reference!;
+                _node.OnSnapshot(result, now);
+                _observer.OnEvent(result);
+                break;
+            default:
+                Invariant.Broken($"unknown arrival {item.Kind}");
+                break;
+        }
+    }
+
+    private void Deliver(NodeId from, in DirectoryStamp sender, byte[] frames, int length, TimeSpan now)
+    {
+        Incarnation answering = _network.AnsweringAt(from);
+        for (int at = 0; at < length;)
+        {
+            int whole = FrameFormat.HeaderBytes + (int)BinaryPrimitives.ReadUInt32LittleEndian(frames.AsSpan(at));
+            _node.Deliver(from, sender, frames.AsSpan(at, whole), now, answering);
+            at += whole;
+        }
+
+        _pool.Return(frames);
+    }
+
+    private void FailArrivals()
+    {
+        for (int count = _inbox.Take(_items, TimeSpan.Zero); count > 0; count = _inbox.Take(_items, TimeSpan.Zero))
+        {
+            for (int i = 0; i < count; i++) FailArrival(_items[i]);
+        }
+    }
+
+    private static void FailArrival(in InboxItem item)
+    {
+        switch (item.Kind)
+        {
+            case InboxKind.PeerFrames:
+            case InboxKind.Persisted:
+            case InboxKind.Snapshot:
+                break;
+            case InboxKind.Action:
+                ((Action<Node?, TimeSpan>)item.Reference!)(null, default);
+                break;
+            case InboxKind.Command:
+            case InboxKind.Operation:
+            case InboxKind.Read:
+                ReplyTable.Fail(item.Kind, item.Reference!, item.Id, submitted: false);
+                break;
+            default:
+                Invariant.Broken($"unknown arrival {item.Kind}");
+                break;
+        }
+    }
+}
+
+/// <summary>The thread around a <see cref="LoopBody"/>. Called on it.</summary>
+internal interface ILoopHost
+{
+    /// <summary>The node's monotonic clock.</summary>
+    TimeSpan Now { get; }
+
+    /// <summary>Lets other threads run first.</summary>
+    void Yield();
+
+    /// <summary>A command or an operation of a client goes to the node.</summary>
+    void OnProposal();
+
+    /// <summary>The node says something else of its directory than before.</summary>
+    void OnDirectory(in DirectoryStamp stamp);
+
+    /// <inheritdoc cref="IPassPort.WakeCallers"/>
+    void WakeCallers();
+
+    /// <summary>The loop ends; its last answers follow.</summary>
+    void OnEnding();
+}
+
+/// <summary>The world outside a <see cref="LoopBody"/>.</summary>
+/// <param name="Host">Its thread.</param>
+/// <param name="Inbox">Where everything arrives.</param>
+/// <param name="Network">The node's.</param>
+/// <param name="Observer">The node's.</param>
+/// <param name="Pool">Gets the arrays of peers' frames back.</param>
+internal readonly record struct LoopPorts(ILoopHost Host, IInbox Inbox, INodeNetwork Network, INodeObserver Observer, ArrayPool<byte> Pool);

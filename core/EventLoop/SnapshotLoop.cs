@@ -1,0 +1,77 @@
+using DEngine.Core.Scrub;
+using DEngine.Core.Snapshots;
+
+namespace DEngine.Core.EventLoop;
+
+/// <summary>
+/// The body of the snapshots' thread: does what the node asks, one step at a time, and reports what has come of it. It rests for as long as it works, and twice
+/// as long while it saves: a snapshot can wait, and other threads need processor and disk.
+/// </summary>
+internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
+{
+    /// <summary>Shorter rests are put together: a wait takes about a millisecond at least.</summary>
+    private static readonly TimeSpan RestMin = TimeSpan.FromMilliseconds(2);
+
+    /// <summary>However long a step has taken.</summary>
+    private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(100);
+
+    private TimeSpan _owed;
+
+    /// <summary>Returns after the step that a stop finds it at: a snapshot that is not whole is not needed.</summary>
+    /// <exception cref="IOException">The device failed.</exception>
+    public void Run()
+    {
+        Func<TimeSpan> timeToWait = TimeToWait;
+        while (TakeSubmitted(timeToWait))
+        {
+            TimeSpan began = host.Now;
+            int rest = work.IsSaving ? 2 : 1;
+            if (work.Step() is { } result) host.OnResult(result);
+            Rest((host.Now - began) * rest);
+            if (work.NextScrubAt <= host.Now) Scrub();
+        }
+    }
+
+    /// <summary>Until there is something to do without a request.</summary>
+    private TimeSpan TimeToWait() => work.HasWork ? TimeSpan.Zero : work.NextScrubAt is { } next ? next - host.Now : TimeSpan.MaxValue;
+
+    private void Scrub()
+    {
+        ScrubStep step = work.Scrub(host.Now, out SnapshotResult? result);
+        host.OnScrubbed(step);
+        if (result is not null) host.OnResult(result);
+    }
+
+    private void Rest(TimeSpan time)
+    {
+        _owed += time;
+        if (_owed < RestMin) return;
+        var rest = TimeSpan.FromTicks(Math.Min(_owed.Ticks, RestMax.Ticks));
+        _owed = TimeSpan.Zero;
+        host.Rest(rest);
+    }
+
+    private bool TakeSubmitted(Func<TimeSpan> timeToWait)
+    {
+        List<SnapshotRequest> taken = host.Take(timeToWait, out bool isStopping);
+        if (isStopping) return false;
+        foreach (SnapshotRequest request in taken) work.Add(request);
+        return true;
+    }
+}
+
+/// <summary>The thread around a <see cref="SnapshotLoop"/>.</summary>
+internal interface ISnapshotLoopHost
+{
+    TimeSpan Now { get; }
+
+    /// <inheritdoc cref="ILogLoopHost.Take"/>
+    List<SnapshotRequest> Take(Func<TimeSpan> timeToWait, out bool isStopping);
+
+    /// <summary>Waits for so long, whatever is submitted, unless a stop begins.</summary>
+    void Rest(TimeSpan time);
+
+    void OnResult(SnapshotResult result);
+
+    void OnScrubbed(ScrubStep step);
+}
