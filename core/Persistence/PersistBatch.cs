@@ -80,8 +80,7 @@ public sealed class PersistBatch
     {
         Invariant.Holds(EntryCount == 0 || _entries[EntryCount - 1].Index + 1 == entry.Index, "a persist batch has no gaps");
         if (EntryCount == _entries.Length) Array.Resize(ref _entries, EntryCount * 2);
-        HasMembership |= entry.Kind == EntryKind.Membership;
-        HasCommands |= entry.Kind is EntryKind.Command or EntryKind.RegisterSession;
+        Note(entry.Kind);
         _entries[EntryCount++] = entry;
     }
 
@@ -92,6 +91,10 @@ public sealed class PersistBatch
     {
         while (EntryCount > 0 && _entries[EntryCount - 1].Index >= fromIndex) _entries[--EntryCount] = default;
         if (EntryCount == 0) TruncateFrom = Math.Min(TruncateFrom ?? fromIndex, fromIndex);
+
+        // Commands that are gone must not make the rest wait for room.
+        HasMembership = HasCommands = false;
+        foreach (ref readonly Entry entry in Entries) Note(entry.Kind);
     }
 
     /// <summary>Makes the batch ready for its next use; lets go of the payloads.</summary>
@@ -113,5 +116,11 @@ public sealed class PersistBatch
         FilledThrough = 0;
         Committed = 0;
         Ticket = 0;
+    }
+
+    private void Note(EntryKind kind)
+    {
+        HasMembership |= kind == EntryKind.Membership;
+        HasCommands |= kind is EntryKind.Command or EntryKind.RegisterSession;
     }
 }

@@ -4,6 +4,7 @@ using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Trials.BareRaft;
 using DEngine.Simulation.Trials.LogFiles;
 using DEngine.Simulation.Trials.LogWriting;
+using DEngine.Simulation.Trials.Loops;
 using DEngine.Simulation.Trials.Members;
 using DEngine.Simulation.Trials.RaftParts;
 using DEngine.Simulation.Trials.StateMachines;
@@ -65,6 +66,10 @@ internal static class SeedTrials
         Try(57, 1, BareRaftTrial.Run);
 
         // The loop and its disk work: from 60.
+        Try(60, 0.2, InboxTrial.Run);
+        Try(61, 1, LogLoopTrial.Run);
+        Try(62, 0.2, SnapshotLoopTrial.Run);
+        Try(63, 1, NodeLoopTrial.Run);
 
         // Members and state machines: from 70.
         Try(70, 1, OptionsTrial.Run);

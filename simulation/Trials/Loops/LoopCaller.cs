@@ -31,6 +31,9 @@ internal sealed class LoopCaller(Action<LoopCaller, Enum>? onAnswer = null) : IC
     /// <summary>The term in which the node has proposed it; 0: it has not.</summary>
     public long ProposedIn { get; set; }
 
+    /// <summary>The term in which the node has got it as a follower; 0: it has not.</summary>
+    public long FollowedIn { get; set; }
+
     /// <summary>A status or an outcome; null: none yet.</summary>
     public Enum? Answer { get; private set; }
 

@@ -70,6 +70,7 @@ internal sealed partial class NodeLoopTrial
             () =>
             {
                 (caller.IsHanded, caller.Committed) = (true, _raft.CommitIndex);
+                if (!_raft.IsLeader && !_raft.Leader.IsNone) caller.FollowedIn = _raft.Term;
                 _waiting.Add(caller);
                 _uncountedProposals = caller.Kind == InboxKind.Read ? 0 : 1;
                 before();
@@ -187,7 +188,8 @@ internal sealed partial class NodeLoopTrial
     {
         if (_isEnding) return status == ReadStatus.Stopping;
         if (status != ReadStatus.Ready || read.Consistency == ReadConsistency.Eventual) return true;
-        return !IsInDoubt && _raft.IsMember && _node.AppliedIndex >= read.Committed && (_raft.IsLeader || _raft.AgreedIndex >= _node.AppliedIndex);
+        bool isLeadersState = read.FollowedIn != _raft.Term || _raft.AgreedIndex >= _node.AppliedIndex;
+        return !IsInDoubt && _raft.IsMember && _node.AppliedIndex >= read.Committed && isLeadersState;
     }
 
     private bool Leads(long term) => _raft.IsLeader && _raft.Term == term;

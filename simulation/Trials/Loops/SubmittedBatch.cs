@@ -12,7 +12,7 @@ internal sealed class SubmittedBatch(PersistBatch batch, LogLink before)
 {
     public PersistBatch Batch => batch;
 
-    public LogLink Before => before;
+    public LogLink Before { get; } = before;
 
     /// <summary>The node's log after it.</summary>
     public LogLink After { get; set; } = before;
