@@ -89,7 +89,7 @@ internal sealed class BatchDraw
 
     private static void JudgeEmptiness(PersistBatch batch, bool isEmpty)
     {
-        if (batch.IsEmpty != isEmpty) throw new ViolationException($"LOG a batch that is {(isEmpty ? "" : "not ")}empty says that it is{(isEmpty ? " not" : "")}");
+        if (batch.IsEmpty != isEmpty) throw new ViolationException("LOG a batch is wrong about whether it is empty");
     }
 
     private void Fill(SubmittedBatch meant)

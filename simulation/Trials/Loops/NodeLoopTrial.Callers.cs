@@ -108,7 +108,8 @@ internal sealed partial class NodeLoopTrial
             () =>
             {
                 bool isTaken = reasons.Count == 0;
-                Require(isTaken ? caller.Answer is null : caller.Answer is CommandStatus status && reasons.Contains(status), "takes or refuses a command wrongly");
+                bool isRight = isTaken ? caller.Answer is null : caller.Answer is CommandStatus status && reasons.Contains(status);
+                Require(isRight, "takes or refuses a command wrongly");
                 Require(_node.RefusedWrites - before.Refused == (isTaken ? 0 : 1), "miscounts refusals");
                 Require(isTaken || Now - _refusalToldAt < _options.Raft.ElectionTimeoutMin, "does not tell of refusals");
                 Require(_raft.Log.LastIndex - before.Last == (isTaken && _raft.IsLeader ? 1 : 0), "proposes a command unless it has taken it as leader");

@@ -91,7 +91,7 @@ internal sealed partial class NodeLoopTrial : INodeNetwork
         answers.Reset();
         Arrive(_events.Clear, () => _inbox.TryPost(item), () =>
         {
-            Require(_events.Count(told => told is UndecodableFrame frame && frame.From == from) == impossible, "does not tell of each frame that it cannot read");
+            Require(_events.Count(told => told is UndecodableFrame frame && frame.From == from) == impossible, "does not tell of each unreadable frame");
             Require(_pool.Last == frames, "does not give an array back");
         });
     }

@@ -197,8 +197,8 @@ internal sealed partial class NodeLoopTrial : ILoopHost, IInbox, INodeObserver
             action?.Invoke();
             _waitingAfterArrivals = _waiting.Count;
             Effects effects = _raft.Effects;
-            bool hasDecided = !effects.Persist.IsEmpty || effects.Outbox.Count + effects.AfterPersist.Count + effects.Events.Count + effects.Snapshots.Count > 0;
-            Require(!hasDecided || _node.NextDeadline <= Now, "has a node that would sleep on what it has decided");
+            bool isBusy = !effects.Persist.IsEmpty || effects.Outbox.Count + effects.AfterPersist.Count + effects.Events.Count + effects.Snapshots.Count > 0;
+            Require(!isBusy || _node.NextDeadline <= Now, "has a node that would sleep on what it has decided");
         }));
     }
 

@@ -54,7 +54,8 @@ internal sealed class SubmittedBatch(PersistBatch batch, LogLink before)
     public bool IsCut { get; set; }
 
     /// <summary>From here on it may change the log on disk.</summary>
-    public long Lowest => Math.Min(IsCut ? long.MaxValue : TruncateFrom ?? long.MaxValue, Entries.Length > 0 ? Entries.Min(entry => entry.Index) : long.MaxValue);
+    public long Lowest =>
+        Math.Min(IsCut ? long.MaxValue : TruncateFrom ?? long.MaxValue, Entries.Length > 0 ? Entries.Min(entry => entry.Index) : long.MaxValue);
 
     /// <summary>Its next write: all of it if that fits; else as much as fits, and one entry at least, of the fills or of the others.</summary>
     public (int Count, long Bytes, bool HasCommands) Next(long bytesMax)

@@ -56,7 +56,7 @@ internal sealed class WriteJudge(BatchDraw node, long bytesMax)
         Require(write.Fills.Count + write.EntryCount == to - from, "has more entries than fit, or fewer");
         Require(write.HardState == (from == 0 ? head.HardState : null), "has the hard state in the wrong place");
         Require(write.DropBefore == (from == 0 ? head.DropBefore : null), "has the drop in the wrong place");
-        Require((write.TruncateFrom, write.RestartsBehind) == (cuts ? (head.TruncateFrom, head.RestartsBehind) : default), "parts a truncation from its first entry");
+        Require((write.TruncateFrom, write.RestartsBehind) == (cuts ? (head.TruncateFrom, head.RestartsBehind) : default), "cuts in the wrong place");
         Require(write.Recovery == (recovers ? head.Recovery : null), "ends a recovery in the wrong place");
         Require(write.FilledThrough == (from < head.Fills ? head.FilledThrough : 0), "does not say where a filled log ends");
         Require(write.Committed == (ends ? head.Committed : 0), "does not say what is committed with the end of its batch, and only there");
@@ -80,9 +80,9 @@ internal sealed class WriteJudge(BatchDraw node, long bytesMax)
     public void OnCut(PersistBatch write)
     {
         SubmittedBatch? cut = FindCut();
-        Require(cut is not null && (write.TruncateFrom, write.RestartsBehind) == (cut.TruncateFrom, cut.RestartsBehind), "cuts the log where that is of no use");
+        Require(cut is not null && (write.TruncateFrom, write.RestartsBehind) == (cut.TruncateFrom, cut.RestartsBehind), "cuts where that is of no use");
         int passed = _open.IndexOf(cut!);
-        Require(write.DropBefore is null || _open.Take(passed).Any(batch => batch.DropBefore == write.DropBefore), "cuts with a drop of no batch that it passes");
+        Require(write.DropBefore is null || _open.Take(passed).Any(batch => batch.DropBefore == write.DropBefore), "has a drop of no batch that it passes");
         Apply(write);
         Require(_term == cut!.Term, "cuts the log in another term than the node did");
         (cut.IsCut, cut.Written, _droppedAhead) = (true, 0, 0);

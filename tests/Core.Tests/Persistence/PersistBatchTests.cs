@@ -57,6 +57,19 @@ public sealed class PersistBatchTests
         Assert.Equal(4, batch.TruncateFrom);
     }
 
+    [Theory]
+    [InlineData(5, false, false)]
+    [InlineData(6, false, true)]
+    [InlineData(7, true, true)]
+    public void Entries_that_are_cut_call_for_neither_room_nor_a_sync(long from, bool hasCommands, bool hasMembership)
+    {
+        var batch = new PersistBatch();
+        batch.Add(new Entry(new LogPosition(1, 5), EntryKind.Membership, default));
+        batch.Add(new Entry(new LogPosition(1, 6), EntryKind.Command, default));
+        batch.Truncate(from);
+        Assert.Equal((hasCommands, hasMembership), (batch.HasCommands, batch.HasMembership));
+    }
+
     [Fact]
     public void A_batch_that_is_reset_is_as_a_new_one()
     {

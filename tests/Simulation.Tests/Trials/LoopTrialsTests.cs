@@ -29,7 +29,8 @@ public sealed class LoopTrialsTests
         Red("look", random => LogLoopTrial.Run(random, options => options with { RoomLookBytes = 1 << 20 }));
 
     [Fact]
-    public void A_log_that_syncs_what_may_wait_fails() => Red("syncs without a need", random => LogLoopTrial.Run(random, options => options with { Flush = null }));
+    public void A_log_that_syncs_what_may_wait_fails() =>
+        Red("syncs without a need", random => LogLoopTrial.Run(random, options => options with { Flush = null }));
 
     [Fact]
     public void Snapshots_that_are_not_scrubbed_fail() => Red("the snapshots' thread", random => SnapshotLoopTrial.Run(random, _ => null));
