@@ -7,7 +7,7 @@ namespace DEngine.Simulation.Trials.Loops;
 /// <summary>A state machine without a state: it replies with the command, and refuses one that begins with 0.</summary>
 internal sealed class EchoMachine : IStateMachine
 {
-    private readonly IStateMachine _empty = new KeyValueStore();
+    private readonly KeyValueStore _empty = new();
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => reply.Write(command);
 

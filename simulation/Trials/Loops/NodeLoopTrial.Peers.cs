@@ -1,6 +1,5 @@
 using DEngine.Core.EventLoop;
 using DEngine.Core.Output;
-using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
