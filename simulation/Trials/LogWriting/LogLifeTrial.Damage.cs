@@ -115,6 +115,18 @@ internal sealed partial class LogLifeTrial
         _disk.FlipBit(record.File, record.Offset + _random.Between(32, 47), (int)_random.Next(8));
     }
 
+    /// <summary>What a lost write may leave: a record with a right checksum for its place, which has followed another one.</summary>
+    private void Unchain(JournalRecord record)
+    {
+        byte[] other = [.. record.Bytes];
+        BitConverter.TryWriteBytes(other.AsSpan(4), ~BitConverter.ToUInt32(other, 4));
+        BitConverter.TryWriteBytes(other, Crc32C.Compute(other.AsSpan(4), Crc32C.Compute(BitConverter.GetBytes(record.Address))));
+        for (int bit = 0; bit < 64; bit++)
+        {
+            if (((other[bit / 8] ^ record.Bytes[bit / 8]) & (1 << (bit % 8))) != 0) _disk.FlipBit(record.File, record.Offset + (bit / 8), bit % 8);
+        }
+    }
+
     private void Rot()
     {
         List<JournalRecord> durable = [.. _journal.From(0).Take(_vouched).Where(record => record.Segment >= State.FirstSegment && record != _scar)];
@@ -123,7 +135,8 @@ internal sealed partial class LogLifeTrial
             JournalRecord record = durable[(int)_random.Next(durable.Count)];
             if (_rotten.Exists(place => place.Record == record)) continue;
             bool isLost = record.Role != JournalRole.Header && (record.Bytes.Length > _options.MendBytesMax || _random.Chance(0.4));
-            if (isLost) Spoil(record);
+            if (isLost && _random.Chance(0.2)) Unchain(record);
+            else if (isLost) Spoil(record);
             else _disk.FlipBit(record.File, record.Offset + _random.Next(record.Bytes.Length), (int)_random.Next(8));
             _rotten.Add(new RottenPlace(record, isLost));
             _wasHarmed = true;
@@ -137,13 +150,16 @@ internal sealed partial class LogLifeTrial
     {
         long closed = IsRotting ? 0 : _journal.Last.Segment - State.FirstSegment, cacheDrops = 0;
         bool isAtEase = true;
-        int bytesMax = Pick(600, 3000, 1 << 22);
+        int bytesMax = Pick(512, 560, 3000, 1 << 22);
+        long? firstStepEnd = _journal.From(0).FirstOrDefault(record => record.Segment == State.FirstSegment && record.End >= bytesMax)?.End;
         ScrubStep step = default;
         for (int left = 10_000; !step.EndsPass; left--)
         {
             if (left == 0) throw Broken("does not come to the end of a pass of its scrub");
+            bool isFirst = step == default && closed > 0;
             if (Call(() => step = _log!.Scrub(bytesMax)) != Outcome.Done) return;
             (isAtEase, cacheDrops) = (isAtEase && IsAtEase, cacheDrops + Seen.CacheDrops);
+            if (isFirst && step.Bytes > firstStepEnd) throw Broken($"is to scrub {bytesMax} bytes, and reads on behind the record that reaches them");
             JudgeScrubStep(step);
         }
 
