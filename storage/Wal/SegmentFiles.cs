@@ -113,9 +113,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
     {
         for (int i = sequences.Length - 1; i >= 0; i--)
         {
-            // While the last one stays, so do the others: without them it would be read as the beginning of the log, though it may fill their gap.
-            if (_stranded.Contains(sequences[^1])) _stranded.Add(sequences[i]);
-            else Drop(sequences[i]);
+            Drop(sequences[i]);
             if (i == sequences.Length - 1 || i == 0) SyncDirectory();
         }
     }

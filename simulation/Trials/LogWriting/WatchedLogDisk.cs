@@ -107,7 +107,7 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
         long first = journal.Durable == 0 ? 1 : journal[journal.Durable - 1].After.FirstSegment;
         if (SegmentOf(name) >= first) throw Broken($"removes {name}, and no durable record says that it may (S3)");
         bool isBreak = SegmentOf(name) == first - 1;
-        if (!isBreak && (Call.HasUnsyncedBreak || disk.Exists(JournalRecord.FileOf(first - 1))))
+        if (!isBreak && !HasRefused && (Call.HasUnsyncedBreak || disk.Exists(JournalRecord.FileOf(first - 1))))
             throw Broken($"removes {name} while the later ones that are dropped may still join the log");
         Call.HasUnsyncedBreak |= isBreak;
         bool isWorthKeeping = CountFiles(".old") < options.RecycledSegmentsMax && FreeBytes >= 4L * options.SegmentBytes;

@@ -177,11 +177,9 @@ public sealed class FilledGapTests
         Assert.Equal(161, Assert.Single(left).Index);
     }
 
-    /// <summary>The segment with the fill cannot be removed. A loss of power may still take those before it, and leave it.</summary>
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_log_opens_behind_a_dropped_segment_that_has_filled_a_gap(bool isGapGone)
+    /// <summary>The segment with the fill cannot be removed, and the one with the gap goes.</summary>
+    [Fact]
+    public void A_log_opens_behind_a_dropped_segment_that_has_filled_a_gap()
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog first = LogHarness.Open(disk, LogHarness.Tiny))
@@ -203,8 +201,7 @@ public sealed class FilledGapTests
         }
 
         disk.Faults = null;
-        Assert.Equal("hard-state 1.log 2.log 3.log", DiskJournal.FilesOf(disk));
-        if (isGapGone) disk.Delete(SegmentName.Of(1));
+        Assert.Equal([2L, 3L], new SegmentFiles(disk, LogHarness.Tiny).List());
         Assert.Equal(next - 1, Assert.Single(LogHarness.Recover(disk).Entries).Index);
     }
 
