@@ -52,12 +52,15 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
     /// </summary>
     public void LookAgain()
     {
-        if (!_isBesideSnapshot || storage.FreeBytes > FreeBytes - _written) Look();
+        long free = storage.FreeBytes;
+        if (!_isBesideSnapshot || free > FreeBytes - _written) See(free);
     }
 
-    public void Look()
+    public void Look() => See(storage.FreeBytes);
+
+    private void See(long free)
     {
-        FreeBytes = storage.FreeBytes;
+        FreeBytes = free;
         _written = 0;
         _isStale = false;
     }

@@ -37,9 +37,9 @@ internal sealed class RoomJudge(LogWorkOptions options)
         if (now < LookAt) return;
         LookAt = now + (options.FullRetryInterval * RetriesPerLook);
 
-        // What a snapshot takes meanwhile is of the room that is kept for it: only good news counts then, and that takes a look to find out.
-        if (_wanted.IsBesideSnapshot) _owedLooks++;
-        if (!_wanted.IsBesideSnapshot || free > Seen - _written) Owe(free);
+        // What a snapshot takes meanwhile is of the room that is kept for it: only good news counts then.
+        _owedLooks++;
+        if (!_wanted.IsBesideSnapshot || free > Seen - _written) See(free);
     }
 
     /// <summary>Room has been made: a look has to follow.</summary>
