@@ -66,9 +66,9 @@ internal static class SeedTrials
         Try(57, 1, BareRaftTrial.Run);
 
         // The loop and its disk work: from 60.
-        Try(60, 0.2, InboxTrial.Run);
+        Try(60, 1, InboxTrial.Run);
         Try(61, 1, LogLoopTrial.Run);
-        Try(62, 0.2, SnapshotLoopTrial.Run);
+        Try(62, 1, SnapshotLoopTrial.Run);
         Try(63, 1, NodeLoopTrial.Run);
 
         // Members and state machines: from 70.
