@@ -146,6 +146,8 @@ internal sealed partial class SimulatedNode
     /// <summary>Garbage in a payload that the checksum takes for one flipped bit at its end.</summary>
     private void Imitate(Found record, ref DeterministicRandom random)
     {
+        // Twice in one record it would cancel out, and leave garbage with a right checksum (seed 31459).
+        if (Disk.FlipsOf(record.File).Keys.Any(at => at >= record.Offset && at < record.Offset + record.Length)) return;
         OnRotten(record.File);
         const int Checksum = sizeof(uint);
         byte[] sound = Disk.Peek(record.File).AsSpan((int)record.Offset + Checksum, record.Length - Checksum).ToArray();
