@@ -55,6 +55,7 @@ internal sealed class AdministrationChecker(Node node, RaftOptions options, Func
         _standing.OnFrame(heard, told, _now);
         if (!heard.IsValid) return;
         if (heard.Kind == MessageKind.OrderRequest) _server.OnRequest(heard.As<OrderRequest>(), told, _now);
+        if (heard.Kind == MessageKind.OrderRequest) _routes?.AfterOrder(heard.As<OrderRequest>().Order);
         if (heard.Kind == MessageKind.OrderResponse) _client.OnResponse(from, heard.As<OrderResponse>(), told, _now);
         if (heard.Kind == MessageKind.JoinProbe) _server.OnProbe(heard.As<JoinProbe>(), sender.Directory);
     }

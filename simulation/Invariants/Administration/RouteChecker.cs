@@ -1,5 +1,6 @@
 using DEngine.Core.Members;
 using DEngine.Core.Raft;
+using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Invariants.Administration;
@@ -27,6 +28,14 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
 
     /// <summary>An order, or the answer to one, may name any node and any address.</summary>
     public void OnOrder() => _hasOrder = true;
+
+    /// <summary>An address enters the log only if the leader has looked there before anywhere else: an answer may come over another one.</summary>
+    public void AfterOrder(MemberOrder order)
+    {
+        bool hasJoined = !ReferenceEquals(_noted, raft.Membership) && order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id;
+        if (hasJoined && RouteTo(order.Node)?.Addresses[0] != raft.Membership.Named(order.Node).Address)
+            throw Wrong(order.Node, "has not tried the address that it gives to");
+    }
 
     public void NoteMembers()
     {
