@@ -85,7 +85,6 @@ internal static class SeedTrials
         Try(80, 0.5, RoundTripTrial.Run);
         Try(81, 0.05, JsonMachineTrial.Run);
 
-#pragma warning disable CS8321
         void Try(int stream, double chance, Trial trial)
         {
             DeterministicRandom random = new Draws(seed).Of(Concern.PartTrials, stream, round);

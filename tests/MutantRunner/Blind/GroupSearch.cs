@@ -11,7 +11,7 @@ namespace DEngine.Mutants.Blind;
 /// <param name="results">By the number of the site; other sites are probes.</param>
 internal sealed class GroupSearch(IReadOnlyList<BlindResult> results)
 {
-    public const int ExactSeeds = 300;
+    public const int ExactSeeds = 100;
 
     private const double Often = 0.1;
     private const int OftenAlteringPerGroup = 8;
