@@ -7,6 +7,10 @@ using DEngine.Simulation.Trials.LogWriting;
 using DEngine.Simulation.Trials.Loops;
 using DEngine.Simulation.Trials.Members;
 using DEngine.Simulation.Trials.RaftParts;
+using DEngine.Simulation.Trials.Recovery;
+using DEngine.Simulation.Trials.Replay;
+using DEngine.Simulation.Trials.Snapshots.Files;
+using DEngine.Simulation.Trials.Snapshots.Nodes;
 using DEngine.Simulation.Trials.StateMachines;
 
 namespace DEngine.Simulation.Trials;
@@ -23,15 +27,15 @@ internal static class SeedTrials
     /// <param name="round">Each gives other trials.</param>
     public static void Run(ulong seed, int round)
     {
-        // The log, as a start reads it: streams from 10.
-        Try(10, 1, Replay.SegmentTrial.Run);
-        Try(11, 1, Replay.ForgedLogTrial.Run);
-        Try(12, 1, Replay.LogLivesTrial.Run);
-        Try(13, 1, Replay.SparseLogTrial.Run);
-        Try(14, 1, Replay.FormatTrial.Run);
-        Try(15, 1, Replay.RaftLogTrial.Run);
+        // The log, as a start reads it.
+        Try(10, 1, SegmentTrial.Run);
+        Try(11, 1, ForgedLogTrial.Run);
+        Try(12, 1, LogLivesTrial.Run);
+        Try(13, 1, SparseLogTrial.Run);
+        Try(14, 1, FormatTrial.Run);
+        Try(15, 1, RaftLogTrial.Run);
 
-        // The log, as it is written: from 20.
+        // The log, as it is written.
         Try(20, 1, LogLifeTrial.Run);
         Try(21, 1, LogLifeTrial.Run);
         Try(22, 0.5, VoteCopyTrial.Run);
@@ -40,22 +44,22 @@ internal static class SeedTrials
         Try(25, 0.25, MemoryLogTrial.Run);
         Try(26, 0.5, LogBooksTrial.Run);
 
-        // Snapshots: from 30.
-        Try(30, 1, Snapshots.Files.SnapshotWorkTrial.Run);
-        Try(31, 1, Snapshots.Files.SnapshotFileTrial.Run);
-        Try(33, 1, Snapshots.Nodes.SnapshotPaceTrial.Run);
-        Try(34, 1, Snapshots.Nodes.SnapshotDueTrial.Run);
-        Try(35, 1, Snapshots.Nodes.SnapshotRoleTrial.Run);
+        // Snapshots.
+        Try(30, 1, SnapshotWorkTrial.Run);
+        Try(31, 1, SnapshotFileTrial.Run);
+        Try(33, 1, SnapshotPaceTrial.Run);
+        Try(34, 1, SnapshotDueTrial.Run);
+        Try(35, 1, SnapshotRoleTrial.Run);
 
-        // Recovery: from 40.
-        Try(40, 1, Recovery.LossTrial.Run);
-        Try(41, 1, Recovery.ReturnTrial.Run);
-        Try(42, 1, Recovery.CountingTrial.Run);
-        Try(43, 1, Recovery.PutBackTrial.Run);
-        Try(44, 1, Recovery.GapTrial.Run);
-        Try(45, 1, Recovery.JoiningTrial.Run);
+        // Recovery.
+        Try(40, 1, LossTrial.Run);
+        Try(41, 1, ReturnTrial.Run);
+        Try(42, 1, CountingTrial.Run);
+        Try(43, 1, PutBackTrial.Run);
+        Try(44, 1, GapTrial.Run);
+        Try(45, 1, JoiningTrial.Run);
 
-        // Elections and replication: from 50.
+        // Elections and replication.
         Try(50, 1, PeerGateTrial.Run);
         Try(51, 1, PeerConnectionsTrial.Run);
         Try(52, 1, OtherClusterTrial.Run);
@@ -65,13 +69,13 @@ internal static class SeedTrials
         Try(56, 1, DepartureTrial.Run);
         Try(57, 1, BareRaftTrial.Run);
 
-        // The loop and its disk work: from 60.
+        // The loop and its disk work.
         Try(60, 1, InboxTrial.Run);
         Try(61, 1, LogLoopTrial.Run);
         Try(62, 1, SnapshotLoopTrial.Run);
         Try(63, 1, NodeLoopTrial.Run);
 
-        // Members and state machines: from 70.
+        // Members and state machines.
         Try(70, 1, OptionsTrial.Run);
         Try(71, 0.5, MembershipTrial.Run);
         Try(72, 1, LeaderTrial.Run);
@@ -85,6 +89,7 @@ internal static class SeedTrials
         Try(80, 0.5, RoundTripTrial.Run);
         Try(81, 0.05, JsonMachineTrial.Run);
 
+        // A trial keeps the number of its stream, so that a new one changes no other.
         void Try(int stream, double chance, Trial trial)
         {
             DeterministicRandom random = new Draws(seed).Of(Concern.PartTrials, stream, round);

@@ -36,7 +36,7 @@ internal sealed partial class LogLoopTrial : ILogStorage
     private TimeSpan SyncAt =>
         _dirtySince is not { } since || _options.Flush is not { } flush ? TimeSpan.MaxValue : _buffered >= flush.Threshold ? since : since + flush.Interval;
 
-    public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default) => throw new NotSupportedException();
+    public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default) => throw Unexpected.Call();
 
     public void Write(PersistBatch batch)
     {

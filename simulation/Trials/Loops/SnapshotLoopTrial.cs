@@ -130,23 +130,23 @@ internal sealed class SnapshotLoopTrial : ISnapshotLoopHost, ISnapshotStorage
     {
     }
 
-    public SnapshotId Open() => throw new NotSupportedException();
+    public SnapshotId Open() => throw Unexpected.Call();
 
-    public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore) => throw new NotSupportedException();
+    public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore) => throw Unexpected.Call();
 
-    public SnapshotId OlderThan(SnapshotId snapshot) => throw new NotSupportedException();
+    public SnapshotId OlderThan(SnapshotId snapshot) => throw Unexpected.Call();
 
-    public void SetAside(SnapshotId snapshot) => throw new NotSupportedException();
+    public void SetAside(SnapshotId snapshot) => throw Unexpected.Call();
 
-    public void Remove(SnapshotId snapshot) => throw new NotSupportedException();
+    public void Remove(SnapshotId snapshot) => throw Unexpected.Call();
 
-    public void DropWrite() => throw new NotSupportedException();
+    public void DropWrite() => throw Unexpected.Call();
 
-    public long BeginReceive(SnapshotId snapshot) => throw new NotSupportedException();
+    public long BeginReceive(SnapshotId snapshot) => throw Unexpected.Call();
 
-    public void Receive(ReadOnlySpan<byte> bytes) => throw new NotSupportedException();
+    public void Receive(ReadOnlySpan<byte> bytes) => throw Unexpected.Call();
 
-    public SnapshotCheck FinishReceive(SnapshotRestore restore) => throw new NotSupportedException();
+    public SnapshotCheck FinishReceive(SnapshotRestore restore) => throw Unexpected.Call();
 
     private static void Require(bool holds, string otherwise)
     {

@@ -39,7 +39,7 @@ internal sealed class AddressTrial(LoneRaft lone)
 
     private void Stir()
     {
-        NodeId node = _guests.Count > 0 && _dice.OneIn(2) ? _guests[_dice.Next(_guests.Count)].Node : _dice.Node(MemberList.NodesMax + 2);
+        NodeId node = _guests.Count > 0 && _dice.OneIn(2) ? _guests[_dice.Next(_guests.Count)].Node : _dice.Node(PlainMembers.NodesMax + 2);
         string? hint = lone.DrawAddress(node);
         Membership before = lone.Raft.Membership;
         switch (_dice.Next(12))

@@ -33,7 +33,7 @@ internal sealed class ChangeJudge(LoneRaft lone)
 
         // An entry before the change can be committed without it.
         if (Hindrance is null && lone.Dice.OneIn(2)) _raft.Propose(EntryKind.Noop, default, lone.Now, out _);
-        MembershipStatus due = Foresee(changes, out MemberList next);
+        MembershipStatus due = Foresee(changes, out PlainMembers next);
         MembershipStatus status = _raft.ChangeMembership(changes, lone.Now);
         if (status != due) throw new ViolationException($"MEM {string.Join(", ", changes)} of {next} is {status}, and should be {due}");
         Expect(next, "MEM");
@@ -44,9 +44,9 @@ internal sealed class ChangeJudge(LoneRaft lone)
         && !_raft.Membership.IdentityOf(node).IsNone;
 
     /// <summary>What must become of changes that are proposed now, and the members afterwards.</summary>
-    public MembershipStatus Foresee(MembershipChange[] changes, out MemberList next)
+    public MembershipStatus Foresee(MembershipChange[] changes, out PlainMembers next)
     {
-        MemberList before = next = MemberList.Of(_raft.Membership);
+        PlainMembers before = next = PlainMembers.Of(_raft.Membership);
         if (Hindrance is { } hindrance) return hindrance;
         for (int i = 0; i < changes.Length; i++)
         {
@@ -54,7 +54,7 @@ internal sealed class ChangeJudge(LoneRaft lone)
             if (changes[i].Target != MembershipTarget.Learner && !_raft.Membership.IsMember(changes[i].Node)) return MembershipStatus.NotMember;
         }
 
-        MemberList after = Apply(before, changes);
+        PlainMembers after = Apply(before, changes);
         if (!HasServers(after.Members)) return MembershipStatus.NoVoterLeft;
         if (after.Members.SequenceEqual(before.Members)) return MembershipStatus.Unchanged;
         if (!after.Voters.Except(before.Voters).All(HasCaughtUp)) return MembershipStatus.NotCaughtUp;
@@ -63,9 +63,9 @@ internal sealed class ChangeJudge(LoneRaft lone)
         return MembershipStatus.Proposed;
     }
 
-    public void Expect(MemberList due, string tag)
+    public void Expect(PlainMembers due, string tag)
     {
-        var members = MemberList.Of(_raft.Membership);
+        var members = PlainMembers.Of(_raft.Membership);
         if (!members.IsSameAs(due)) throw new ViolationException($"{tag} the members are {members}, and should be {due}");
     }
 
@@ -75,7 +75,7 @@ internal sealed class ChangeJudge(LoneRaft lone)
         >= Math.Max(1, members.Count(member => member is { IsVoter: true, IsWitness: true }));
 
     /// <summary>The configuration that follows: a joint one if several votes come or go.</summary>
-    public static MemberList Apply(MemberList before, MembershipChange[] changes)
+    public static PlainMembers Apply(PlainMembers before, MembershipChange[] changes)
     {
         bool isJoint = changes.Count(change => before.Voters.Contains(change.Node) != (change.Target == MembershipTarget.Voter)) > 1;
         List<Member> members = [.. before.Members.Where(member => changes.All(change => change.Node != member.Id))];
@@ -101,7 +101,7 @@ internal sealed class ChangeJudge(LoneRaft lone)
     private bool IsInTouch(NodeId node) => lone.Now < _raft.ProgressOf(node)!.LastContact + lone.Options.ElectionTimeoutMax;
 
     private MembershipChange DrawChange() => new(
-        lone.Dice.OneIn(3) ? new NodeId((uint)lone.Dice.Next(MemberList.NodesMax + 1)) : lone.Dice.Pick(_raft.Membership.Members).Id,
+        lone.Dice.OneIn(3) ? new NodeId((uint)lone.Dice.Next(PlainMembers.NodesMax + 1)) : lone.Dice.Pick(_raft.Membership.Members).Id,
         (MembershipTarget)lone.Dice.Pick(0, 1, 1, 2),
         lone.Dice.OneIn(4) ? $"h{lone.Dice.Next(99)}:3" : null, (MemberAttributes)lone.Dice.Pick(0, 0, 1, 2, 4, 6), StaysOut: lone.Dice.OneIn(2));
 

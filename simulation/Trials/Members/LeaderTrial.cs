@@ -33,7 +33,8 @@ internal sealed class LeaderTrial(LoneRaft lone)
     {
         var lone = new LoneRaft(new Dice(random.NextUInt64()), mayLead: true);
         var changes = new ChangeJudge(lone);
-        Action[] judges = [changes.Step, new OrderJudge(lone, changes).Step, new ReplacementJudge(lone, changes).Step, new PromotionJudge(lone, changes).Step];
+        Action[] judges =
+            [changes.Step, new ServedOrderJudge(lone, changes).Step, new ReplacementStepJudge(lone, changes).Step, new PromotionJudge(lone, changes).Step];
 
         // One judge gets most turns, so that what takes many of them comes to its end.
         Action chosen = lone.Dice.Pick(judges[0], judges[1], judges[1], judges[1], judges[2], judges[2], judges[3]);
@@ -54,7 +55,7 @@ internal sealed class LeaderTrial(LoneRaft lone)
 
     private void Stir()
     {
-        NodeId node = new((uint)_dice.Between(2, MemberList.NodesMax));
+        NodeId node = new((uint)_dice.Between(2, PlainMembers.NodesMax));
         DirectoryStamp stamp = lone.StampOf(node);
         switch (_dice.Next(32))
         {
@@ -73,7 +74,7 @@ internal sealed class LeaderTrial(LoneRaft lone)
                 _raft.OnRecoveryNotice(node, new RecoveryNotice(_raft.Term, RecoveryStep.Request, 5, default, reason, true, true, stamp.Directory), lone.Now);
                 break;
             case 4 or 5:
-                _silent = _dice.Nodes(MemberList.NodesMax, _dice.Pick(2, 4, 50));
+                _silent = _dice.Nodes(PlainMembers.NodesMax, _dice.Pick(2, 4, 50));
                 break;
             case < 10:
                 _raft.Propose(EntryKind.Noop, default, lone.Now, out _);

@@ -80,7 +80,7 @@ internal sealed class LoneRaft
     {
         0 => null,
         1 or 2 => $"h{node.Value}:2",
-        3 => AddressOf(Dice.Node(MemberList.NodesMax)),
+        3 => AddressOf(Dice.Node(PlainMembers.NodesMax)),
         _ => AddressOf(node),
     };
 
@@ -132,10 +132,10 @@ internal sealed class LoneRaft
         while (true)
         {
             Member[] members =
-                [.. Dice.Nodes(MemberList.NodesMax, Dice.Pick(1, 2, 2, 3)).Where(id => !mayLead || id != Self).Select(id => DrawMember(id, isInitial))];
+                [.. Dice.Nodes(PlainMembers.NodesMax, Dice.Pick(1, 2, 2, 3)).Where(id => !mayLead || id != Self).Select(id => DrawMember(id, isInitial))];
             if (mayLead) members = [new Member(Self, MembershipRole.Voter, StampOf(Self).Directory, Life(1), Address: AddressOf(Self)), .. members];
             if (!ChangeJudge.HasServers(members)) continue;
-            NodeId[] removed = [.. Dice.Nodes(MemberList.NodesMax, 3).Except(members.Select(member => member.Id))];
+            NodeId[] removed = [.. Dice.Nodes(PlainMembers.NodesMax, 3).Except(members.Select(member => member.Id))];
             return isInitial
                 ? new Membership(members, isInitial)
                 : new Membership(members, history: History, level: FeatureLevel.From((ushort)Dice.Next(2)), removed: removed);

@@ -15,11 +15,11 @@ internal static class MembershipTrial
     public static void Run(DeterministicRandom random)
     {
         var dice = new Dice(random.NextUInt64());
-        var list = MemberList.Draw(dice);
+        var list = PlainMembers.Draw(dice);
         JudgeAnswers(list, list.Build(), dice);
         for (int round = 0; round < Rounds; round++)
         {
-            MemberList other = Vary(list, dice);
+            PlainMembers other = Vary(list, dice);
             if (other.IsSound) JudgePair(list, other);
             JudgeBytes(other.ToBytes(), other.IsSound);
             JudgeBytes(Damage(list.ToBytes(), dice), isSound: null);
@@ -28,11 +28,11 @@ internal static class MembershipTrial
         TryHistory(dice);
     }
 
-    public static void JudgeAnswers(MemberList list, Membership built, Dice dice)
+    public static void JudgeAnswers(PlainMembers list, Membership built, Dice dice)
     {
-        Expect(MemberList.Of(built).IsSameAs(list), "is not what it was made of", list);
+        Expect(PlainMembers.Of(built).IsSameAs(list), "is not what it was made of", list);
         Expect(MembershipFormat.Write(built).AsSpan().SequenceEqual(list.ToBytes()), "is not written as documented", list);
-        for (var node = new NodeId(1); node.Value <= MemberList.NodesMax; node = new NodeId(node.Value + 1))
+        for (var node = new NodeId(1); node.Value <= PlainMembers.NodesMax; node = new NodeId(node.Value + 1))
         {
             bool isMember = list.Members.Any(member => member.Id == node);
             Expect(built.WasRemoved(node) == (list.Removed.Contains(node) && !isMember), $"is wrong about the removal of {node}", list);
@@ -44,7 +44,7 @@ internal static class MembershipTrial
             list.Members.Select(member => member.Incarnation.IsNone ? FeatureLevel.First : member.Incarnation.Level).Append(FeatureLevel.Newest).Min().Value;
         Expect(Membership.LevelOf(built.Members).Value == level, "has another level than all members know", list);
 
-        var said = new DirectoryStamp(new NodeIdentity((ulong)dice.Next(3)), MemberList.DrawLife(dice), HistoryId.None);
+        var said = new DirectoryStamp(new NodeIdentity((ulong)dice.Next(3)), PlainMembers.DrawLife(dice), HistoryId.None);
         foreach ((Member before, Member after) in list.Members.Zip(built.WithDirectories(_ => said, list.History).Members.ToArray()))
         {
             bool isFirst = before.Identity.IsNone && !said.Directory.IsNone;
@@ -54,7 +54,7 @@ internal static class MembershipTrial
         }
     }
 
-    private static void JudgePair(MemberList list, MemberList other)
+    private static void JudgePair(PlainMembers list, PlainMembers other)
     {
         (Membership left, Membership right) = (list.Build(), other.Build());
         Expect(left.Equals(right) == list.IsSameAs(other), $"is wrong about being equal to {other}", list);
@@ -65,7 +65,7 @@ internal static class MembershipTrial
     /// <summary>Each configuration has one encoding: so what is read must be sound, and give these bytes.</summary>
     private static void JudgeBytes(byte[] bytes, bool? isSound)
     {
-        MemberList? read = MembershipFormat.TryRead(bytes) is { } membership ? MemberList.Of(membership) : null;
+        PlainMembers? read = MembershipFormat.TryRead(bytes) is { } membership ? PlainMembers.Of(membership) : null;
         bool isRight = read is null ? isSound != true : read.IsSound && read.ToBytes().AsSpan().SequenceEqual(bytes);
         if (!isRight) throw new ViolationException($"MEM {Convert.ToHexString(bytes)} is read as {read?.ToString() ?? "no configuration"}");
         int level = bytes is [>= 3, var low, var high, ..] ? low + (high << 8) : 0;
@@ -73,21 +73,21 @@ internal static class MembershipTrial
     }
 
     /// <summary>Differs in one thing at most, and may be impossible.</summary>
-    private static MemberList Vary(MemberList list, Dice dice)
+    private static PlainMembers Vary(PlainMembers list, Dice dice)
     {
         Member[] members = [.. list.Members];
         int at = dice.Next(members.Length);
         switch (dice.Next(12))
         {
             case 0: return list with { IsInitial = true };
-            case 1: return list with { History = MemberList.DrawHistory(dice) };
+            case 1: return list with { History = PlainMembers.DrawHistory(dice) };
             case 2: return list with { Level = FeatureLevel.From((ushort)dice.Next(FeatureLevel.Newest.Value + 2)) };
-            case 3: return list with { Losses = MemberList.DrawLosses(dice) };
+            case 3: return list with { Losses = PlainMembers.DrawLosses(dice) };
             case 4: return list with { Removed = [.. list.Removed, new NodeId((uint)dice.Next(3))] };
             case 5: return list with { Members = [.. members.Select(member => member with { Role = (MembershipRole)dice.Pick(0, 2, 3) })] };
             case 6: members[at] = members[at] with { Id = new NodeId((uint)dice.Next(3)) }; break;
             case 7: members[at] = members[at] with { Attributes = (MemberAttributes)(1 << dice.Next(8)) }; break;
-            case 8: members[at] = members[at] with { Address = new string('b', MemberList.AddressBytesMax + dice.Between(-1, 1)) }; break;
+            case 8: members[at] = members[at] with { Address = new string('b', PlainMembers.AddressBytesMax + dice.Between(-1, 1)) }; break;
             default: members[at] = members[at] with { Role = (MembershipRole)dice.Next(7) }; break;
         }
 
@@ -146,10 +146,10 @@ internal static class MembershipTrial
             if (!isRight) throw new ViolationException($"MEM the history {string.Join(' ', log)} is wrong about index {asked} or configuration {sought}");
         }
 
-        static MemberList Named(ulong name) => new([new Member(new NodeId(1), MembershipRole.Voter)], new HistoryId(0, 1, name), default, [], []);
+        static PlainMembers Named(ulong name) => new([new Member(new NodeId(1), MembershipRole.Voter)], new HistoryId(0, 1, name), default, [], []);
     }
 
-    private static void Expect(bool holds, string what, MemberList list)
+    private static void Expect(bool holds, string what, PlainMembers list)
     {
         if (!holds) throw new ViolationException($"MEM the configuration {list} {what}");
     }

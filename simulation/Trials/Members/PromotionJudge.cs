@@ -29,7 +29,7 @@ internal sealed class PromotionJudge(LoneRaft lone, ChangeJudge rules)
         Member[] voters = [.. _raft.Membership.Members.ToArray().Where(member => member.IsVoter || changes.Contains(new(member.Id, MembershipTarget.Voter)))];
         if (voters.Count(voter => voter.IsWitness) >= voters.Count(voter => !voter.IsWitness))
             changes = [.. changes.Except(voters.Where(voter => voter.IsWitness).Select(witness => new MembershipChange(witness.Id, MembershipTarget.Voter)))];
-        bool isProposed = rules.Foresee([.. changes], out MemberList next) == MembershipStatus.Proposed;
+        bool isProposed = rules.Foresee([.. changes], out PlainMembers next) == MembershipStatus.Proposed;
         _promotion.Tick(lone.Now);
         rules.Expect(next, "OPR");
         if (!lone.Take<LearnerStalls>().SequenceEqual(warnings) || lone.Take<ChangeProposed>().Count != (isProposed ? 1 : 0))

@@ -19,7 +19,7 @@ internal sealed class CountingTrial
     private const long Term = LogTree.Terms + 1;
     private static readonly HistoryId History = new(0, 1, 1);
 
-    private readonly Dice _dice;
+    private readonly TrialDice _dice;
     private readonly LoneNode _node;
     private readonly Peer[] _peers;
     private readonly long _firstIndex;
@@ -27,7 +27,7 @@ internal sealed class CountingTrial
     private long _heldAtLastBeat;
     private bool _reliesOnWitness;
 
-    private CountingTrial(Dice dice, Predicate<object>? isHidden)
+    private CountingTrial(TrialDice dice, Predicate<object>? isHidden)
     {
         _dice = dice;
         _peers = [.. Enumerable.Range(2, dice.Between(2, 4)).Select(number => new Peer(new Member(
@@ -48,7 +48,7 @@ internal sealed class CountingTrial
 
     public static void Run(DeterministicRandom random, Predicate<object>? isHidden)
     {
-        var trial = new CountingTrial(new Dice(random), isHidden);
+        var trial = new CountingTrial(new TrialDice(random), isHidden);
         trial.Elect();
         for (int step = 0; step < 30 && trial.Raft.IsLeader; step++) trial.Step();
     }
@@ -72,7 +72,7 @@ internal sealed class CountingTrial
 
     private void Step()
     {
-        Peer peer = _dice.Pick<Peer>(_peers);
+        Peer peer = _dice.OneOf<Peer>(_peers);
         (RecoveryStep, ulong, LogPosition)[] due = [];
         switch (_dice.Between(0, 29))
         {

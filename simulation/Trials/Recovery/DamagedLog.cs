@@ -14,7 +14,7 @@ namespace DEngine.Simulation.Trials.Recovery;
 internal sealed record DamagedLog(Entry[] Path, int SnapshotIndex, Entry[][] Pieces)
 {
     /// <summary>Most of it is of one path, which nodes share.</summary>
-    public static DamagedLog Draw(Dice dice, LogTree tree, Entry[] common, int lengthMax, int pieces)
+    public static DamagedLog Draw(TrialDice dice, LogTree tree, Entry[] common, int lengthMax, int pieces)
     {
         Entry[] path = dice.Chance(0.75) ? common[..(dice.Chance(0.3) ? lengthMax : dice.Between(0, lengthMax))] : tree.DrawPath();
         Entry[][] drawn = [.. Enumerable.Range(0, pieces).Select(_ => tree.DrawPiece(dice.Chance(0.8) ? common : tree.DrawPath(lengthMin: 1)))];

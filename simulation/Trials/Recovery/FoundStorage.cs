@@ -64,33 +64,33 @@ internal sealed class FoundStorage(LogRecovery found, Entry[] entries, FoundStor
 
     public void Dispose() => Changes.Add("dispose");
 
-    public void BeginWrite(LogPosition last, FeatureLevel level = default) => throw new NotSupportedException();
+    public void BeginWrite(LogPosition last, FeatureLevel level = default) => throw Unexpected.Call();
 
-    public void Write(SnapshotSection section, ReadOnlySpan<byte> piece) => throw new NotSupportedException();
+    public void Write(SnapshotSection section, ReadOnlySpan<byte> piece) => throw Unexpected.Call();
 
-    public SnapshotId FinishWrite() => throw new NotSupportedException();
+    public SnapshotId FinishWrite() => throw Unexpected.Call();
 
-    public void DropWrite() => throw new NotSupportedException();
+    public void DropWrite() => throw Unexpected.Call();
 
-    public int Read(SnapshotId snapshot, long offset, Span<byte> bytes) => throw new NotSupportedException();
+    public int Read(SnapshotId snapshot, long offset, Span<byte> bytes) => throw Unexpected.Call();
 
-    public long BeginReceive(SnapshotId snapshot) => throw new NotSupportedException();
+    public long BeginReceive(SnapshotId snapshot) => throw Unexpected.Call();
 
-    public void Receive(ReadOnlySpan<byte> bytes) => throw new NotSupportedException();
+    public void Receive(ReadOnlySpan<byte> bytes) => throw Unexpected.Call();
 
-    public SnapshotCheck FinishReceive(SnapshotRestore restore) => throw new NotSupportedException();
+    public SnapshotCheck FinishReceive(SnapshotRestore restore) => throw Unexpected.Call();
 
-    public void DropReceivedBefore(long index) => throw new NotSupportedException();
+    public void DropReceivedBefore(long index) => throw Unexpected.Call();
 
-    public void Retain(int count) => throw new NotSupportedException();
+    public void Retain(int count) => throw Unexpected.Call();
 
-    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => throw new NotSupportedException();
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => throw Unexpected.Call();
 
-    public void Publish(long appliedIndex) => throw new NotSupportedException();
+    public void Publish(long appliedIndex) => throw Unexpected.Call();
 
-    public IStateCapture Capture() => throw new NotSupportedException();
+    public IStateCapture Capture() => throw Unexpected.Call();
 
-    public void Restore(IStateRestore restore, long appliedIndex) => throw new NotSupportedException();
+    public void Restore(IStateRestore restore, long appliedIndex) => throw Unexpected.Call();
 
     /// <param name="Path">The entries whose effect is in it; none: it stands for the lack of a snapshot.</param>
     /// <param name="IsDamaged">It cannot be read.</param>
@@ -105,7 +105,7 @@ internal sealed class FoundStorage(LogRecovery found, Entry[] entries, FoundStor
 
         public bool IsDisposed { get; private set; }
 
-        public void Read(ReadOnlySpan<byte> piece) => throw new NotSupportedException();
+        public void Read(ReadOnlySpan<byte> piece) => throw Unexpected.Call();
 
         public void Dispose() => IsDisposed = true;
     }

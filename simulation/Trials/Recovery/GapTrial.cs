@@ -25,7 +25,7 @@ internal sealed class GapTrial : IPersistence, ISnapshotPort, IReplySink
 {
     private static readonly NodeOptions Options = new() { Raft = LoneNode.Options };
 
-    private readonly Dice _dice;
+    private readonly TrialDice _dice;
     private readonly LogTree _tree;
     private readonly DamagedLog _own;
 
@@ -45,14 +45,14 @@ internal sealed class GapTrial : IPersistence, ISnapshotPort, IReplySink
     /// <summary>The log that a leader has given the node; null: none has.</summary>
     private Entry[]? _given;
 
-    private GapTrial(Dice dice, LogTree tree, Entry[] common, DamagedLog own, Predicate<object>? isHidden)
+    private GapTrial(TrialDice dice, LogTree tree, Entry[] common, DamagedLog own, Predicate<object>? isHidden)
     {
         (_dice, _tree, _own) = (dice, tree, own);
         _peers = [.. Enumerable.Range(0, dice.Between(1, 2)).Select(_ => DamagedLog.Draw(dice, tree, common, common.Length, dice.Between(0, 3)))];
         _mayBeFilled = dice.Chance(0.5) && own.Pieces[^1][0].Index > own.SnapshotIndex + 1;
         _end = _mayBeFilled ? own.Pieces[^1] : own.Pieces.MaxBy(piece => piece[^1].Position)!;
         _isWitness = dice.Chance(0.12);
-        _bytesMax = dice.Pick(1, 66, 67, 100, 1000);
+        _bytesMax = dice.OneOf(1, 66, 67, 100, 1000);
         _output = new NodeOutput(isHidden);
         RaftLog log = LogTree.LogOf(_isWitness ? LogTree.WithoutData(own.Path) : own.Path, own.SnapshotIndex);
         var store = new KeyValueStore();
@@ -68,13 +68,13 @@ internal sealed class GapTrial : IPersistence, ISnapshotPort, IReplySink
 
     public static void Run(DeterministicRandom random, Predicate<object>? isHidden)
     {
-        var dice = new Dice(random);
+        var dice = new TrialDice(random);
         var tree = new LogTree(dice);
         for (int start = 0; start < 8; start++)
         {
             Entry[] common = tree.Of(dice.Between(2, LogTree.Terms));
             var own = DamagedLog.Draw(dice, tree, common, common.Length / 2, dice.Between(2, 4));
-            for (int i = 0; i < 2; i++) own.Answer(DrawRequest(dice, tree), tree, dice.Pick(1, 66, 67, 100));
+            for (int i = 0; i < 2; i++) own.Answer(DrawRequest(dice, tree), tree, dice.OneOf(1, 66, 67, 100));
             if (own.Pieces.Length > 0) new GapTrial(dice, tree, common, own, isHidden).Run();
         }
     }
@@ -86,15 +86,15 @@ internal sealed class GapTrial : IPersistence, ISnapshotPort, IReplySink
         SameList("the fills that are written", before[^batch.Fills.Count..].Select(entry => entry.Position), batch.Fills.Select(entry => entry.Position));
     }
 
-    public void Submit(SnapshotRequest request) => throw new NotSupportedException();
+    public void Submit(SnapshotRequest request) => throw Unexpected.Call();
 
-    public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) => throw new NotSupportedException();
+    public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) => throw Unexpected.Call();
 
-    public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply) => throw new NotSupportedException();
+    public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply) => throw Unexpected.Call();
 
-    public void OnReadResult(ulong token, ReadStatus status, long appliedIndex) => throw new NotSupportedException();
+    public void OnReadResult(ulong token, ReadStatus status, long appliedIndex) => throw Unexpected.Call();
 
-    private static FillRequest DrawRequest(Dice dice, LogTree tree)
+    private static FillRequest DrawRequest(TrialDice dice, LogTree tree)
     {
         LogPosition anchor = LogTree.LastOf(tree.DrawPath(lengthMin: 1));
         return new FillRequest(anchor, dice.Between(1, anchor.Index));

@@ -25,7 +25,7 @@ internal static class JoiningTrial
     /// <param name="seen">For the tests of the trial: what a start seems to have found.</param>
     public static void Run(DeterministicRandom random, Func<NodeRecovery, NodeRecovery> seen)
     {
-        var dice = new Dice(random);
+        var dice = new TrialDice(random);
         var tree = new LogTree(dice, namesMembers: true);
         for (int attempt = 0; attempt < 24; attempt++)
         {
@@ -45,14 +45,14 @@ internal static class JoiningTrial
         }
     }
 
-    private static LogRecovery DrawFinding(Dice dice, LogTree tree, Entry[] path, int dropped)
+    private static LogRecovery DrawFinding(TrialDice dice, LogTree tree, Entry[] path, int dropped)
     {
-        var reason = (RecoveryReason)dice.Pick(0, 0, 0, 0, 0, 1, 2, 2, 2, 3);
+        var reason = (RecoveryReason)dice.OneOf(0, 0, 0, 0, 0, 1, 2, 2, 2, 3);
         Entry[][]? pieces = reason == RecoveryReason.Damaged && dice.Chance(0.8) ? [tree.DrawPiece(tree.DrawPath(lengthMin: 1))] : null;
         return new LogRecovery(
             new HardState(dice.Between(LogTree.LastOf(path).Term, LogTree.Terms), LoneNode.Self), LogTree.LastOf(path), IsNew: false, TornBytes: 0, reason,
             Damage: reason == RecoveryReason.Damaged ? "the log is damaged" : "", Pieces: pieces, MayBeFilled: pieces is not null && dice.Chance(0.8),
-            DroppedBefore: dice.Pick(0, dropped + 1, dropped + 1, dropped + 2), Committed: dice.Between(0, path.Length));
+            DroppedBefore: dice.OneOf(0, dropped + 1, dropped + 1, dropped + 2), Committed: dice.Between(0, path.Length));
     }
 
     private static void Start(LogRecovery found, Entry[] path, Entry[] entries, Snapshot[] snapshots, Func<NodeRecovery, NodeRecovery> seen)

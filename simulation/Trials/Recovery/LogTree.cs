@@ -13,12 +13,12 @@ internal sealed class LogTree
 {
     public const int Terms = 4;
 
-    private readonly Dice _dice;
+    private readonly TrialDice _dice;
     private readonly List<Entry[]> _logs = [];
 
     /// <param name="dice">The trial's.</param>
     /// <param name="namesMembers">Some entries name the members: three voters, and a learner that no other entry names.</param>
-    public LogTree(Dice dice, bool namesMembers = false)
+    public LogTree(TrialDice dice, bool namesMembers = false)
     {
         _dice = dice;
         for (int term = 1; term <= Terms; term++)

@@ -21,7 +21,7 @@ internal sealed class LossTrial
     private const long TermAtStart = 3;
     private static readonly NodeId Leader = new(2);
 
-    private readonly Dice _dice;
+    private readonly TrialDice _dice;
     private readonly LoneNode _node;
     private readonly PollRecord _poll;
     private readonly LogPosition _last;
@@ -42,12 +42,12 @@ internal sealed class LossTrial
     private long _leaderTerm;
     private TimeSpan _leaderHeardAt;
 
-    private LossTrial(Dice dice, Predicate<object>? isHidden)
+    private LossTrial(TrialDice dice, Predicate<object>? isHidden)
     {
         _dice = dice;
         _isYoung = dice.Chance(0.15);
-        _recoveringShare = _isYoung ? 0.2 : dice.Pick(0.2, 0.7, 1);
-        _reason = dice.Chance(0.6) ? RecoveryReason.UnsyncedLost : (RecoveryReason)dice.Pick(0, 2, 2, 2, 3, 3);
+        _recoveringShare = _isYoung ? 0.2 : dice.OneOf(0.2, 0.7, 1);
+        _reason = dice.Chance(0.6) ? RecoveryReason.UnsyncedLost : (RecoveryReason)dice.OneOf(0, 2, 2, 2, 3, 3);
         bool isInitial = dice.Chance(_isYoung ? 0.3 : 0.05);
         Member[] members = [.. Enumerable.Range(1, dice.Between(2, 5)).Select(number => DrawMember(new NodeId((uint)number), isInitial))];
         _peers = [.. members.Select(_ => DrawPeer())];
@@ -64,7 +64,7 @@ internal sealed class LossTrial
         }
 
         _last = LogTree.LastOf([.. log]);
-        uint protectsMs = dice.Pick(0u, 1000u, 3000u);
+        uint protectsMs = dice.OneOf(0u, 1000u, 3000u);
         var raft = new RaftNode(
             Self, atSnapshot, Options, new HardState(TermAtStart, NodeId.None), LogTree.LogOf([.. log], 0), dice.Fork(), TimeSpan.Zero, recovery: _reason,
             directory: StampOf(Self) with { ProtectsMs = protectsMs }, committed: committed);
@@ -96,7 +96,7 @@ internal sealed class LossTrial
 
     public static void Run(DeterministicRandom random, Predicate<object>? isHidden)
     {
-        var dice = new Dice(random);
+        var dice = new TrialDice(random);
         for (int start = 0; start < 4; start++)
         {
             var trial = new LossTrial(dice, isHidden);
@@ -108,18 +108,18 @@ internal sealed class LossTrial
         id, id == Leader || _dice.Chance(0.75) ? MembershipRole.Voter : MembershipRole.Learner, isInitial ? default : DirectoryOf(id),
         Attributes: id == Self && _dice.Chance(0.1) ? MemberAttributes.Witness : MemberAttributes.None);
 
-    private LogPosition DrawLast() => _isYoung && _dice.Chance(0.8) ? default : new LogPosition(_dice.Pick(1, 2, 2, 2, 3), _dice.Between(1, 4));
+    private LogPosition DrawLast() => _isYoung && _dice.Chance(0.8) ? default : new LogPosition(_dice.OneOf(1, 2, 2, 2, 3), _dice.Between(1, 4));
 
     private RecoveryNotice? DrawPeer()
     {
         if (_dice.Chance(0.2)) return null;
-        var reason = (RecoveryReason)(_dice.Chance(_recoveringShare) ? _dice.Pick(1, 1, 1, 1, 1, 2, 2, 3) : 0);
+        var reason = (RecoveryReason)(_dice.Chance(_recoveringShare) ? _dice.OneOf(1, 1, 1, 1, 1, 2, 2, 3) : 0);
         return new RecoveryNotice(TermAtStart, RecoveryStep.Answer, 0, DrawLast(), reason, KnowsLeader: _dice.Chance(0.1), MayLead: _dice.Chance(0.8));
     }
 
     private void Step()
     {
-        _node.Now += TimeSpan.FromMilliseconds(_dice.Pick(0, 1, 300, 1000));
+        _node.Now += TimeSpan.FromMilliseconds(_dice.OneOf(0, 1, 300, 1000));
         int peer = _dice.Between(0, _peers.Length - 1);
         switch (_dice.Between(0, 19))
         {
@@ -148,7 +148,7 @@ internal sealed class LossTrial
     /// <summary>Long enough, or nearly, for a member to count as silent.</summary>
     private void WaitLong()
     {
-        for (int timeouts = _dice.Pick(5, 9, 10); timeouts > 0; timeouts--) TimeOut();
+        for (int timeouts = _dice.OneOf(5, 9, 10); timeouts > 0; timeouts--) TimeOut();
         if (_dice.Chance(0.3)) Order();
         else Poll();
     }
@@ -231,7 +231,7 @@ internal sealed class LossTrial
     private void Order()
     {
         if (_isAbandoned) return;
-        double share = _dice.Pick(0, 0.5, 1);
+        double share = _dice.OneOf(0, 0.5, 1);
         NodeId[] named = [.. Enumerable.Range(1, _peers.Length).Where(_ => _dice.Chance(share)).Select(number => new NodeId((uint)number))];
         Standing[] all = _poll.Standings();
         Standing[] kept = [.. all.Where(standing => standing is { MayLead: true, IsThere: true })];

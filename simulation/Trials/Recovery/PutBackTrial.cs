@@ -19,12 +19,12 @@ internal static class PutBackTrial
 
     public static void Run(DeterministicRandom random, Predicate<object>? isHidden)
     {
-        var dice = new Dice(random);
+        var dice = new TrialDice(random);
         var tree = new LogTree(dice, namesMembers: true);
         for (int attempt = 0; attempt < 16; attempt++) Attempt(dice, tree, isHidden);
     }
 
-    private static void Attempt(Dice dice, LogTree tree, Predicate<object>? isHidden)
+    private static void Attempt(TrialDice dice, LogTree tree, Predicate<object>? isHidden)
     {
         Entry[] held = tree.DrawPath(), whole = tree.DrawPath(lengthMin: 1);
         int snapshotIndex = dice.Chance(0.6) ? 0 : dice.Between(0, held.Length), shared = LogTree.Shared(held, whole);

@@ -22,7 +22,7 @@ internal sealed class ReturnTrial
 {
     private static readonly HistoryId History = new(0, 1, 1);
 
-    private readonly Dice _dice;
+    private readonly TrialDice _dice;
     private readonly LogTree _tree;
     private readonly LoneNode _node;
     private readonly int _snapshotIndex;
@@ -44,7 +44,7 @@ internal sealed class ReturnTrial
     private long? _shownFrom;
     private Reign _reign;
 
-    private ReturnTrial(Dice dice, Predicate<object>? isHidden)
+    private ReturnTrial(TrialDice dice, Predicate<object>? isHidden)
     {
         _dice = dice;
         _tree = new LogTree(dice);
@@ -53,7 +53,7 @@ internal sealed class ReturnTrial
         _snapshotIndex = dice.Chance(0.5) ? 0 : dice.Between(0, _log.Length);
         long remembered = dice.Chance(0.4) ? 0 : dice.Between(_snapshotIndex, _log.Length);
         _committed = Math.Max(_snapshotIndex, remembered);
-        _reason = (RecoveryReason)dice.Pick(0, 0, 1, 1, 1, 2, 2, 2, 3);
+        _reason = (RecoveryReason)dice.OneOf(0, 0, 1, 1, 1, 2, 2, 2, 3);
         bool isWhole = _reason is RecoveryReason.None or RecoveryReason.UnsyncedLost;
         _shownFrom = remembered > 0 || (isWhole && _log.Length == _snapshotIndex) ? 0 : null;
         _omittedShare = dice.Chance(0.25) ? 0.4 : 0;
@@ -81,7 +81,7 @@ internal sealed class ReturnTrial
 
     public static void Run(DeterministicRandom random, Predicate<object>? isHidden)
     {
-        var dice = new Dice(random);
+        var dice = new TrialDice(random);
         for (int start = 0; start < 5; start++)
         {
             var trial = new ReturnTrial(dice, isHidden);
@@ -99,7 +99,7 @@ internal sealed class ReturnTrial
     {
         var leader = new NodeId((uint)_dice.Between(2, 3));
         AcceptedLosses losses = default;
-        for (int count = _dice.Pick(0, 0, 1, 2); count > 0; count--)
+        for (int count = _dice.OneOf(0, 0, 1, 2); count > 0; count--)
             losses = losses.With(new AcceptedLoss(_dice.Between(1, term), LogTree.LastOf(_tree.DrawPath())));
         return new Reign(term, leader, StampOf(leader) with { History = History with { Branch = (ulong)_dice.Between(1, 2) }, Losses = losses });
     }

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Trials.Replay;
 /// <summary>The files of a drawn history of a log, written without the engine. Its segments are short, so most records are at a border.</summary>
 internal sealed class DrawnSegments
 {
-    private readonly Dice _dice;
+    private readonly TrialDice _dice;
     private readonly Dictionary<long, long> _segmentOfEntry = [];
     private WriterState _state = new([], 1, 1, default, default);
     private long _term = 1;
@@ -22,7 +22,7 @@ internal sealed class DrawnSegments
 
     /// <param name="dice">Draws the history.</param>
     /// <param name="wasDamaged">Earlier starts may have found damage, and marked it.</param>
-    public DrawnSegments(Dice dice, bool wasDamaged)
+    public DrawnSegments(TrialDice dice, bool wasDamaged)
     {
         _dice = dice;
         Rotate();

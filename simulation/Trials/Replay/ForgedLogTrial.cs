@@ -22,7 +22,7 @@ internal static class ForgedLogTrial
     /// <param name="put">Puts the forged bytes in the place of a part.</param>
     public static void Run(DeterministicRandom random, Action<LogPart, byte[]> put)
     {
-        var dice = new Dice(random);
+        var dice = new TrialDice(random);
         for (int i = 0; i < Logs; i++)
         {
             var log = new DrawnSegments(dice, wasDamaged: false);
@@ -42,7 +42,7 @@ internal static class ForgedLogTrial
         log.Parts.Count(other => other.IsHeader && other.Sequence > part.Sequence) == log.Parts[^1].Sequence - part.Sequence;
 
     /// <returns>Words of the refusal.</returns>
-    private static string ForgeHeader(byte[] bytes, LogPart header, LogPart before, DrawnSegments log, Dice dice)
+    private static string ForgeHeader(byte[] bytes, LogPart header, LogPart before, DrawnSegments log, TrialDice dice)
     {
         // Without its header a segment can still show that the one before it ends too early.
         if (dice.Chance(0.15) && log.Parts[^1] != header && log.Parts.Remove(before))
@@ -59,7 +59,7 @@ internal static class ForgedLogTrial
     }
 
     /// <returns>Words of the refusal; null: the bytes are no record.</returns>
-    private static string? ForgeRecord(byte[] bytes, LogPart record, LogPart before, Dice dice)
+    private static string? ForgeRecord(byte[] bytes, LogPart record, LogPart before, TrialDice dice)
     {
         string? refusal = null;
         int flip = dice.Chance(0.5) ? dice.Between(128, 255) : -1;

@@ -18,7 +18,7 @@ internal static class FormatTrial
 {
     public static void Run(DeterministicRandom random)
     {
-        var dice = new Dice(random);
+        var dice = new TrialDice(random);
         int keptBytesMax = 8 * dice.Between(256, 1024);
         Records(dice, new RecordBuffer(keptBytesMax), keptBytesMax);
         Header(dice);
@@ -28,7 +28,7 @@ internal static class FormatTrial
     }
 
     /// <summary>The buffer is used again, so it has old bytes. It stays while it fits and is not too large to be kept.</summary>
-    public static void Records(Dice dice, RecordBuffer buffer, int keptBytesMax)
+    public static void Records(TrialDice dice, RecordBuffer buffer, int keptBytesMax)
     {
         for (int write = 0; write < 6; write++)
         {
@@ -54,7 +54,7 @@ internal static class FormatTrial
         }
     }
 
-    private static void Header(Dice dice)
+    private static void Header(TrialDice dice)
     {
         var header = new SegmentHeader(
             dice.Bits(), dice.Bits(), new HardState(dice.Bits(), new NodeId((uint)dice.Bits())), (uint)dice.Bits(), dice.Bits(),
@@ -71,7 +71,7 @@ internal static class FormatTrial
     }
 
     /// <summary>A reader gives the file's bytes in any order. It asks the disk for none that it has just given, and for a whole file in few reads.</summary>
-    private static void Reader(Dice dice)
+    private static void Reader(TrialDice dice)
     {
         using var disk = new SimulatedDisk();
         using IDiskFile file = disk.Create(SegmentName.Of(1));
@@ -92,7 +92,7 @@ internal static class FormatTrial
         }
     }
 
-    private static void Names(Dice dice)
+    private static void Names(TrialDice dice)
     {
         (long sequence, string suffix) = (dice.Between(1, int.MaxValue), dice.OneOf("log", "new", "old", "again", "bak"));
         string name = $"wal-{sequence:x16}.{suffix}";
@@ -102,7 +102,7 @@ internal static class FormatTrial
     }
 
     /// <summary>Of two votes the later counts, and of the reasons for a recovery the gravest.</summary>
-    private static void Lives(Dice dice)
+    private static void Lives(TrialDice dice)
     {
         HardState one = new(dice.Below(3), new NodeId((uint)dice.Below(3))), other = new(dice.Below(3), new NodeId((uint)dice.Below(3)));
         Holds(one.IsOlderThan(other) == (2 * one.Term) + Math.Sign((int)one.VotedFor.Value) < (2 * other.Term) + Math.Sign((int)other.VotedFor.Value));

@@ -14,7 +14,7 @@ namespace DEngine.Simulation.Trials.Replay;
 /// A real log lives several short lives under a <see cref="LoggingNode"/>. Between them any of its headers and records become unreadable, also in the middle of
 /// a recovery, of a fill or of a drop.
 /// </summary>
-internal sealed class LogLivesTrial(Dice dice, SimulatedDisk disk)
+internal sealed class LogLivesTrial(TrialDice dice, SimulatedDisk disk)
 {
     private const int Histories = 2, Lives = 7;
 
@@ -32,7 +32,7 @@ internal sealed class LogLivesTrial(Dice dice, SimulatedDisk disk)
 
     public static void Run(DeterministicRandom random)
     {
-        var dice = new Dice(random);
+        var dice = new TrialDice(random);
         for (int i = 0; i < Histories; i++)
         {
             using var disk = new SimulatedDisk();

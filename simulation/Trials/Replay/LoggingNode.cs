@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Trials.Replay;
 /// </summary>
 /// <param name="dice">Draws what happens.</param>
 /// <param name="payload">Of every entry.</param>
-internal sealed class LoggingNode(Dice dice, byte[] payload)
+internal sealed class LoggingNode(TrialDice dice, byte[] payload)
 {
     private readonly Dictionary<LogPosition, LogPosition> _before = [];
     private readonly List<LogPosition> _leader = [default];

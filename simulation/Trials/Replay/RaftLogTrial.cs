@@ -18,7 +18,7 @@ internal static class RaftLogTrial
     /// <param name="log">Empty.</param>
     public static void Run(DeterministicRandom random, RaftLog log)
     {
-        var dice = new Dice(random);
+        var dice = new TrialDice(random);
         List<Entry> entries = [];
         LogPosition start = default;
         for (int step = 0; step < 30; step++)
@@ -53,7 +53,7 @@ internal static class RaftLogTrial
         }
     }
 
-    private static void Search(Dice dice, RaftLog log, List<Entry> entries)
+    private static void Search(TrialDice dice, RaftLog log, List<Entry> entries)
     {
         (long limit, long term) = (dice.Between(log.Base.Index - 1, log.LastIndex + 1), dice.Between(log.Base.Term - 1, log.Last.Term + 1));
         int found = entries.FindLastIndex(entry => entry.Index <= limit && entry.Term <= term);
@@ -69,7 +69,7 @@ internal static class RaftLogTrial
     }
 
     /// <summary>Entries count if they have the snapshot's last one, or can follow it. A gap between the two is damage, unless damage is known.</summary>
-    private static void Join(Dice dice, List<Entry> entries)
+    private static void Join(TrialDice dice, List<Entry> entries)
     {
         LogPosition first = entries[0].Position, near = dice.Chance(0.6) ? first : dice.Among(entries).Position;
         var snapshot = new LogPosition(near.Term + dice.Between(-1, 1), Math.Max(0, near.Index + dice.OneOf(-3, -2, -1, -1, 0, 0, 1)));

@@ -17,7 +17,7 @@ internal static class SegmentTrial
     /// <param name="meddle">Changes the disk without the knowledge of the judge.</param>
     public static void Run(DeterministicRandom random, Action<IDisk> meddle)
     {
-        var dice = new Dice(random);
+        var dice = new TrialDice(random);
         for (int i = 0; i < Logs; i++)
         {
             var log = new DrawnSegments(dice, wasDamaged: dice.Chance(0.4));
@@ -40,7 +40,7 @@ internal static class SegmentTrial
     }
 
     /// <returns>The longest record that is to be repaired: often that of a damaged one, or just less.</returns>
-    private static int Damage(List<LogPart> parts, Dice dice)
+    private static int Damage(List<LogPart> parts, TrialDice dice)
     {
         int at = dice.Below(parts.Count);
         for (int count = dice.OneOf(0, 1, 1, 1, 2, 2, 3, 5); count > 0; count--)
@@ -69,7 +69,7 @@ internal static class SegmentTrial
         return dice.Chance(0.8) ? WriteAheadLogOptions.MendBytesMaxDefault : dice.OneOf(length, length - 8);
     }
 
-    private static void Hit(LogPart part, Dice dice)
+    private static void Hit(LogPart part, TrialDice dice)
     {
         byte[] bytes = [.. part.Written];
         int bits = 8 * bytes.Length;

@@ -6,7 +6,7 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Simulation.Trials.Replay;
 
 /// <summary>Gives a <see cref="SparseLog"/> short drawn sequences of records and losses, and compares it with <see cref="PlainSparseLog"/>.</summary>
-internal sealed class SparseLogTrial(Dice dice, SparseLog log)
+internal sealed class SparseLogTrial(TrialDice dice, SparseLog log)
 {
     private const int Sequences = 48;
 
@@ -17,7 +17,7 @@ internal sealed class SparseLogTrial(Dice dice, SparseLog log)
 
     public static void Run(DeterministicRandom random)
     {
-        var dice = new Dice(random);
+        var dice = new TrialDice(random);
         for (int i = 0; i < Sequences; i++) new SparseLogTrial(dice, new SparseLog()).Run();
     }
 

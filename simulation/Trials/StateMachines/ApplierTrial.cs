@@ -107,7 +107,8 @@ internal sealed class ApplierTrial
         byte[] payload = kind switch
         {
             EntryKind.Command => DrawEnvelope(),
-            EntryKind.Membership => new MemberList([new Member(new NodeId(1), MembershipRole.Voter)], new HistoryId(0, 1, _branch), default, [], []).ToBytes(),
+            EntryKind.Membership =>
+                new PlainMembers([new Member(new NodeId(1), MembershipRole.Voter)], new HistoryId(0, 1, _branch), default, [], []).ToBytes(),
             _ => [],
         };
         _last = new LogPosition(_last.Term + (_dice.OneIn(8) ? 1 : 0), _last.Index + 1);

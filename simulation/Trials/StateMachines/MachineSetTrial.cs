@@ -75,7 +75,7 @@ internal sealed class MachineSetTrial(Dice dice)
     private void Apply(Replica replica)
     {
         string name = dice.Pick(Names);
-        Tally? machine = replica.Machines.GetValueOrDefault(name);
+        TallyMachine? machine = replica.Machines.GetValueOrDefault(name);
         byte[] command = [.. PrefixOf(name), .. dice.OneIn(8) ? [] : (byte[])[(byte)dice.Next(200)]];
         long index = replica.Applier.AppliedIndex + 1;
         byte[] payload = [.. replica.Session, .. BitConverter.GetBytes(index), .. new byte[8], .. command];
@@ -102,7 +102,7 @@ internal sealed class MachineSetTrial(Dice dice)
         bool fits = from.Machines.All(machine => machine.Value.Bytes.Count == 0 || to.Machines.ContainsKey(machine.Key));
         if (DiceDraws.Thrown<InvalidDataException>(() => ApplierTrial.Restore(to.Applier, from.Applier.Capture())) is null != fits)
             throw Wrong($"a snapshot is {(fits ? "refused" : "taken, and a machine in it is missing")}");
-        foreach ((string name, Tally machine) in to.Machines)
+        foreach ((string name, TallyMachine machine) in to.Machines)
         {
             if (fits && !machine.Bytes.SequenceEqual(from.Machines.GetValueOrDefault(name)?.Bytes ?? []))
                 throw Wrong($"a snapshot leaves \"{name}\" with another state");
@@ -113,7 +113,7 @@ internal sealed class MachineSetTrial(Dice dice)
     {
         public Replica(Dice dice)
         {
-            foreach (string name in Names.Where(_ => !dice.OneIn(5))) Machines[name] = new Tally();
+            foreach (string name in Names.Where(_ => !dice.OneIn(5))) Machines[name] = new TallyMachine();
             Set = new StateMachineSet(
                 Machines.GetValueOrDefault(StoreName),
                 Machines.Where(named => named.Key != StoreName).Select(named => new NamedStateMachine(named.Key, named.Value)));
@@ -122,7 +122,7 @@ internal sealed class MachineSetTrial(Dice dice)
             Session = session.ToArray();
         }
 
-        public SortedDictionary<string, Tally> Machines { get; } = new(StringComparer.Ordinal);
+        public SortedDictionary<string, TallyMachine> Machines { get; } = new(StringComparer.Ordinal);
 
         public StateMachineSet Set { get; }
 

@@ -30,7 +30,7 @@ internal sealed record SourceFile(string Path, string Text)
     /// <summary>From 1.</summary>
     public int LineOf(int position) => 1 + Text.AsSpan(0, position).Count('\n');
 
-    /// <summary>The text with each wrap around its place. Places nest as syntax does; of two of one place the earlier is the outer, and equal ones are one.</summary>
+    /// <summary>The text with each wrap around its place. Places nest; of two of one place the earlier is the outer. Equal ones are one.</summary>
     public string With(IEnumerable<Wrap> wraps)
     {
         Wrap[] outerFirst = [.. wraps.Distinct().OrderByDescending(wrap => wrap.Span.Length)];

@@ -59,10 +59,11 @@ internal sealed class SwitchedMutant : ISite
         ? ""
         : "return ";
 
-    private static bool IsBody(SyntaxNode node) =>
-        node is BlockSyntax or ArrowExpressionClauseSyntax && node.Parent is BaseMethodDeclarationSyntax or BasePropertyDeclarationSyntax or AccessorDeclarationSyntax;
+    private static bool IsBody(SyntaxNode node) => node is BlockSyntax or ArrowExpressionClauseSyntax
+        && node.Parent is BaseMethodDeclarationSyntax or BasePropertyDeclarationSyntax or AccessorDeclarationSyntax;
 
     private static IEnumerable<SyntaxNode> Bodies(SyntaxNode root) => root.DescendantNodes(node => !IsBody(node)).Where(IsBody);
 
-    private static IEnumerable<string> Outline(SyntaxNode root) => root.DescendantTokens(node => !IsBody(node)).Select(token => token.Text).Where(text => text != ";");
+    private static IEnumerable<string> Outline(SyntaxNode root) =>
+        root.DescendantTokens(node => !IsBody(node)).Select(token => token.Text).Where(text => text != ";");
 }

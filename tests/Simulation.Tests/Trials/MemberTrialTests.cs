@@ -27,15 +27,15 @@ public sealed class MemberTrialTests
 
     [Fact]
     public void Other_members_than_were_given_fail() =>
-        Red("MEM", dice => MembershipTrial.JudgeAnswers(MemberList.Draw(dice), MemberList.Draw(dice).Build(), dice));
+        Red("MEM", dice => MembershipTrial.JudgeAnswers(PlainMembers.Draw(dice), PlainMembers.Draw(dice).Build(), dice));
 
     [Fact]
     public void A_leader_that_promotes_a_learner_which_lags_fails_each_judge()
     {
         Red("MEM", dice => Lead(dice, lone => new ChangeJudge(lone).Step));
-        Red("OPR", dice => Lead(dice, lone => new OrderJudge(lone, new ChangeJudge(lone)).Step));
+        Red("OPR", dice => Lead(dice, lone => new ServedOrderJudge(lone, new ChangeJudge(lone)).Step));
         Red("OPR", dice => Lead(dice, lone => new PromotionJudge(lone, new ChangeJudge(lone)).Step));
-        Red("RPL", dice => Lead(dice, lone => new ReplacementJudge(lone, new ChangeJudge(lone)).Step));
+        Red("RPL", dice => Lead(dice, lone => new ReplacementStepJudge(lone, new ChangeJudge(lone)).Step));
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using DEngine.Core.Log;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Trials;
 using DEngine.Simulation.Trials.Replay;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Wal;
@@ -43,7 +44,7 @@ public sealed class ReplayTrialTests
             log.Sync();
         }
 
-        new LogLivesTrial(new Dice(random), disk).Run();
+        new LogLivesTrial(new TrialDice(random), disk).Run();
     });
 
     [Fact]
@@ -52,12 +53,12 @@ public sealed class ReplayTrialTests
         var log = new SparseLog();
         log.Add(LogBytes.Note(index: 1, term: 1));
         log.Truncate(1, setsAside: true);
-        new SparseLogTrial(new Dice(random), log).Run();
+        new SparseLogTrial(new TrialDice(random), log).Run();
     });
 
     [Fact]
     public void FormatTrial_notices_a_buffer_that_keeps_too_much() =>
-        GreenAndRed(FormatTrial.Run, "Capacity", random => FormatTrial.Records(new Dice(random), new RecordBuffer(1 << 20), keptBytesMax: 2048));
+        GreenAndRed(FormatTrial.Run, "Capacity", random => FormatTrial.Records(new TrialDice(random), new RecordBuffer(1 << 20), keptBytesMax: 2048));
 
     [Fact]
     public void RaftLogTrial_notices_a_log_that_begins_elsewhere() =>

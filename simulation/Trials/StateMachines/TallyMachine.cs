@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Trials.StateMachines;
 /// <summary>
 /// A state machine that keeps the first byte of each command, one in each piece of its snapshots, and counts what it has handed out. It refuses empty commands.
 /// </summary>
-internal sealed class Tally : IStateMachine, IDisposable
+internal sealed class TallyMachine : IStateMachine, IDisposable
 {
     public List<byte> Bytes { get; private set; } = [];
 
@@ -44,7 +44,7 @@ internal sealed class Tally : IStateMachine, IDisposable
         return new Pieces(this, new Queue<byte>(bytes));
     }
 
-    private sealed class Pieces(Tally owner, Queue<byte> bytes) : IStateCapture, IStateRestore
+    private sealed class Pieces(TallyMachine owner, Queue<byte> bytes) : IStateCapture, IStateRestore
     {
         public Queue<byte> Bytes => bytes;
 

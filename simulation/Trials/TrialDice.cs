@@ -1,9 +1,9 @@
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Simulation.Trials.Replay;
+namespace DEngine.Simulation.Trials;
 
 /// <summary>One stream of random numbers that the parts of a trial share.</summary>
-internal sealed class Dice(DeterministicRandom random)
+internal sealed class TrialDice(DeterministicRandom random)
 {
     private DeterministicRandom _random = random;
 
@@ -16,6 +16,8 @@ internal sealed class Dice(DeterministicRandom random)
     public long Bits() => (long)(_random.NextUInt64() >> 1);
 
     public T OneOf<T>(params ReadOnlySpan<T> choices) => choices[Below(choices.Length)];
+
+    public DeterministicRandom Fork() => new(_random.NextUInt64());
 
     public T Among<T>(IReadOnlyList<T> choices) => choices[Below(choices.Count)];
 

@@ -7,7 +7,7 @@ using DEngine.Simulation.Machines;
 namespace DEngine.Simulation.Trials.Members;
 
 /// <summary>A configuration as plain lists, which may be an impossible one. Its bytes are written from the documented layout.</summary>
-internal sealed record MemberList(Member[] Members, HistoryId History, FeatureLevel Level, AcceptedLoss[] Losses, NodeId[] Removed, bool IsInitial = false)
+internal sealed record PlainMembers(Member[] Members, HistoryId History, FeatureLevel Level, AcceptedLoss[] Losses, NodeId[] Removed, bool IsInitial = false)
 {
     public const int NodesMax = 6;
     public const int AddressBytesMax = 259;
@@ -24,16 +24,16 @@ internal sealed record MemberList(Member[] Members, HistoryId History, FeatureLe
         && Members.Select(member => member.Id.Value).Prepend(0u).Zip(Members, (before, member) => before < member.Id.Value).All(ascends => ascends)
         && Members.All(member => (int)member.Role <= 4 && (int)member.Attributes <= 7 && Encoding.UTF8.GetByteCount(member.Address ?? "") <= AddressBytesMax);
 
-    public static MemberList Of(Membership membership) =>
+    public static PlainMembers Of(Membership membership) =>
         new([.. membership.Members], membership.History, membership.Level, [.. membership.Losses.All], [.. membership.Removed], membership.IsInitial);
 
     /// <summary>A sound one.</summary>
-    public static MemberList Draw(Dice dice)
+    public static PlainMembers Draw(Dice dice)
     {
         int roles = dice.Pick(2, 5);
         while (true)
         {
-            var list = new MemberList(
+            var list = new PlainMembers(
                 [.. dice.Nodes(NodesMax, dice.Between(1, 4)).Select(id => DrawMember(dice, id, roles))], DrawHistory(dice),
                 dice.Pick(FeatureLevel.None, FeatureLevel.First), DrawLosses(dice), dice.Nodes(NodesMax, 6));
             if (list.IsSound) return list;
@@ -53,10 +53,10 @@ internal sealed record MemberList(Member[] Members, HistoryId History, FeatureLe
 
     public bool IsQuorum(Func<NodeId, bool> agrees) => 2 * Voters.Count(agrees) > Voters.Length && 2 * OldVoters.Count(agrees) > OldVoters.Length;
 
-    public bool HasQuorumsOf(MemberList other) => Voters.SequenceEqual(other.Voters) && OldVoters.SequenceEqual(other.OldVoters);
+    public bool HasQuorumsOf(PlainMembers other) => Voters.SequenceEqual(other.Voters) && OldVoters.SequenceEqual(other.OldVoters);
 
     /// <summary>What is known of the programs is left out, as <see cref="Incarnation"/> does.</summary>
-    public bool IsSameAs(MemberList other) =>
+    public bool IsSameAs(PlainMembers other) =>
         (History, Level, IsInitial) == (other.History, other.Level, other.IsInitial) && Members.SequenceEqual(other.Members)
         && Losses.SequenceEqual(other.Losses) && Removed.SequenceEqual(other.Removed);
 

@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Trials.Members;
 /// <summary>
 /// Asks the leader of a <see cref="LeaderTrial"/> to replace any node. A refusal is true, and without one the step that is due is taken (Z10).
 /// </summary>
-internal sealed class ReplacementJudge(LoneRaft lone, ChangeJudge rules)
+internal sealed class ReplacementStepJudge(LoneRaft lone, ChangeJudge rules)
 {
     private readonly RaftNode _raft = lone.Raft;
     private Replacement? _replacement;
@@ -25,7 +25,7 @@ internal sealed class ReplacementJudge(LoneRaft lone, ChangeJudge rules)
     public void Step()
     {
         if (_replacement is null || lone.Dice.OneIn(30)) Begin();
-        MemberList members = MemberList.Of(_raft.Membership);
+        PlainMembers members = PlainMembers.Of(_raft.Membership);
         if (_raft.IsLeader) _round ??= _raft.Round;
         List<ReplacementReason> refusals = [.. Refusals()];
         ReplacementStep due = refusals.Count > 0 ? new(ReplacementStage.Refused, refusals[0]) : Foresee(ref members);
@@ -40,7 +40,7 @@ internal sealed class ReplacementJudge(LoneRaft lone, ChangeJudge rules)
 
     private void Begin()
     {
-        _node = lone.Dice.Node(MemberList.NodesMax);
+        _node = lone.Dice.Node(PlainMembers.NodesMax);
         (Member? member, Member? listed) = (_raft.Membership.Find(_node), _raft.Listed.Find(_node));
         bool isListedAsLearner = listed is { Role: MembershipRole.Learner } && !listed.Value.IsPromotable;
         _staysLearner = member?.IsVoter != true && (member?.Attributes == MemberAttributes.ReadOnly || isListedAsLearner);
@@ -69,7 +69,7 @@ internal sealed class ReplacementJudge(LoneRaft lone, ChangeJudge rules)
             yield return ReplacementReason.NeverMember;
     }
 
-    private ReplacementStep Foresee(ref MemberList members)
+    private ReplacementStep Foresee(ref PlainMembers members)
     {
         if (rules.IsChanging) return Waits(ReplacementReason.NotCommitted);
         if (_raft.Membership.Find(_node) is not { } member) return Make(MembershipTarget.Learner, ref members);
@@ -84,7 +84,7 @@ internal sealed class ReplacementJudge(LoneRaft lone, ChangeJudge rules)
     }
 
     /// <summary>The node comes back as what it was, at the address that it names.</summary>
-    private ReplacementStep Make(MembershipTarget target, ref MemberList members)
+    private ReplacementStep Make(MembershipTarget target, ref PlainMembers members)
     {
         _old ??= _raft.Membership.Find(_node);
         Member pattern = _old ?? _raft.Listed.Named(_node) with { Attributes = _raft.Listed.IsWitness(_node) ? MemberAttributes.Witness : default };

@@ -15,7 +15,7 @@ namespace DEngine.Simulation.Trials.Members;
 /// Gives drawn orders to the leader of a <see cref="LeaderTrial"/>. An answer names one of the obstacles that there are, and changes nothing; an order without
 /// an obstacle is carried out (Z12).
 /// </summary>
-internal sealed class OrderJudge(LoneRaft lone, ChangeJudge rules)
+internal sealed class ServedOrderJudge(LoneRaft lone, ChangeJudge rules)
 {
     private const int TokensMax = 256;
 
@@ -40,8 +40,8 @@ internal sealed class OrderJudge(LoneRaft lone, ChangeJudge rules)
 
     private MemberOrder DrawOrder()
     {
-        NodeId node = _dice.Node(MemberList.NodesMax);
-        NodeId[] others = [.. _dice.Nodes(MemberList.NodesMax, 6).Where(other => other != node)];
+        NodeId node = _dice.Node(PlainMembers.NodesMax);
+        NodeId[] others = [.. _dice.Nodes(PlainMembers.NodesMax, 6).Where(other => other != node)];
         return _dice.Next(10) switch
         {
             < 3 => MemberOrder.Join(node, lone.DrawAddress(node)),
@@ -66,7 +66,7 @@ internal sealed class OrderJudge(LoneRaft lone, ChangeJudge rules)
         MemberOrder order = given.Order;
         bool isKnown = _raft.IsLeader && given.Term == _raft.Term && _open.Remove(given);
         if (_raft.IsLeader && !isKnown) _current = given = new Given(order) { Token = given.Token, Term = _raft.Term, Round = _raft.Round };
-        var before = MemberList.Of(Members);
+        var before = PlainMembers.Of(Members);
         NodeId target = _raft.TransferTarget;
         Due due =
             !_raft.IsLeader ? new([OrderStatus.NoLeader]) : !isKnown ? new([given.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired]) : Foresee(given);
@@ -167,7 +167,7 @@ internal sealed class OrderJudge(LoneRaft lone, ChangeJudge rules)
         ];
         if (changes.Length == 0) return new([OrderStatus.Done]);
         if (rules.Foresee(changes, out _) == MembershipStatus.NoVoterLeft) return new([OrderStatus.LastVoter]);
-        if (!ChangeJudge.Apply(MemberList.Of(Members), changes).IsQuorum(node => IsHeard(node, given))) return new([OrderStatus.NoQuorum]);
+        if (!ChangeJudge.Apply(PlainMembers.Of(Members), changes).IsQuorum(node => IsHeard(node, given))) return new([OrderStatus.NoQuorum]);
         NodeId[] heirs = [.. HeirsOf(given).Except(removed)];
         return removed.Contains(LoneRaft.Self) && heirs.Length > 0 ? new([OrderStatus.Begun], Heirs: heirs) : Propose(changes);
     }
@@ -189,7 +189,7 @@ internal sealed class OrderJudge(LoneRaft lone, ChangeJudge rules)
     private Due StepDown(Given given) => HeirsOf(given) is [_, ..] heirs ? new([OrderStatus.Begun], Heirs: heirs) : new([OrderStatus.Busy]);
 
     private Due Propose(MembershipChange[] changes) =>
-        rules.Foresee(changes, out MemberList next) == MembershipStatus.Proposed ? new([OrderStatus.Begun], next) : new([OrderStatus.NoQuorum]);
+        rules.Foresee(changes, out PlainMembers next) == MembershipStatus.Proposed ? new([OrderStatus.Begun], next) : new([OrderStatus.NoQuorum]);
 
     private NodeId[] HeirsOf(Given given) =>
         [.. Members.Voters.ToArray().Where(voter => voter != LoneRaft.Self && !Members.IsWitness(voter) && IsHeard(voter, given))];
@@ -197,12 +197,12 @@ internal sealed class OrderJudge(LoneRaft lone, ChangeJudge rules)
     private bool IsHeard(NodeId node, Given given) =>
         node == LoneRaft.Self || (_raft.ProgressOf(node) is { Counts: true } peer && peer.ConfirmedRound > given.Round);
 
-    private ViolationException Wrong(MemberOrder order, string what) => new($"OPR the order {order} to {_raft} with {MemberList.Of(Members)} {what}");
+    private ViolationException Wrong(MemberOrder order, string what) => new($"OPR the order {order} to {_raft} with {PlainMembers.Of(Members)} {what}");
 
     /// <param name="Answers">One of these is given.</param>
     /// <param name="Members">Afterwards; null: as before.</param>
     /// <param name="Heirs">One of these is to take over; null: no transfer begins.</param>
-    private sealed record Due(List<OrderStatus> Answers, MemberList? Members = null, NodeId[]? Heirs = null);
+    private sealed record Due(List<OrderStatus> Answers, PlainMembers? Members = null, NodeId[]? Heirs = null);
 
     private sealed class Given(MemberOrder order)
     {
