@@ -263,6 +263,16 @@ public sealed class SnapshotWork(
     private SnapshotResult? StepFinish(SnapshotRestore restore)
     {
         SnapshotId snapshot = _receiving;
+        if (snapshot.Last == _lastSaved && !restore.NeedsData)
+        {
+            // The node has saved this position itself meanwhile, and the log may rest on that file. One without data must not replace it: if the node refuses
+            // that, it can neither stay (W1) nor go (K2). The sender learns with its next chunk that the position is committed here.
+            _finishing = null;
+            restore.Dispose();
+            DropReceivedBefore(snapshot.Last.Index + 1);
+            return new SnapshotResult.Stored(snapshot, 0);
+        }
+
         SnapshotCheck check;
         try
         {

@@ -59,7 +59,7 @@ public sealed record LogInspection
         string damage;
         try
         {
-            replay.Run(sequences);
+            replay.Run(FindNeeded(disk, copy.Reach, sequences));
             damage = string.Join("; ", replay.Damages);
         }
         catch (StorageDamagedException found)
@@ -79,5 +79,20 @@ public sealed record LogInspection
             Damage = damage,
             Repairable = replay.Repairs.Count + replay.Headers.Count,
         };
+    }
+
+    /// <summary>The segments that a start goes by. This takes a replay of its own, for the caller is told each record once.</summary>
+    private static List<long> FindNeeded(IDisk disk, LogAddress reach, List<long> sequences)
+    {
+        var options = new WriteAheadLogOptions();
+        try
+        {
+            return new NeededSegments(disk, reach, options).TryAll(new LogReplay(disk, reach, options), sequences) ?? sequences;
+        }
+        catch (IOException)
+        {
+            // The next replay meets it too, and tells the records before it.
+            return sequences;
+        }
     }
 }

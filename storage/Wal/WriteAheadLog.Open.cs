@@ -51,7 +51,9 @@ public sealed partial class WriteAheadLog
         foreach (ref readonly Entry entry in replay.Entries) onEntry(entry);
         LogPosition last = replay.Entries.IsEmpty ? LogPosition.Origin : replay.Entries[^1].Position;
         _isUsable = true;
-        bool isVoteNews = !replay.IsHardStateCertain || hardState != replay.HardState;
+
+        // A later start does not believe the vote in a guessed header.
+        bool isVoteNews = !replay.IsHardStateCertain || hardState != replay.HardState || replay.LostHeaders.Count > 0;
         bool isNews = life != replay.Life || replay.IsDamaged != isMissed || replay.CoveredBefore > 0 || replay.IsTailLost
             || replay.Lost.Count + replay.LostHeaders.Count > 0;
         long firstSegment = replay.Segments[0].Sequence > replay.FirstNeeded ? replay.Segments[0].Sequence : 0;
@@ -79,51 +81,15 @@ public sealed partial class WriteAheadLog
             _committed);
     }
 
-    /// <summary>
-    /// Dropped segments may still be there, and are not counted on (S3). One may seem to follow a damaged place, have lost the record that cuts its entries, or
-    /// fill a gap in a segment that is gone.
-    /// </summary>
     private LogReplay ReadNeeded(List<long> sequences, HardState? copy, LogPosition snapshot)
     {
-        long firstNeeded;
-        try
-        {
-            LogReplay replay = Read(sequences, copy, snapshot);
-            if (!replay.WasDamaged || sequences[0] >= replay.FirstNeeded) return replay;
-            firstNeeded = replay.FirstNeeded;
-        }
-        catch (StorageDamagedException)
-        {
-            firstNeeded = FindFirstNeeded(sequences);
-            if (sequences[0] >= firstNeeded) throw;
-        }
-
-        return Read(sequences.FindAll(sequence => sequence >= firstNeeded), copy, snapshot);
-    }
-
-    /// <summary>By the last drop that can be read, without a replay; 0: there is none.</summary>
-    private long FindFirstNeeded(List<long> sequences)
-    {
-        long firstNeeded = 0;
-        for (int i = sequences.Count - 1; i >= 0 && firstNeeded == 0; i--)
-        {
-            using IDiskFile file = _disk.Open(SegmentName.Of(sequences[i]));
-            var reader = new SegmentReader(file, _options.ReadAheadBytes);
-            long offset = SegmentHeader.Bytes;
-            for (; reader.TryReadRecord(LogAddress.At(sequences[i], offset), reader.Length, out RecordHeader record, out _); offset += record.Total)
-            {
-                if (record.Kind == RecordKind.Drop) firstNeeded = Math.Min(record.Term, sequences[i]);
-            }
-        }
-
-        return firstNeeded;
-    }
-
-    private LogReplay Read(List<long> sequences, HardState? copy, LogPosition snapshot)
-    {
-        var replay = new LogReplay(_disk, _hardStates.Reach, _options) { IsReachInDoubt = copy is null && _hardStates.IsThere, Snapshot = snapshot };
-        replay.Run(sequences);
+        LogReplay replay = NewReplay();
+        if (new NeededSegments(_disk, _hardStates.Reach, _options).TryAll(replay, sequences) is not { } needed) return replay;
+        replay = NewReplay();
+        replay.Run(needed);
         return replay;
+
+        LogReplay NewReplay() => new(_disk, _hardStates.Reach, _options) { IsReachInDoubt = copy is null && _hardStates.IsThere, Snapshot = snapshot };
     }
 
     /// <summary>A directory in which there is no log.</summary>

@@ -54,6 +54,9 @@ internal sealed class ExpectedReplay
 
     public List<(long Sequence, uint Previous)> Guessed { get; } = [];
 
+    /// <summary>Headers that earlier starts have guessed.</summary>
+    public List<LogPart> OldGuesses { get; } = [];
+
     /// <summary>Places that count as damaged, and words that the report of each has.</summary>
     public List<(long Address, string Words)> Damages { get; } = [];
 
@@ -110,7 +113,8 @@ internal sealed class ExpectedReplay
         {
             bool isChainKnown = segment is [_, { WrongBits: 0 }, ..];
             if (isChainKnown) Chain = header.Previous;
-            if (isChainKnown && !isFirst && IsVoteCertain && Damages.Count == 0 && !IsBehindDamage)
+            bool keepsVote = isChainKnown && !isFirst && IsVoteCertain;
+            if (keepsVote && Damages.Count == 0 && !IsBehindDamage)
             {
                 Rebuilt.Add(header);
                 State = header.After;
@@ -119,6 +123,7 @@ internal sealed class ExpectedReplay
 
             Guessed.Add((header.Sequence, Chain));
             Report(header.Address, "its header cannot be read");
+            IsVoteCertain = keepsVote;
             return;
         }
 
@@ -126,6 +131,7 @@ internal sealed class ExpectedReplay
         Chain = header.Previous;
         if (header.GuessedAt != 0)
         {
+            OldGuesses.Add(header);
             Report(header.Address, "its header had to be made anew", header.GuessedAt);
             return;
         }

@@ -86,7 +86,12 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
             .Select(part => new LostPlace(LogAddress.Unpack(part.Address), part.Length, part.Previous, part.Chain));
         All(replay.Lost, expected.Lost.Concat(stale));
         All(replay.Repairs.OrderBy(repair => (repair.Sequence << 32) + repair.Offset), expected.Repairs);
-        All(replay.LostHeaders.Select(header => (header.Sequence, header.PreviousChecksum)), expected.Guessed);
+
+        // So is a guessed header.
+        IEnumerable<(long, uint)> staleGuesses = expected.OldGuesses
+            .Where(part => part.GuessedAt > expected.End && part.Sequence >= expected.FirstNeeded)
+            .Select(part => (part.Sequence, part.Previous));
+        All(replay.LostHeaders.Select(header => (header.Sequence, header.PreviousChecksum)), expected.Guessed.Concat(staleGuesses));
         foreach (SegmentHeader guess in replay.LostHeaders) Same(guess.GuessedAt, expected.End);
         Same(replay.Headers.Count, expected.Rebuilt.Count);
         foreach ((SegmentHeader header, LogPart part) in replay.Headers.Zip(expected.Rebuilt))

@@ -25,7 +25,7 @@ internal sealed partial class LogReplay
     /// <summary>Headers that cannot be read and are to be written anew.</summary>
     public IReadOnlyList<SegmentHeader> Headers => _headers;
 
-    /// <summary>Headers that cannot be read, as far as they are known, to be written with <see cref="Lost"/>.</summary>
+    /// <summary>Headers that cannot be read, as far as they are known, and guesses with a new date, to be written with <see cref="Lost"/>.</summary>
     public IReadOnlyList<SegmentHeader> LostHeaders => _lostHeaders;
 
     /// <summary>Places to be marked as lost, once it is written down that the node is recovering.</summary>
@@ -90,13 +90,17 @@ internal sealed partial class LogReplay
             if (!isFirst && chain is not null && chain != Chain) throw LogDamage.Header(name, follows.NextIndex);
 
             // It is believed when the segments before it are gone, so index and life have to be certain too.
-            if (!isFirst && chain is not null && IsHardStateCertain && !IsInDoubt)
+            bool isVoteCertain = !isFirst && chain is not null && IsHardStateCertain;
+            if (isVoteCertain && !IsInDoubt)
             {
                 _headers.Add(follows);
                 return follows;
             }
 
             ReportLost(sequence, 0, "its header cannot be read");
+
+            // The chain shows that no record is missing here, and a header only repeats the last vote before it.
+            IsHardStateCertain = isVoteCertain;
             _damagedAt = long.MaxValue;
             Chain = chain ?? Chain;
             SegmentHeader guess = follows with { PreviousChecksum = Chain, GuessedAt = long.MaxValue };
@@ -233,8 +237,8 @@ internal sealed partial class LogReplay
     }
 
     /// <summary>
-    /// Places that say that the log ended somewhere beyond where it ends now, for its end has been lost since: what is written from here on would count as
-    /// older than they are, and the log would never be whole again.
+    /// Marks and guessed headers that say that the log ended somewhere beyond where it ends now, for its end has been lost since: what is written from here on
+    /// would count as older than they are, and the log would never be whole again.
     /// </summary>
     private void MarkAgain()
     {
@@ -242,6 +246,14 @@ internal sealed partial class LogReplay
         foreach ((LostPlace place, LogAddress end) in _marked)
         {
             if (end.Packed > End.Packed && place.Address.Sequence >= FirstNeeded) _lost.Add(place);
+        }
+
+        for (int i = 0; i < _segments.Count; i++)
+        {
+            SegmentHeader header = _segments[i].Header;
+            if (header.GuessedAt <= End.Packed || header.GuessedAt == long.MaxValue || header.Sequence < FirstNeeded) continue;
+            _segments[i] = _segments[i] with { Header = header with { GuessedAt = long.MaxValue } };
+            _lostHeaders.Add(_segments[i].Header);
         }
     }
 

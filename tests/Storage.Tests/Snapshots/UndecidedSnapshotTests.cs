@@ -93,6 +93,20 @@ public sealed class UndecidedSnapshotTests : IDisposable
         Assert.True(_disk.Exists(SnapshotName.Of(later.Snapshot.Last)));
     }
 
+    /// <summary>The node agreed to be a witness when the last chunk came, and its save has overtaken that chunk.</summary>
+    [Fact]
+    public void A_snapshot_without_data_does_not_replace_the_own_one_of_the_same_position()
+    {
+        var saved = Assert.IsType<SnapshotResult.Saved>(Do(new SnapshotRequest.Save(new SnapshotHarness().ApplyThrough(20).Applier.Capture())));
+        string name = SnapshotName.Of(saved.Snapshot.Last);
+        byte[] own = _disk.Peek(name);
+        SnapshotRequest.Store store = WithoutData() with { MayLackData = true };
+        SnapshotResult? result = Do(store);
+        Assert.Equal(own, _disk.Peek(name));
+        Assert.Equal(new SnapshotResult.Stored(store.Snapshot, 0), result);
+        Assert.Equal([SnapshotName.Of(_own.Last), name], _disk.Shown());
+    }
+
     /// <summary>A start takes the newest snapshot that has a name, and would make a witness of the node.</summary>
     [Fact]
     public void A_snapshot_without_data_gets_no_name_on_a_node_that_has_not_agreed()

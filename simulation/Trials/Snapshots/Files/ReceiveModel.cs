@@ -52,6 +52,14 @@ internal sealed class ReceiveModel(TroubledDisk disk, DirectoryModel directory, 
     public SnapshotResult? Check(SnapshotResult? found)
     {
         Offer offer = Part!;
+        if (_mayLackData && offer.Index == directory.LastSaved)
+        {
+            // It might replace the node's own by one without data (K2).
+            _checked = 0;
+            Drop();
+            return new SnapshotResult.Stored(offer.Id, 0);
+        }
+
         int sound = offer.Image.EndWithin(_wrongAt);
         int refusedAt = offer.RefusedAt(_mayLackData);
         int pause = offer.Image.EndBeyond(_checked + portionBytes);

@@ -46,18 +46,19 @@ public sealed class ReplayedDamageTests
     }
 
     [Theory]
-    [InlineData("1:1 |?")]
-    [InlineData("1:1 |? 1:2? 1:3")]
-    [InlineData("1:1 term=1? 1:2 |? 1:3")]
-    [InlineData("1:1 1:2? term=1 |? 1:3")]
-    public void A_header_is_a_guess_dated_at_the_end_of_the_log_if_chain_index_or_term_is_in_doubt(string script)
+    [InlineData("1:1 |?", false)]
+    [InlineData("1:1 |? 1:2? 1:3", false)]
+    [InlineData("1:1 term=1? 1:2 |? 1:3", false)]
+    [InlineData("1:1 1:2? term=1 |? 1:3", true)]
+    [InlineData("1:1 |! 1:2", false)]
+    public void A_header_is_a_guess_dated_at_the_end_of_the_log_if_chain_index_or_term_is_in_doubt(string script, bool isVoteCertain)
     {
         using var log = new ScriptedSegments(script);
         LogReplay replay = log.Replay();
         SegmentHeader guess = Assert.Single(replay.LostHeaders);
         Assert.Equal((2L, log.End.Packed, log.Headers[1].PreviousChecksum), (guess.Sequence, guess.GuessedAt, guess.PreviousChecksum));
         Assert.Equal([log.Headers[0], guess], replay.Segments.Select(segment => segment.Header));
-        Assert.Equal((true, false, 0), (replay.IsDamaged, replay.IsHardStateCertain, replay.Headers.Count));
+        Assert.Equal((true, isVoteCertain, 0), (replay.IsDamaged, replay.IsHardStateCertain, replay.Headers.Count));
     }
 
     [Theory]

@@ -1,0 +1,55 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Tests.Wal.Calls;
+using DEngine.Storage.Tests.Wal.Replay;
+using DEngine.Storage.Wal.Format;
+
+namespace DEngine.Storage.Tests.Wal.Lives;
+
+/// <summary>A header cannot be read behind a lost entry, and is made anew as a guess.</summary>
+public sealed class GuessedHeaderTests
+{
+    /// <summary>Entry 11 from the leader lands before the end that the guess has named, and the end of the recovery behind it.</summary>
+    [Fact]
+    public void Entries_stay_that_were_written_after_the_log_had_lost_the_end_that_a_guess_names()
+    {
+        using var bench = new LogBench();
+        bench.Begin(10);
+        LogHarness.Append(bench.Log, 2, 11, 40);
+        (string file, long end, _) = Harm.Find(bench.Disk, 41);
+        Harm.Garble(bench.Disk, 11);
+        LoseHeader(bench);
+        bench.Open();
+
+        bench.Disk.Poke(file, end, new byte[LogHarness.Tiny.SegmentBytes - end]);
+        Assert.Equal(new LogPosition(1, 10), bench.Open().LastPosition);
+        LogHarness.Append(bench.Log, 2, 11, 20);
+        bench.Commit(new PersistBatch { Recovery = RecoveryReason.None });
+
+        LogRecovery found = bench.Open();
+        Assert.Equal((RecoveryReason.None, new LogPosition(2, 30)), (found.Recovery, found.LastPosition));
+    }
+
+    /// <summary>The second start finds the guess, which says nothing of the vote.</summary>
+    [Fact]
+    public void The_vote_is_known_without_its_copy_if_no_record_is_lost_between_it_and_the_header()
+    {
+        using var bench = new LogBench();
+        var vote = new HardState(3, new NodeId(2));
+        bench.BeginWithGap(10, lost: 5);
+        bench.Commit(new PersistBatch { HardState = vote });
+        LogHarness.Append(bench.Log, 1, 5, 30);
+        Assert.Equal("1 2", bench.Segments);
+        LoseHeader(bench);
+        for (int start = 0; start < 2; start++)
+        {
+            bench.Log.Dispose();
+            Harm.LosePlaceOfCopy(bench.Disk, 0);
+            Assert.Equal(vote, bench.Open().HardState);
+        }
+    }
+
+    private static void LoseHeader(LogBench bench) => bench.Disk.Poke(SegmentName.Of(2), 0, new byte[SegmentHeader.Bytes]);
+}

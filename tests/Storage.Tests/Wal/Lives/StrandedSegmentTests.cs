@@ -1,0 +1,81 @@
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Storage.Tests.Wal.Calls;
+using DEngine.Storage.Tests.Wal.Replay;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Wal.Lives;
+
+/// <summary>
+/// Segment 2 begins with the fill of a gap in segment 1, and contradicts itself without that. Both were dropped, and only 1 has gone. Segment 3 holds an entry
+/// and the record of the drop.
+/// </summary>
+public sealed class StrandedSegmentTests : IDisposable
+{
+    private const int Entry = SegmentHeader.Bytes, Drop = Entry + 88;
+
+    private readonly LogBench _bench = new();
+    private readonly long _last = 32;
+
+    public StrandedSegmentTests()
+    {
+        _bench.BeginWithFill(32, lost: 2);
+        while (_bench.Log.SegmentCount < 3) _bench.Commit(LogBench.Entry(++_last));
+        DiskJournal.Failing(_bench.Disk, "rename 2.log", DiskFaultKind.Full);
+        _bench.Log.DropBefore(_last);
+        _bench.Log.Dispose();
+        _bench.Disk.Faults = null;
+        Assert.Equal("2 3", _bench.Segments);
+    }
+
+    public void Dispose() => _bench.Dispose();
+
+    [Theory]
+    [InlineData(Entry + 60)]
+    [InlineData(Drop + 4)]
+    [InlineData(Drop + 24)]
+    public void A_flipped_bit_in_or_before_the_drop_is_repaired(int offset)
+    {
+        _bench.Disk.FlipBit(SegmentName.Of(3), offset, 1);
+        LogState state = LogHarness.Recover(_bench.Disk, out LogRecovery found);
+        Assert.Equal((RecoveryReason.None, _last), (found.Recovery, Assert.Single(state.Entries).Index));
+    }
+
+    [Fact]
+    public void A_lost_record_before_the_drop_begins_a_recovery()
+    {
+        using (WriteAheadLog log = OpenAndKeepStranded()) LogHarness.Append(log, 1, _last + 1, 1);
+        _bench.Disk.Poke(SegmentName.Of(3), Entry, new byte[RecordHeader.Bytes]);
+        Assert.Equal(RecoveryReason.Damaged, _bench.Open(snapshot: _last - 1).Recovery);
+    }
+
+    [Fact]
+    public void A_drop_behind_an_incomplete_write_does_not_count()
+    {
+        using var log = new ScriptedSegments("1:1 1:5 | 1:6 drop=6=2 | 1:7? ~drop=8=3");
+        LogRecovery found = Harm.Reopen(log.Disk, out List<Entry> entries, isForReading: true);
+        Assert.Equal((RecoveryReason.None, "1:6"), (found.Recovery, EntryText.Of([.. entries])));
+    }
+
+    [Fact]
+    public void An_inspection_reads_what_a_start_reads_and_tells_each_record_once()
+    {
+        List<long> offsets = [];
+        LogInspection found = LogInspection.Read(_bench.Disk, (in LoggedRecord record) => offsets.Add(record.Offset));
+        Assert.Equal(("", _last, _last), (found.Damage, found.FirstIndex, found.LastIndex));
+        Assert.Equal([Entry, Drop], offsets);
+    }
+
+    /// <summary>A loss of power may give back a file whose removal was not durable.</summary>
+    private WriteAheadLog OpenAndKeepStranded()
+    {
+        byte[] stranded = _bench.Disk.Peek(SegmentName.Of(2));
+        WriteAheadLog log = LogHarness.Open(_bench.Disk);
+        _bench.Disk.Create(SegmentName.Of(2)).Dispose();
+        _bench.Disk.Poke(SegmentName.Of(2), 0, stranded);
+        return log;
+    }
+}
