@@ -30,8 +30,8 @@ public sealed partial class WriteAheadLog
         LogReplay replay = ReadNeeded(sequences, copy, snapshot);
         bool isNew = replay.RecordCount == 0 && replay.End.Sequence == 1 && !replay.IsTailLost;
 
-        // The copy is there, durably, before the first record is.
-        if (!isNew && !_hardStates.IsThere && !_options.IsForReading) throw LogDamage.CopyGone();
+        // The copy is there, durably, before the first record is: without it, one that looks torn may have been a vote.
+        if ((!isNew || replay.TornBytes > 0) && !_hardStates.IsThere && !_options.IsForReading) throw LogDamage.CopyGone();
         HardState hardState = Newer(replay, copy);
         bool isMissed = replay.IsDamaged && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
         LogLife life = replay.Life.Next(_options, isMissed, _lossNote.IsThere);
@@ -51,6 +51,7 @@ public sealed partial class WriteAheadLog
         foreach (ref readonly Entry entry in replay.Entries) onEntry(entry);
         LogPosition last = replay.Entries.IsEmpty ? LogPosition.Origin : replay.Entries[^1].Position;
         _isUsable = true;
+        if (replay.Entries.IsEmpty && replay.DroppedBefore <= snapshot.Index + 1) _restartsAt = replay.DroppedBefore;
 
         // A later start does not believe the vote in a guessed header.
         bool isVoteNews = !replay.IsHardStateCertain || hardState != replay.HardState || replay.LostHeaders.Count > 0;

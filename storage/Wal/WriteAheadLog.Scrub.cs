@@ -14,6 +14,9 @@ public sealed partial class WriteAheadLog
     private readonly HashSet<long> _damaged = [];
     private readonly LogScrub _scrub;
 
+    /// <summary>The index behind the snapshot for which the log has been emptied; 0: it has entries, or rests on none that is known to be there.</summary>
+    private long _restartsAt;
+
     /// <inheritdoc/>
     public ScrubStep Scrub(int bytesMax)
     {
@@ -91,8 +94,8 @@ public sealed partial class WriteAheadLog
 
         if (highest >= _extent.First) return isNews ? highest : 0;
 
-        // A damaged segment may have to wait for a gap to be filled.
-        if (CountDroppable(open, _extent.First) > 0) DropSegments(open, _extent.First);
+        // A damaged segment may have to wait for a gap to be filled. It may be the one that says that the log rests on a snapshot: then the drop says so (K2).
+        if (CountDroppable(open, _extent.First) > 0) DropSegments(open, Math.Max(_extent.First, _restartsAt));
         return 0;
     }
 }

@@ -131,6 +131,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             Append(segment, isNote);
             _extent = extent;
             if (batch.TruncateFrom is { } from) ForgetFrom(segment, from);
+            if (batch.RestartsBehind > 0 || !extent.IsEmpty) _restartsAt = extent.IsEmpty ? batch.RestartsBehind + 1 : 0;
             if (batch.HardState is { } hardState) _hardState = hardState;
             if (batch.Fills.Count > 0) _gaps.Fill(segment.Sequence);
             else if (batch.EntryCount > 0) _gaps.GiveUp(segment.Sequence);

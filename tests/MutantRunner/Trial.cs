@@ -51,6 +51,9 @@ internal sealed class Trial
                 return new Outcome(false, Outcome.NotTried, 0, "it changes nothing that its trial runs: it needs a line \"test:\"", 0);
             if (mutant.Test is { } test) return RunTest(program, test);
             Outcome outcome = Sweep(program, 1, _options.Seeds, jobs);
+
+            // The machine may have ended the process.
+            if (outcome is { Checker: "CRASH", Seed: 1 }) outcome = Sweep(program, 1, _options.Seeds, jobs);
             if (outcome.IsFound && _options.ScenarioDirectory is { } scenarios) Shrink(program, mutant, outcome.Seed, scenarios);
             return outcome;
         }

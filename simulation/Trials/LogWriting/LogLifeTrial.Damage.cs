@@ -15,7 +15,6 @@ internal sealed partial class LogLifeTrial
     /// <summary>The record that a start has marked as lost, and how many the journal had then.</summary>
     private JournalRecord? _scar;
     private int _scarredAt;
-    private bool _wasHarmed;
 
     private enum HarmKind
     {
@@ -51,7 +50,6 @@ internal sealed partial class LogLifeTrial
         if (harm.Place is not { } place) return;
         Stop(_random.Chance(0.2) ? PowerLossPolicy.KeepEverything : null);
         _machine.IsThere |= _random.Chance(0.1);
-        _wasHarmed = true;
         LogState state = State;
         if (harm.Kind == HarmKind.End)
         {
@@ -139,7 +137,6 @@ internal sealed partial class LogLifeTrial
             else if (isLost) Spoil(record);
             else _disk.FlipBit(record.File, record.Offset + _random.Next(record.Bytes.Length), (int)_random.Next(8));
             _rotten.Add(new RottenPlace(record, isLost));
-            _wasHarmed = true;
         }
 
         ScrubOnePass();

@@ -103,9 +103,7 @@ internal sealed partial class LogLifeTrial
         if (entries.Count != held.Length || entries.Where((entry, i) => !held[i].Holds(entry)).Any())
             throw Broken($"has entries {State.First} to {State.Last}, and gives back {string.Join(' ', entries.Select(entry => entry.Position))}");
 
-        // The scrub may drop the segment with the note that the log begins anew, before an entry or a drop says so.
-        bool mayForgetSnapshot = State.First < State.RestsBefore && State.FirstSegment > 1 && _wasHarmed;
-        bool restsRight = Math.Max(1, found.DroppedBefore) == State.RestsBefore || (mayForgetSnapshot && found.DroppedBefore < State.RestsBefore);
+        bool restsRight = Math.Max(1, found.DroppedBefore) == State.RestsBefore;
         if (found.HardState != State.Vote || !restsRight || found.LastPosition != (entries.Count > 0 ? entries[^1].Position : default))
             throw Broken($"has {State.Vote} and a snapshot of what precedes {State.RestsBefore}, and starts with {found}");
     }

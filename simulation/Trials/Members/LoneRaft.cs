@@ -111,8 +111,9 @@ internal sealed class LoneRaft
     public void Pump()
     {
         Effects effects = Raft.Effects;
-        while (true)
+        for (int pass = 0; ; pass++)
         {
+            Unexpected.IfEndless(pass);
             Raft.FinishPass(Now);
             if (!effects.Persist.IsEmpty) Raft.SealPersist();
             effects.Persist.Reset();

@@ -143,8 +143,9 @@ internal sealed class GapTrial : IPersistence, ISnapshotPort, IReplySink
 
     private void AnswerAll(bool isDisturbed)
     {
-        while (_requests.TryDequeue(out (NodeId To, FillRequest Request) sent))
+        for (int count = 0; _requests.TryDequeue(out (NodeId To, FillRequest Request) sent); count++)
         {
+            Unexpected.IfEndless(count);
             if (isDisturbed && _dice.Chance(0.15)) Disturb();
             if (_peers.ElementAtOrDefault((int)sent.To.Value - 2)?.Answer(sent.Request, _tree, _bytesMax) is var (answer, entries))
                 Deliver(sent.To, answer, isDisturbed && !_isWitness && _dice.Chance(0.3) ? Spoil(entries) : entries);

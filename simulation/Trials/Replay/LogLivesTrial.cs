@@ -116,6 +116,7 @@ internal sealed class LogLivesTrial(TrialDice dice, SimulatedDisk disk)
         assembly.Complete(out bool isDiscarded);
         List<LogPosition> given = [.. entries.Select(entry => entry.Position).Where(entry => entry.Index > snapshot.Index)];
         List<LogPosition> kept = isDiscarded ? [] : given;
+        if (losesSnapshot && !isMissing && found.Recovery == RecoveryReason.None) throw new ViolationException("ROT a log does not miss its snapshot");
         if (!losesSnapshot)
         {
             // An empty log whose lost entry had replaced others takes itself to begin behind those: the node recovers once more.

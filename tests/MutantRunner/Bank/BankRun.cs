@@ -13,19 +13,26 @@ internal sealed class BankRun(string root, Mutant[] mutants, TrialOptions option
     private readonly Outcome?[] _outcomes = [.. mutants.Select(mutant => kept?.Find(mutant))];
     private readonly Lock _lock = new();
 
+    /// <summary>Seeds that the unchanged tree is given.</summary>
+    private readonly HashSet<long> _passed = [];
+
     private Mutant[] Open => [.. mutants.Where((_, i) => _outcomes[i] is null)];
 
     /// <returns>In the order of the mutants.</returns>
-    /// <exception cref="MutantException">The unchanged tree does not compile, or fails where a mutant has failed.</exception>
+    /// <exception cref="MutantException">The unchanged tree does not compile, or fails a seed.</exception>
     public Outcome[] Run()
     {
-        bool hasSwitches = options.ScenarioDirectory is null && Open.Count(mutant => mutant.Test is null) >= SwitchedBank.MutantsMin;
-        if (hasSwitches) SwitchedBank.Run(root, Open, options, copyDirectory, OnOutcome);
-        if (Open.Length > 0) TryEach(Open, hasUnchangedPassed: hasSwitches);
+        if (options.ScenarioDirectory is null && Open.Count(mutant => mutant.Test is null) >= SwitchedBank.MutantsMin)
+        {
+            SwitchedBank.Run(root, Open, options, copyDirectory, OnOutcome);
+            _passed.UnionWith(Enumerable.Range(1, options.Seeds).Select(seed => (long)seed));
+        }
+
+        if (Open.Length > 0) TryEach(Open);
         return [.. _outcomes.OfType<Outcome>()];
     }
 
-    private void TryEach(Mutant[] open, bool hasUnchangedPassed)
+    private void TryEach(Mutant[] open)
     {
         Console.WriteLine("Building a copy of the tree ...");
         using var copy = new WorkingCopy(root, copyDirectory);
@@ -35,10 +42,14 @@ internal sealed class BankRun(string root, Mutant[] mutants, TrialOptions option
         int sideBySide = Math.Min(options.Jobs, open.Length);
         Parallel.ForEach(
             Partitioner.Create(open, EnumerablePartitionerOptions.NoBuffering), new ParallelOptions { MaxDegreeOfParallelism = sideBySide },
-            mutant => OnOutcome(mutant, trial.Run(mutant, Math.Max(1, options.Jobs / sideBySide))));
-        if (hasUnchangedPassed) return;
-        foreach (long seed in open.Select(mutant => _outcomes[Array.IndexOf(mutants, mutant)]!.Seed).Where(seed => seed > 0).Distinct().Order())
-            trial.SweepUnchanged(seed, seed, 1).RequirePass($"seed {seed}");
+            mutant =>
+            {
+                Outcome outcome = trial.Run(mutant, Math.Max(1, options.Jobs / sideBySide));
+                bool isUntried;
+                lock (_lock) isUntried = outcome.Seed > 0 && _passed.Add(outcome.Seed);
+                if (isUntried) trial.SweepUnchanged(outcome.Seed, outcome.Seed, 1).RequirePass($"seed {outcome.Seed}");
+                OnOutcome(mutant, outcome);
+            });
     }
 
     private void OnOutcome(Mutant mutant, Outcome outcome)

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace DEngine.Mutants.Bank;
 
-/// <summary>What a run of the whole bank has come to so far. It takes an hour, so one that was ended can go on. One thread at a time.</summary>
+/// <summary>What a run of the whole bank has come to so far. It takes half an hour, so one that was ended can go on. One thread at a time.</summary>
 internal sealed class KeptOutcomes
 {
     private readonly string _path;
@@ -12,7 +12,9 @@ internal sealed class KeptOutcomes
     /// <param name="resumes">False: what an earlier run has left is replaced.</param>
     public KeptOutcomes(string root, bool resumes)
     {
-        _path = Path.Combine(root, "artifacts/mutants.json");
+        // What was found in another commit says nothing of this one.
+        string commit = Tool.Run("git", ["rev-parse", "--short", "HEAD"], root, TimeSpan.FromMinutes(1)).Output.Trim();
+        _path = Path.Combine(root, $"artifacts/mutants-{commit}.json");
         if (resumes && File.Exists(_path)) _outcomes = JsonSerializer.Deserialize<Dictionary<string, Outcome>>(File.ReadAllText(_path))!;
     }
 
