@@ -22,7 +22,7 @@ internal sealed class BankRun(string root, Mutant[] mutants, TrialOptions option
     /// <exception cref="MutantException">The unchanged tree does not compile, or fails a seed.</exception>
     public Outcome[] Run()
     {
-        if (options.ScenarioDirectory is null && Open.Count(mutant => mutant.Test is null) >= SwitchedBank.MutantsMin)
+        if (options.ScenarioDirectory is null && SwitchedBank.IsWorthIt(root, Open))
         {
             SwitchedBank.Run(root, Open, options, copyDirectory, OnOutcome);
             _passed.UnionWith(Enumerable.Range(1, options.Seeds).Select(seed => (long)seed));

@@ -8,9 +8,15 @@ namespace DEngine.Mutants.Bank;
 internal static class SwitchedBank
 {
     /// <summary>For fewer, a program for each is faster.</summary>
-    public const int MutantsMin = 10;
+    private const int MutantsMin = 10;
 
     private const int SeedsAtOnce = 100;
+
+    public static bool IsWorthIt(string root, IEnumerable<Mutant> mutants)
+    {
+        SourceFile[] files = SourceFile.Load(root);
+        return mutants.Count(mutant => SwitchedMutant.Of(mutant, files) is not null) >= MutantsMin;
+    }
 
     /// <summary>Tries those of the mutants that can have a switch. The unchanged tree runs every seed as well.</summary>
     /// <param name="root">Of the tree.</param>
