@@ -103,7 +103,9 @@ public sealed partial class RaftNode
 
         Effects.Snapshots.Add(new SnapshotRequest.Keep(snapshot));
         LacksData |= lacksData;
-        if (last.Index > Snapshot.Last.Index) Snapshot = snapshot;
+
+        // A position has one file: of two snapshots of it only the later can be sent.
+        if (last.Index >= Snapshot.Last.Index) Snapshot = snapshot;
         bool replaces = last.Index > CommitIndex && !Log.Contains(last);
         if (replaces) RestartLog(last, membership ?? Membership);
         else _commitment.Follow(last.Index);

@@ -115,8 +115,11 @@ public sealed class SnapshotWork(
         _undecided.Remove(snapshot);
 
         // A position has one file. While this request has waited, a save or a later transfer may have replaced it, and the log may rest on that (K2).
-        if (snapshot.Last != _lastSaved && !_undecided.Exists(other => other.Last == snapshot.Last)) storage.Remove(snapshot);
+        if (!MayRestOn(snapshot.Last)) storage.Remove(snapshot);
     }
+
+    /// <summary>The node may have taken the file of a position over by now: its word on a received one waits behind all parts that it has let in.</summary>
+    private bool MayRestOn(LogPosition last) => last == _lastSaved || _undecided.Exists(other => other.Last == last);
 
     private void Retain() => storage.Retain(retainCount + _undecided.Count);
 
@@ -263,10 +266,10 @@ public sealed class SnapshotWork(
     private SnapshotResult? StepFinish(SnapshotRestore restore)
     {
         SnapshotId snapshot = _receiving;
-        if (snapshot.Last == _lastSaved && !restore.NeedsData)
+        if (!restore.NeedsData && MayRestOn(snapshot.Last))
         {
-            // The node has saved this position itself meanwhile, and the log may rest on that file. One without data must not replace it: if the node refuses
-            // that, it can neither stay (W1) nor go (K2). The sender learns with its next chunk that the position is committed here.
+            // One without data must not replace that file: if the node refuses it, it can neither stay (W1) nor go (K2). The sender learns with its next
+            // chunk that the position is committed here, or sends it again.
             _finishing = null;
             restore.Dispose();
             DropReceivedBefore(snapshot.Last.Index + 1);

@@ -76,7 +76,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     public uint Life { get; private set; }
 
     /// <summary>
-    /// The file is there with both its places, readable or not. They are made before the log's first record, so without them part of a directory is gone.
+    /// The file is there with both its places, readable or not. They are made before the log's first segment, so without them part of a directory is gone.
     /// </summary>
     public bool IsThere { get; private set; }
 

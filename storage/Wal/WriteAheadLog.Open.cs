@@ -30,8 +30,8 @@ public sealed partial class WriteAheadLog
         LogReplay replay = ReadNeeded(sequences, copy, snapshot);
         bool isNew = replay.RecordCount == 0 && replay.End.Sequence == 1 && !replay.IsTailLost;
 
-        // The copy is there, durably, before the first record is: without it, one that looks torn may have been a vote.
-        if ((!isNew || replay.TornBytes > 0) && !_hardStates.IsThere && !_options.IsForReading) throw LogDamage.CopyGone();
+        // The copy is there, durably, before the first segment is: without it, a log that looks empty may have had a vote.
+        if (!_hardStates.IsThere && !_options.IsForReading) throw LogDamage.CopyGone();
         HardState hardState = Newer(replay, copy);
         bool isMissed = replay.IsDamaged && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
         LogLife life = replay.Life.Next(_options, isMissed, _lossNote.IsThere);
@@ -99,6 +99,7 @@ public sealed partial class WriteAheadLog
         if (_hardStates.Newest.Term > 0 || _hardStates.Reach != default) throw LogDamage.Gone(_hardStates.Newest);
         _life = default(LogLife).Next(_options, isDamaged: false, hasFailed: false);
         _hardStates.Open(default, _life.AcknowledgesUnsynced ? LogStanding.WholeInMemory : LogStanding.Whole, default);
+        _files.SyncDirectory();
         _segment = _files.Create(new SegmentHeader(1, 1, default, 0, 0, _life, IsRecycled: false, _options.Owner));
         _files.RemoveLeftovers(firstNeeded: 1);
         _files.SyncDirectory();

@@ -193,7 +193,7 @@ internal sealed class DirectoryPartsTrial : IDisposable
         bool isOnlyRecordLost = _segment == SegmentFate.Spoilt && _entries + (_vote == default ? 0 : 1) == 1;
         return _copy switch
         {
-            CopyFate.Gone => !isForReading && !IsNew,
+            CopyFate.Gone => !isForReading,
             CopyFate.Unreadable => !isForReading && _segment == SegmentFate.Spoilt,
             CopyFate.OtherVote => !isOnlyRecordLost,
             _ => false,

@@ -37,9 +37,14 @@ internal sealed class ExpectedReplay
         }
 
         if (End < reach && !IsTailLost) LoseTail();
+        bool isHeaderLost = parts.Find(part => part.Sequence == last)!.WrongBits > 1;
+        HasUnexplainedBytes = isHeaderLost && files[last].AsSpan().LastIndexOfAnyExcept((byte)0) >= (uint)End;
     }
 
     public long FirstRead { get; }
+
+    /// <summary>Something stands behind the end, and no header says that the file is a recycled one.</summary>
+    public bool HasUnexplainedBytes { get; }
 
     /// <summary>Records, in order.</summary>
     public List<LogPart> Believed { get; } = [];

@@ -25,7 +25,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
             refusal = error.Message;
         }
 
-        if (replay.IsReachInDoubt && replay.TornBytes > 0 && !expected.IsTailLost) expected.LoseTail();
+        if (replay.IsReachInDoubt && (replay.TornBytes > 0 || expected.HasUnexplainedBytes) && !expected.IsTailLost) expected.LoseTail();
         bool mayLackNote = expected.HasMetDamage || expected.Life.Recovery == RecoveryReason.Damaged;
         bool isNoteMissing = expected.FirstRead > expected.FirstNeeded;
         string? due = isNoteMissing && !mayLackNote ? $"{SegmentName.Of(expected.FirstRead - 1)} is missing" : null;

@@ -140,6 +140,9 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         if (!isLast) return;
         TornBytes = IsTailLost ? 0 : Math.Max(0, _behind.TornEnd - address.Offset);
 
+        // Only the header could say that what stands behind the end is of the file's former life, and no vote.
+        if (IsReachInDoubt && found is null && !IsTailLost && TailScan.Run(reader, address, isRecycled: false).TornEnd > address.Offset) LoseTail(address);
+
         // The header was synced before the segment could be seen, so in a segment without records there is nothing to doubt.
         if (address.Offset == SegmentHeader.Bytes) SyncedThrough = address;
     }

@@ -85,12 +85,24 @@ public sealed class UndecidedSnapshotTests : IDisposable
     [Fact]
     public void The_removal_of_a_refused_snapshot_spares_a_later_one_of_the_same_position()
     {
+        var first = Assert.IsType<SnapshotResult.Received>(Do(WithoutData() with { MayLackData = true }));
+        first.Restore.Dispose();
+        SnapshotId later = Receive();
+        Decide(first.Snapshot, isTaken: false);
+        Decide(later, isTaken: true);
+        Assert.True(_disk.Exists(SnapshotName.Of(later.Last)));
+    }
+
+    /// <summary>Its last chunk waits before the node's word on the first one. The node would take that over, and then refuse the only file.</summary>
+    [Fact]
+    public void A_snapshot_without_data_does_not_replace_a_received_one_of_the_same_position()
+    {
         SnapshotId sent = Receive();
-        var later = Assert.IsType<SnapshotResult.Received>(Do(WithoutData() with { MayLackData = true }));
-        later.Restore.Dispose();
-        Decide(sent, isTaken: false);
-        Decide(later.Snapshot, isTaken: true);
-        Assert.True(_disk.Exists(SnapshotName.Of(later.Snapshot.Last)));
+        byte[] received = _disk.Peek(SnapshotName.Of(sent.Last));
+        SnapshotRequest.Store store = WithoutData() with { MayLackData = true };
+        SnapshotResult? result = Do(store);
+        Assert.Equal(received, _disk.Peek(SnapshotName.Of(sent.Last)));
+        Assert.Equal(new SnapshotResult.Stored(store.Snapshot, 0), result);
     }
 
     /// <summary>The node agreed to be a witness when the last chunk came, and its save has overtaken that chunk.</summary>

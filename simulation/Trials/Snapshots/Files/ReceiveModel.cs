@@ -52,9 +52,9 @@ internal sealed class ReceiveModel(TroubledDisk disk, DirectoryModel directory, 
     public SnapshotResult? Check(SnapshotResult? found)
     {
         Offer offer = Part!;
-        if (_mayLackData && offer.Index == directory.LastSaved)
+        if (_mayLackData && (offer.Index == directory.LastSaved || directory.Undecided.Contains(offer.Index)))
         {
-            // It might replace the node's own by one without data (K2).
+            // It might replace the one on which the log rests by one without data (K2).
             _checked = 0;
             Drop();
             return new SnapshotResult.Stored(offer.Id, 0);

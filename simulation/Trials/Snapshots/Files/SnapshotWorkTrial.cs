@@ -20,7 +20,7 @@ internal sealed class SnapshotWorkTrial : IDisposable
     private readonly TroubledDisk _disk = new();
     private readonly PieceMachine _machine = new();
     private readonly Dictionary<(long Index, OfferKind Kind), Offer> _offers = [];
-    private readonly Queue<SnapshotId> _undecided = [];
+    private readonly Queue<(SnapshotId Snapshot, bool LacksData)> _undecided = [];
     private readonly Func<IDisk, IDisk> _given;
     private readonly ScrubLimits _limits;
     private readonly int _retainCount;
@@ -84,7 +84,7 @@ internal sealed class SnapshotWorkTrial : IDisposable
                 Step(isScrub: true);
                 break;
             case < 80 when _undecided.Count > 0:
-                Decide(_undecided.Dequeue());
+                Decide();
                 break;
             case >= 80 and < 90 when _model.Saves.Waiting.Count < 2 && _random.Chance(_saveChance):
                 Save();
@@ -149,11 +149,16 @@ internal sealed class SnapshotWorkTrial : IDisposable
         Ask(new SnapshotRequest.Store(_incoming.Id, offset, bytes) { MayLackData = sent.MayLackData }, sent);
     }
 
-    /// <summary>A node refuses only what it does not know to be committed.</summary>
-    private void Decide(SnapshotId snapshot)
+    private void SendWhole(Offer offer) => Ask(
+        new SnapshotRequest.Store(offer.Id, 0, SnapshotBytes.CopyOf(offer.Bytes)) { MayLackData = true },
+        new SentPart(offer, 0, offer.Bytes.Length, long.MaxValue, MayLackData: true));
+
+    /// <summary>A node refuses only what lacks data, or what it does not know to be committed.</summary>
+    private void Decide()
     {
+        (SnapshotId snapshot, bool lacksData) = _undecided.Dequeue();
         long index = snapshot.Last.Index;
-        bool keeps = index <= _committed || _random.Chance(0.5);
+        bool keeps = (index <= _committed && !lacksData) || _random.Chance(0.5);
         if (keeps) (_committed, _restsOn) = (Math.Max(_committed, index), Math.Max(_restsOn, index));
         Ask(keeps ? new SnapshotRequest.Keep(snapshot) : new SnapshotRequest.Remove(snapshot));
     }
@@ -219,8 +224,11 @@ internal sealed class SnapshotWorkTrial : IDisposable
         if (result is SnapshotResult.Stored stored && stored.Snapshot == _incoming?.Id && !_model.HasRequests) _sentBytes = (int)stored.NextOffset;
         if (result is SnapshotResult.Received or SnapshotResult.NotAgreed or SnapshotResult.Stored { NextOffset: 0 } && _random.Chance(0.4)) _incoming = null;
         if (result is not SnapshotResult.Received received) return;
+        _undecided.Enqueue((received.Snapshot, received.Restore.LacksData));
         received.Restore.Dispose();
-        _undecided.Enqueue(received.Snapshot);
+
+        // The next leader sends the same position, and this time without data.
+        if (received.Snapshot.Last.Index > _committed && _random.Chance(0.2)) SendWhole(OfferOf(received.Snapshot.Last.Index, OfferKind.Witness));
     }
 
     private void JudgeState()

@@ -160,7 +160,7 @@ internal sealed class SnapshotRoleTrial
 
     private void Offer()
     {
-        var snapshot = new SnapshotId(At(Math.Max(1, _raft.CommitIndex + _random.Next(5))), 100, 0);
+        var snapshot = new SnapshotId(At(Math.Max(1, _raft.CommitIndex + _random.Next(5))), 100, (uint)_leaderTerm);
         bool isLate = _incoming.Term == _leaderTerm && snapshot.Last.Index < _incoming.Snapshot.Last.Index;
         bool stores = snapshot.Last.Index > _raft.CommitIndex && !isLate;
         _played.Offer(_leaderTerm, snapshot);
@@ -208,6 +208,7 @@ internal sealed class SnapshotRoleTrial
             (_raft.Log.Last, _raft.DurableIndex, _raft.CommitIndex, _raft.Snapshot.Last.Index, _raft.IsWitness),
             due,
             "(log, durable, committed, snapshot, witness)");
+        Promise.Holds(taken == 0 || taken < _raft.Snapshot.Last.Index || _raft.Snapshot == snapshot, "the node names the snapshot that has the file");
         Settle();
         SnapshotRequest decision = isTaken ? new SnapshotRequest.Keep(snapshot) : new SnapshotRequest.Remove(snapshot);
         Promise.Holds(_played.Requests.Contains(decision), "the disk hears the decision");

@@ -91,7 +91,9 @@ public sealed class SnapshotDecisionTests
         (SnapshotId own, SnapshotId received) = (node.Raft.Snapshot, SnapshotAt(term, index));
         Assert.False(node.Raft.OnSnapshotReceived(received, null, node.Now));
         Assert.Equal([isKept ? new SnapshotRequest.Keep(received) : new SnapshotRequest.Remove(received)], node.Pass().Requests);
-        Assert.Equal(newest == 2 ? own : received, node.Raft.Snapshot);
+
+        // A position has one file, and that which came last has it.
+        Assert.Equal(isKept && index == newest ? received : own, node.Raft.Snapshot);
         Assert.Equal((At(2, 4), 0), (node.Raft.Log.Last, node.Raft.AgreedIndex));
         Assert.Empty(node.Promised);
     }

@@ -52,11 +52,13 @@ public sealed class OpeningTests : IDisposable
     }
 
     [Fact]
-    public void A_log_that_never_had_a_record_is_new_even_without_its_copy()
+    public void A_log_whose_only_vote_reads_as_zeros_is_refused_without_its_copy()
     {
         _bench.Open();
+        _bench.Commit(new PersistBatch { HardState = new HardState(1, new NodeId(2)) });
+        Disk.Poke(First, SegmentHeader.Bytes, new byte[RecordHeader.Bytes]);
         Disk.Delete(HardStateFile.Name);
-        Assert.True(_bench.Open().IsNew);
+        Assert.Throws<StorageDamagedException>(() => _bench.Open());
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Tests.Wal.Calls;
 using DEngine.Storage.Tests.Wal.Replay;
+using DEngine.Storage.Wal;
 using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Tests.Wal.Lives;
@@ -49,6 +50,22 @@ public sealed class GuessedHeaderTests
             Harm.LosePlaceOfCopy(bench.Disk, 0);
             Assert.Equal(vote, bench.Open().HardState);
         }
+    }
+
+    /// <summary>The header alone had said that the file is a new one, in which nothing stands behind the records.</summary>
+    [Fact]
+    public void An_older_vote_is_not_believed_if_header_last_record_and_newer_copy_cannot_be_read()
+    {
+        using var bench = new LogBench();
+        bench.Begin(40);
+        bench.Commit(new PersistBatch { HardState = new HardState(3, new NodeId(2)) });
+        (string file, long offset, long length) = Harm.Find(bench.Disk, 40);
+        bench.Log.Dispose();
+        byte[] copy = bench.Disk.Peek(HardStateFile.Name);
+        Harm.LosePlaceOfCopy(bench.Disk, BitConverter.ToInt64(copy, 8) > BitConverter.ToInt64(copy, HardStateFile.SlotBytes + 8) ? 0 : 1);
+        bench.Disk.Poke(file, offset + length, [.. Enumerable.Repeat((byte)0xA7, RecordHeader.Bytes)]);
+        LoseHeader(bench);
+        Assert.Throws<StorageDamagedException>(() => bench.Open());
     }
 
     private static void LoseHeader(LogBench bench) => bench.Disk.Poke(SegmentName.Of(2), 0, new byte[SegmentHeader.Bytes]);
