@@ -121,6 +121,9 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         return null;
     }
 
+    /// <summary>Whether it names another vote of the same term.</summary>
+    public bool Contradicts(HardState log) => Newest.Term == log.Term && !Newest.VotedFor.IsNone && !log.VotedFor.IsNone && Newest != log;
+
     /// <summary>Makes the copy say what the log says, durably; the directory is the caller's to sync.</summary>
     /// <param name="hardState">Term and vote.</param>
     /// <param name="standing">The log's.</param>

@@ -35,7 +35,7 @@ public sealed record LogInspection
     /// <summary>Bytes behind the end that a crash left: never acknowledged, dropped at the next start.</summary>
     public required long TornBytes { get; init; }
 
-    /// <summary>What of the log cannot be read any more; empty: nothing. What was read up to there is in the other properties.</summary>
+    /// <summary>What of the log cannot be read any more, or why a start refuses it; empty: nothing. What was read up to there is in the other properties.</summary>
     public required string Damage { get; init; }
 
     /// <summary>Places in which a bit has turned over, or the like, which the next start puts right.</summary>
@@ -54,12 +54,14 @@ public sealed record LogInspection
         using var copy = new HardStateFile(disk);
 
         // Before the log: the node may be running, and a log only grows.
-        copy.Read();
-        var replay = new LogReplay(disk, copy.Reach, new WriteAheadLogOptions()) { OnRecord = onRecord };
+        bool isCopyDamaged = copy.Read() is null && copy.IsThere;
+        var replay = new LogReplay(disk, copy.Reach, new WriteAheadLogOptions()) { OnRecord = onRecord, IsReachInDoubt = isCopyDamaged };
         string damage;
         try
         {
             replay.Run(FindNeeded(disk, copy.Reach, sequences));
+            if (!copy.IsThere) throw LogDamage.CopyGone();
+            if (copy.Contradicts(replay.HardState)) throw LogDamage.TwoVotes(replay.HardState, copy.Newest);
             damage = string.Join("; ", replay.Damages);
         }
         catch (StorageDamagedException found)
@@ -77,7 +79,7 @@ public sealed record LogInspection
             End = (SegmentName.Of(Math.Max(1, replay.End.Sequence)), replay.End.Offset),
             TornBytes = replay.TornBytes,
             Damage = damage,
-            Repairable = replay.Repairs.Count + replay.Headers.Count,
+            Repairable = replay.Repairs.Count + replay.Headers.Count + (isCopyDamaged ? 1 : 0),
         };
     }
 

@@ -128,8 +128,7 @@ public sealed partial class WriteAheadLog
     {
         if (!replay.IsHardStateCertain && copy is null && !_options.IsForReading) throw LogDamage.HardState(replay.Damages[0]);
         HardState newest = _hardStates.Newest;
-        if (newest.Term == replay.HardState.Term && !newest.VotedFor.IsNone && !replay.HardState.VotedFor.IsNone && newest != replay.HardState)
-            throw LogDamage.TwoVotes(replay.HardState, newest);
+        if (_hardStates.Contradicts(replay.HardState)) throw LogDamage.TwoVotes(replay.HardState, newest);
         return replay.HardState.IsOlderThan(newest) ? newest : replay.HardState;
     }
 

@@ -22,10 +22,11 @@ internal static class MutantsCommand
         var limit = new Option<int>("--limit") { Description = "Seconds of wall clock for one sweep.", DefaultValueFactory = _ => 1800 };
         var copy = new Option<string?>("--copy") { Description = "Where the copy of the tree is made, and kept for the next time.", HelpName = "DIR" };
         var shrink = new Option<string?>("--shrink") { Description = "Shrink the first seed of each mutant found to a scenario in this directory.", HelpName = "DIR" };
-        var check = new Option<bool>("--check") { Description = "Only check that every mutant applies." };
+        var check = new Option<bool>("--check") { Description = "Only check that every mutant applies, and every line of unreached.txt." };
         var resume = new Option<bool>("--resume") { Description = "Go on with the last run of the whole bank: what it has found is not tried again." };
         var blind = new Option<int>("--blind") { Description = "Instead of the bank, try so many changes that a script makes.", HelpName = "N" };
         var set = new Option<int>("--set") { Description = "Which blind changes; each release takes the next number.", DefaultValueFactory = _ => 1 };
+        var otherKinds = new Option<bool>("--other-kinds") { Description = "The blind changes are wrong values, which no check was written for." };
         var branches = new Option<bool>("--branches") { Description = "Instead of the bank, find the branches that no seed executes." };
         var page = new Option<bool>("--page") { Description = "Write the blind set's page from its last results, as after a change of equivalent.txt." };
         var census = new Option<string?>("--census") { Description = "Instead of the bank, try every change of the script with these paths or ids.", HelpName = "PATHS" };
@@ -33,7 +34,7 @@ internal static class MutantsCommand
         var noTests = new Option<bool>("--no-tests") { Description = "The census runs seeds alone." };
         var command = new RootCommand("Puts known bugs into a copy of the tree, one at a time, and counts how many a sweep finds.")
         {
-            only, seeds, jobs, limit, copy, shrink, check, resume, blind, set, branches, page, census, tests, noTests, Worker.CreateCommand(),
+            only, seeds, jobs, limit, copy, shrink, check, resume, blind, set, otherKinds, branches, page, census, tests, noTests, Worker.CreateCommand(),
         };
         command.SetAction(parsed =>
         {
@@ -41,6 +42,7 @@ internal static class MutantsCommand
             {
                 ScenarioDirectory = parsed.GetValue(shrink) is { } directory ? Path.GetFullPath(directory) : null,
             };
+            var draw = new BlindDraw(parsed.GetValue(set), parsed.GetValue(blind), parsed.GetValue(only)) { HasOtherKinds = parsed.GetValue(otherKinds) };
             try
             {
                 string root = FindRoot();
@@ -48,9 +50,9 @@ internal static class MutantsCommand
                 if (parsed.GetValue(page)) BlindPage.Write(root, BlindResults.Load(root));
                 else if (parsed.GetValue(census) is { } files && parsed.GetValue(noTests)) SeedCensus.Run(root, files, options, parsed.GetValue(copy));
                 else if (parsed.GetValue(census) is { } paths) Census.Run(root, paths, Pattern(parsed.GetValue(tests)), options, parsed.GetValue(copy));
-                else if (parsed.GetValue(branches)) BranchPage.Write(root, options, parsed.GetValue(copy));
+                else if (parsed.GetValue(branches)) return BranchPage.Write(root, options, parsed.GetValue(copy)) ? Done : Unexplained;
                 else if (parsed.GetValue(blind) <= 0) return Run(root, parsed.GetValue(only), options, parsed.GetValue(copy), parsed.GetValue(resume));
-                else BlindSet.Run(root, new BlindDraw(parsed.GetValue(set), parsed.GetValue(blind), parsed.GetValue(only)), options, parsed.GetValue(copy));
+                else BlindSet.Run(root, draw, options, parsed.GetValue(copy));
                 return Done;
             }
             catch (MutantException e)
@@ -78,6 +80,7 @@ internal static class MutantsCommand
     {
         IReadOnlyList<Mutant> mutants = MutantBank.Load(root);
         if (!AllApply(mutants, root)) return Broken;
+        UnreachedBranches.Load(root, [.. SourceFile.Load(root).SelectMany(Probe.Of)]);
         Console.WriteLine($"{mutants.Count} mutants apply");
         return Done;
     }

@@ -33,7 +33,7 @@ internal sealed class WalCommand(Terminal terminal)
             if (found.Damage.Length > 0) return terminal.Fail(ExitCode.No, found.Damage);
             return found.Repairable == 0
                 ? ExitCode.Done
-                : terminal.Fail(ExitCode.No, $"{found.Repairable} places in which a bit has turned over: the next start puts them right. Look after the disk.");
+                : terminal.Fail(ExitCode.No, $"Damaged places that the next start puts right: {found.Repairable}. Look after the disk.");
         }
         catch (FileNotFoundException nothing)
         {

@@ -36,6 +36,9 @@ internal sealed class DirectoryPartsTrial : IDisposable
     private readonly bool _isWitness;
     private readonly CopyFate _copy;
     private readonly SegmentFate _segment;
+
+    /// <summary>It is gone, but for its name: as an interrupted copying of the directory leaves it.</summary>
+    private readonly bool _isCopyEmpty;
     private DeterministicRandom _random;
 
     private DirectoryPartsTrial(DeterministicRandom random, Func<IDisk, IDisk> around)
@@ -45,6 +48,7 @@ internal sealed class DirectoryPartsTrial : IDisposable
         _vote = _random.Chance(0.6) ? new HardState(1, new NodeId(1)) : default;
         _isWitness = _entries > 0 && _random.Chance(0.2);
         _copy = (CopyFate)_random.Next(_vote == default ? 3 : 5);
+        _isCopyEmpty = _copy == CopyFate.Gone && _random.Chance(0.3);
         _segment = (SegmentFate)_random.Next(IsNew ? 3 : 4);
     }
 
@@ -133,6 +137,7 @@ internal sealed class DirectoryPartsTrial : IDisposable
     {
         WriteLog(_disk, Owner, _vote, first, _entries, _isWitness ? EntryKind.Omitted : EntryKind.Noop);
         if (_copy == CopyFate.Gone) _disk.Lose(VoteCopy.File);
+        if (_isCopyEmpty) _disk.Create(VoteCopy.File).Dispose();
         for (int at = 20; _copy == CopyFate.Unreadable && at < 1024; at += 256) _disk.FlipBit(VoteCopy.File, at, 0);
         if (_copy is CopyFate.OtherVote or CopyFate.LaterTerm)
         {
@@ -159,9 +164,10 @@ internal sealed class DirectoryPartsTrial : IDisposable
             stray.Write(0, other.Peek(Segment));
         }
 
-        if (WriteAheadLog.IsIn(_seen) != (hasSegment || _copy != CopyFate.Gone) || WriteAheadLog.OwnerOf(_seen) != (isOwned ? Owner : default))
+        if (WriteAheadLog.IsIn(_seen) != (hasSegment || _copy != CopyFate.Gone || _isCopyEmpty) || WriteAheadLog.OwnerOf(_seen) != (isOwned ? Owner : default))
             throw Broken("is wrong about whether it has a log, or whose");
         if (!hasSegment && ErrorOf(() => LogInspection.Read(_seen)) is not FileNotFoundException) throw Broken("is inspected as if it had a log");
+        if (_segment is SegmentFate.Whole or SegmentFate.Spoilt) JudgeInspection();
         var options = new WriteAheadLogOptions { SegmentBytes = 4096, Owner = new((ulong)(_random.Next(2) * 7) + (_random.Chance(0.2) ? 1u : 0)) };
         options = options with { IsForReading = _random.Chance(0.3) };
         int changes = 0;
@@ -176,6 +182,14 @@ internal sealed class DirectoryPartsTrial : IDisposable
         if (error is not null) return;
         if (_disk.Exists(JournalRecord.FileOf(5, "old"))) throw Broken("is opened, and keeps a leftover");
         if (_copy == CopyFate.LaterTerm && (found.HardState.Term != 2 || !HasRecordOfLaterTerm())) throw Broken("does not take the later term into its log");
+    }
+
+    private void JudgeInspection()
+    {
+        LogInspection found = LogInspection.Read(_seen);
+        bool isDamaged = IsRefused(isForReading: false) || (_segment == SegmentFate.Spoilt && _copy == CopyFate.Whole);
+        if (isDamaged != found.Damage.Length > 0 || found.Repairable != (_copy == CopyFate.Unreadable ? 1 : 0))
+            throw Broken($"is inspected with {found.Repairable} repairs and \"{found.Damage}\"");
     }
 
     private bool HasRecordOfLaterTerm()
@@ -208,15 +222,15 @@ internal sealed class DirectoryPartsTrial : IDisposable
         byte[] first = Save(new DirectoryBackup(source, bootId: 1), out _);
         if (Restore(source) is null || source.Shown().Count != 2) throw Broken("is overwritten by a restore");
         if (Restore(_seen) is { } refusal) throw Broken($"is not restored: {refusal.Message}");
-        if (_copy > CopyFate.Gone || _segment > SegmentFate.Gone) return;
+        if (_copy > CopyFate.Unreadable || _segment > SegmentFate.BetweenNames) return;
         Prepare(SnapshotEntries + 1);
-        bool isOther = _random.Chance(0.2), hasEntries = !isOther && _segment == SegmentFate.Whole;
+        bool isOther = _random.Chance(0.2), hasEntries = !isOther && _segment != SegmentFate.Gone;
         var backup = new DirectoryBackup(_seen, bootId: 1) { OtherLog = isOther ? () => new MemoryLog() : null, Log = new() { SegmentBytes = 4096 } };
         (byte[] second, string warning) = ([], "");
         Exception? error = ErrorOf(() => second = Save(backup, out warning));
         if (error?.Message != (_isWitness && hasEntries ? BackupRestore.OfWitness : null)) throw Broken($"is saved with \"{error?.Message}\"");
         if (error is not null) return;
-        bool isEndUnknown = !isOther && (_copy == CopyFate.Gone || _segment == SegmentFate.Gone);
+        bool isEndUnknown = !isOther && (_copy != CopyFate.Whole || _segment == SegmentFate.Gone);
         if (Verify(second).Last.Index != SnapshotEntries + (hasEntries ? _entries : 0) || isEndUnknown != warning.Length > 0)
             throw Broken($"is saved up to {Verify(second).Last}, with the warning \"{warning}\"");
 

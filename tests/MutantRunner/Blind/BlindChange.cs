@@ -9,7 +9,7 @@ namespace DEngine.Mutants.Blind;
 
 /// <summary>A small mistake that is made by syntax alone, with no knowledge of the engine or of its checkers.</summary>
 /// <param name="File">Where.</param>
-/// <param name="Kind">guard, term, boundary, statement or order.</param>
+/// <param name="Kind">guard, term, boundary, statement or order; or one of <see cref="OtherKinds"/>.</param>
 /// <param name="Span">What is replaced.</param>
 /// <param name="New">By what.</param>
 /// <param name="Switch">The same change behind a switch, by the switch's number.</param>
@@ -26,10 +26,13 @@ internal sealed record BlindChange(SourceFile File, string Kind, TextSpan Span, 
     public string Id { get; } = Hash(File.Path + File.Text[Math.Max(0, Span.Start - 200)..Span.End] + New);
 
     /// <summary>All that can be made, in an order that the number of the set decides.</summary>
-    public static IEnumerable<BlindChange> Draw(IEnumerable<SourceFile> files, int set) => files
-        .SelectMany(file => file.Root.DescendantNodes(node => !IsAssertion(node)).SelectMany(node => Of(file, node)))
+    public static IEnumerable<BlindChange> Draw(IEnumerable<SourceFile> files, int set, bool otherKinds = false) => files
+        .SelectMany(file => file.Root.DescendantNodes(node => !IsAssertion(node)).SelectMany(node => otherKinds ? OtherKinds.Of(file, node) : Of(file, node)))
         .DistinctBy(change => change.Id)
         .OrderBy(change => Hash($"{set} {change.Id}"), StringComparer.Ordinal);
+
+    /// <summary>The switch of a change that acts whenever it is reached.</summary>
+    public static string Always(int n) => $"(Switches.Acts({n}) && Switches.On({n}))";
 
     public IEnumerable<Wrap> Wraps(int number) => Switch(number);
 
@@ -71,9 +74,6 @@ internal sealed record BlindChange(SourceFile File, string Kind, TextSpan Span, 
     }
 
     private static Wrap Skip(StatementSyntax statement, int n) => new(statement.Span, $"{{ if (!{Always(n)}) {{ ", " } }");
-
-    /// <summary>The switch of a change that acts whenever it is reached.</summary>
-    private static string Always(int n) => $"(Switches.Acts({n}) && Switches.On({n}))";
 
     private static bool IsCall(StatementSyntax statement) =>
         statement is ExpressionStatementSyntax { Expression: InvocationExpressionSyntax } && !IsAssertion(statement);

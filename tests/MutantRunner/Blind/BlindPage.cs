@@ -2,11 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace DEngine.Mutants.Blind;
 
-/// <summary>tests/mutants/blind.md: the score of the blind set, and the changes that nothing has found.</summary>
+/// <summary>tests/mutants/blind.md or blind-other.md: the score of the blind set, and the changes that nothing has found.</summary>
 internal static partial class BlindPage
 {
-    private const string Page = "tests/mutants/blind.md";
-
     public static void Write(string root, BlindResults all)
     {
         // What a seed or a test fails with is not equivalent, whatever the file says.
@@ -15,13 +13,16 @@ internal static partial class BlindPage
             .ToLookup(change => !change.Outcome.IsFound && reasons.ContainsKey(change.Id));
         BlindResult[] counted = [.. byEquivalence[false]];
         long[] seeds = [.. counted.Select(change => change.Outcome.Seed).Where(seed => seed > 0).Order()];
-        File.WriteAllLines(Path.Combine(root, Page),
+        File.WriteAllLines(Path.Combine(root, "tests/mutants", all.HasOtherKinds ? "blind-other.md" : "blind.md"),
         [
-            "# Does the simulator find mistakes that no one has chosen?",
+            all.HasOtherKinds ? "# Does the simulator find kinds of mistakes that it was not made for?" : "# Does the simulator find mistakes that no one has chosen?",
             "",
-            $"Written by `make mutants MUTANTS=\"--blind {all.Changes.Length} --set {all.Set} --seeds {all.Seeds}\"`. A script changes `core`, `storage` and `runtime` by",
-            "syntax alone: it removes a guard, a term of a condition or a statement, moves a boundary by one, or exchanges two calls. FASTER and `storage/Disk` are",
-            "left out. The tests are those of the three rooms and the scenarios, without interleavings, sockets and processes. After seed",
+            $"Written by `make mutants MUTANTS=\"--blind {all.Changes.Length} --set {all.Set} --seeds {all.Seeds}{(all.HasOtherKinds ? " --other-kinds" : "")}\"`.",
+            "A script changes `core`, `storage` and `runtime` by syntax alone:",
+            all.HasOtherKinds
+                ? "it takes a wrong name or constant, one side of a choice or of a limit, or leaves out an operand. No check was written with these kinds in view."
+                : "it removes a guard, a term of a condition or a statement, moves a boundary by one, or exchanges two calls.",
+            "FASTER and `storage/Disk` are left out. The tests are those of the three rooms and the scenarios, without interleavings, sockets and processes. After seed",
             $"{GroupSearch.ExactSeeds} the changes that alter most runs are tried eight at a time, so the later columns may be too low, and cannot be too high.",
             "",
             $"Of {all.Changes.Length} changes {byEquivalence[true].Count()} are [equivalent](#equivalent), and are not counted. Those that a seed finds need",
@@ -50,7 +51,8 @@ internal static partial class BlindPage
         .. changes.Select(change => $"| {change.Id} {change.Kind} | {change.Path}:{change.Line} | {Code(change.Old)} | {Code(change.New)} | {cell(change)} |"),
     ];
 
-    private static string Code(string code)
+    /// <summary>Code in a cell of a table.</summary>
+    public static string Code(string code)
     {
         string line = Blanks().Replace(code, " ");
         return $"`{ScorePage.Cell(line.Length <= 110 ? line : line[..110] + "…")}`";

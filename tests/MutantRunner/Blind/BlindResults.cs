@@ -6,7 +6,8 @@ namespace DEngine.Mutants.Blind;
 /// <param name="Set">Which changes.</param>
 /// <param name="Seeds">That have been run, from 1 on.</param>
 /// <param name="Changes">In the order in which they were drawn.</param>
-internal sealed record BlindResults(int Set, int Seeds, BlindResult[] Changes)
+/// <param name="HasOtherKinds">They are of <see cref="OtherKinds"/>.</param>
+internal sealed record BlindResults(int Set, int Seeds, BlindResult[] Changes, bool HasOtherKinds)
 {
     private const string FileName = "artifacts/blind.json";
 

@@ -12,7 +12,7 @@ internal static class BlindSet
     public static void Run(string root, BlindDraw draw, TrialOptions options, string? copyDirectory)
     {
         using var engine = new SwitchedEngine(root, copyDirectory, options.Jobs);
-        BlindChange[] changes = [.. BlindChange.Draw(engine.Files, draw.Set).Where(draw.Wants).Where(engine.Compiles).Take(draw.Count)];
+        BlindChange[] changes = [.. BlindChange.Draw(engine.Files, draw.Set, draw.HasOtherKinds).Where(draw.Wants).Where(engine.Compiles).Take(draw.Count)];
         if (changes.Length == 0) throw new MutantException($"there is no change {draw.Only}");
 
         // Probes let a worker leave a loop without end.
@@ -34,6 +34,9 @@ internal static class BlindSet
                 search.Try(job, tests[job.Test], worker.Do(job), worker.Do);
                 if (job.Test % TestsForProgress == TestsForProgress - 1) Console.WriteLine($"{job.Test + 1} of {tests.Length} tests");
             });
+
+            // A test that a change has ended may have left threads, which would run beside the seeds.
+            engine.EndWorkers();
             Report(done);
         }
 
@@ -45,7 +48,7 @@ internal static class BlindSet
             Console.WriteLine($"{seeds} seeds, {Stopwatch.GetElapsedTime(started).TotalSeconds:F0} s: of {results.Length} changes a seed has found "
                 + $"{results.Count(result => result.Outcome.Seed > 0)}, a seed or a test {results.Count(result => result.Outcome.IsFound)}");
             if (draw.Only is not null) return;
-            var all = new BlindResults(draw.Set, seeds, results);
+            var all = new BlindResults(draw.Set, seeds, results, draw.HasOtherKinds);
             all.Save(root);
             BlindPage.Write(root, all);
         }
@@ -58,6 +61,9 @@ internal static class BlindSet
 /// <param name="Only">Ids of changes or beginnings of paths, with commas between them; these meet seeds only, and no page is written. Null: all.</param>
 internal sealed record BlindDraw(int Set, int Count, string? Only)
 {
+    /// <summary>Of <see cref="OtherKinds"/>, and not of the usual ones.</summary>
+    public bool HasOtherKinds { get; init; }
+
     public bool Wants(BlindChange change) =>
         Only is null || Only.Split(',').Any(name => name == change.Id || change.File.Path.StartsWith(name, StringComparison.Ordinal));
 }

@@ -9,10 +9,15 @@ internal static class BranchPage
     private const string Page = "tests/mutants/branches.md";
     private const int SeedsForProgress = 500;
 
-    public static void Write(string root, TrialOptions options, string? copyDirectory)
+    /// <summary>Threads, which no seed runs.</summary>
+    private const string RoomWithoutSeeds = "runtime";
+
+    /// <returns>Each branch that no seed executes has its reason, and no other has one.</returns>
+    public static bool Write(string root, TrialOptions options, string? copyDirectory)
     {
         using var engine = new SwitchedEngine(root, copyDirectory, options.Jobs);
         Probe[] probes = [.. engine.Files.SelectMany(Probe.Of)];
+        Dictionary<Probe, string> reasons = UnreachedBranches.Load(root, probes);
         engine.Compile(probes);
         var firstSeeds = new ConcurrentDictionary<int, long>();
         var tested = new ConcurrentDictionary<int, bool>();
@@ -31,10 +36,19 @@ internal static class BranchPage
             if (job.Seed > 0 && job.Seed % SeedsForProgress == 0) Console.WriteLine($"{job.Seed} seeds: {firstSeeds.Count} of {probes.Length} branches");
         });
 
-        Branch[] branches = [.. probes.Select((probe, site) => new Branch(probe, firstSeeds.GetValueOrDefault(site), tested.ContainsKey(site)))];
+        Branch[] branches =
+            [.. probes.Select((probe, site) => new Branch(probe, firstSeeds.GetValueOrDefault(site), tested.ContainsKey(site), reasons.GetValueOrDefault(probe)))];
         File.WriteAllLines(Path.Combine(root, Page), Lines(branches, options.Seeds));
         Console.WriteLine($"{Page} is written");
         if (!failures.IsEmpty) throw new MutantException($"the unchanged tree has failed {failures.Count} times");
+        Branch[] wrong = [.. branches.Where(branch => branch.IsUnexplained || branch is { FirstSeed: > 0, Reason: not null })];
+        foreach (Branch branch in wrong)
+        {
+            string verdict = branch.IsUnexplained ? "no seed executes it, and no reason is" : $"seed {branch.FirstSeed} executes it, although it is";
+            Console.WriteLine($"{branch.Place}: {verdict} in {UnreachedBranches.Path}");
+        }
+
+        return wrong.Length == 0;
 
         void Fail(string failure)
         {
@@ -59,22 +73,31 @@ internal static class BranchPage
                let counts = marks.Select(mark => room.Count(branch => branch.FirstSeed > 0 && branch.FirstSeed <= mark))
                select $"| {room.Key} | {room.Count()} | {string.Join(" | ", counts)} | {room.Count(branch => branch.FirstSeed > 0 || branch.IsTested)} |",
             "",
-            "These lines begin a branch that no seed executes. A `!` marks one that only throws.",
+            $"No seed runs `{RoomWithoutSeeds}`, which has the threads. These of its branches no test executes either, but for the explored interleavings and real processes:",
             "",
-            "| file | executed by a test | executed by nothing |",
-            "|---|---|---|",
             .. from branch in branches
-               where branch.FirstSeed == 0
-               group branch by branch.Probe.File.Path into file
-               select $"| {file.Key} | {string.Join(' ', file.Where(branch => branch.IsTested))} | {string.Join(' ', file.Where(branch => !branch.IsTested))} |",
+               where branch.Probe.File.Room == RoomWithoutSeeds && !branch.IsTested
+               select $"- {branch.Place}",
+            "",
+            $"Of the other branches {branches.Count(branch => branch.IsUnexplained)} are executed by no seed, and have no reason in [unreached.txt](unreached.txt).",
+            "",
+            "| where | branch | executed by a test | why no seed executes it |",
+            "|---|---|---|---|",
+            .. from branch in branches
+               where branch.FirstSeed == 0 && branch.Probe.File.Room != RoomWithoutSeeds
+               let reason = ScorePage.Cell(branch.Reason ?? "**not known**")
+               select $"| {branch.Place} | {BlindPage.Code(branch.Probe.Code)} | {(branch.IsTested ? "yes" : "no")} | {reason} |",
         ];
     }
 
     /// <param name="Probe">Where.</param>
     /// <param name="FirstSeed">That has executed it; 0: none.</param>
     /// <param name="IsTested">A test has executed it.</param>
-    private sealed record Branch(Probe Probe, long FirstSeed, bool IsTested)
+    /// <param name="Reason">Why no seed can; null: none is given.</param>
+    private sealed record Branch(Probe Probe, long FirstSeed, bool IsTested, string? Reason)
     {
-        public override string ToString() => $"{Probe.Line}{(Probe.OnlyThrows ? "!" : "")}";
+        public string Place => $"{Probe.File.Path}:{Probe.Line}";
+
+        public bool IsUnexplained => FirstSeed == 0 && Reason is null && Probe.File.Room != RoomWithoutSeeds;
     }
 }

@@ -10,7 +10,15 @@ internal sealed record Probe(SourceFile File, StatementSyntax Branch) : ISite
 {
     public int Line => File.LineOf(Branch.SpanStart);
 
-    public bool OnlyThrows => Throws(Branch);
+    /// <summary>The branch with what leads to it, on one line.</summary>
+    public string Code
+    {
+        get
+        {
+            int start = IsBody(Branch) || Branch.Parent is SwitchSectionSyntax ? Branch.Parent!.SpanStart : Branch.SpanStart;
+            return string.Join(' ', File.Text[start..Branch.Span.End].Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
+        }
+    }
 
     public static IEnumerable<Probe> Of(SourceFile file) =>
         from statement in file.Root.DescendantNodes().OfType<StatementSyntax>()
@@ -23,8 +31,4 @@ internal sealed record Probe(SourceFile File, StatementSyntax Branch) : ISite
 
     private static bool IsBody(StatementSyntax statement) => statement.Parent
         is IfStatementSyntax or ElseClauseSyntax or ForStatementSyntax or CommonForEachStatementSyntax or WhileStatementSyntax or CatchClauseSyntax;
-
-    private static bool Throws(StatementSyntax branch) => branch is BlockSyntax { Statements: [var first, ..] }
-        ? Throws(first)
-        : branch is ThrowStatementSyntax || branch.ToString().StartsWith("Invariant.Broken", StringComparison.Ordinal);
 }

@@ -13,6 +13,7 @@ internal sealed class SwitchedEngine : IDisposable
     private readonly WorkingCopy _copy;
     private readonly WorkerProcess[] _workers;
     private readonly Dictionary<string, CSharpCompilation> _rooms = [];
+    private readonly Dictionary<string, int> _errors = [];
 
     /// <exception cref="MutantException">The unchanged tree does not compile.</exception>
     public SwitchedEngine(string root, string? copyDirectory, int jobs, bool withTests = true)
@@ -29,13 +30,13 @@ internal sealed class SwitchedEngine : IDisposable
     public SourceFile[] Files { get; }
 
     /// <summary>Whether the site's file compiles with it, and has no more errors than it has without the generators of code.</summary>
-    public bool Compiles(ISite site) => CountErrors(site.File, site.Wraps(0)) <= CountErrors(site.File, []);
+    public bool Compiles(ISite site) => CountErrors(site.File, site.Wraps(0)) <= ErrorsOf(site.File);
 
     /// <summary>The sites that compile. Most do, so those of a file are tried together, and halved if that fails.</summary>
     public T[] Compiling<T>(IEnumerable<T> sites)
         where T : ISite
     {
-        return [.. sites.GroupBy(site => site.File).SelectMany(ofFile => Add([], [.. ofFile], CountErrors(ofFile.Key, [])))];
+        return [.. sites.GroupBy(site => site.File).SelectMany(ofFile => Add([], [.. ofFile], ErrorsOf(ofFile.Key)))];
 
         // Two sites may compile alone, and not together.
         T[] Add(T[] taken, T[] more, int errorsMax)
@@ -81,9 +82,15 @@ internal sealed class SwitchedEngine : IDisposable
         }
     }
 
-    public void Dispose()
+    /// <summary>The next jobs get new processes.</summary>
+    public void EndWorkers()
     {
         foreach (WorkerProcess worker in _workers) worker.Dispose();
+    }
+
+    public void Dispose()
+    {
+        EndWorkers();
         _copy.Dispose();
     }
 
@@ -95,6 +102,8 @@ internal sealed class SwitchedEngine : IDisposable
             select new Wrap(access.Span, "Switches.InPlaceOf(", ")");
         return $"using Switches = {typeof(Switches).FullName}; {file.With(wraps.Concat(pools))}";
     }
+
+    private int ErrorsOf(SourceFile file) => _errors.TryGetValue(file.Path, out int count) ? count : _errors[file.Path] = CountErrors(file, []);
 
     private int CountErrors(SourceFile file, IEnumerable<Wrap> wraps)
     {

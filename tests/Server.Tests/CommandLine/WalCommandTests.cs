@@ -54,7 +54,7 @@ public sealed class WalCommandTests : IDisposable
         await File.WriteAllBytesAsync(file, bytes);
         Session flipped = await Session.Run("wal", "inspect", _directory.FullName, "--summary");
         Assert.Equal(1, flipped.ExitCode);
-        Assert.Contains("1 places in which a bit has turned over", flipped.Error, StringComparison.Ordinal);
+        Assert.Contains("the next start puts right: 1.", flipped.Error, StringComparison.Ordinal);
 
         for (int i = 601; i < 604; i++) bytes[i] ^= 0x5A;
         await File.WriteAllBytesAsync(file, bytes);
