@@ -208,7 +208,7 @@ internal sealed class LoopBody : IPassPort, IStopView
                 ReplyTable.Fail(item.Kind, item.Reference!, item.Id, submitted: false);
                 break;
             default:
-                Invariant.Broken($"unknown arrival {item.Kind}");
+                Invariant.Broken($"cannot fail an arrival of kind {item.Kind}");
                 break;
         }
     }

@@ -35,8 +35,7 @@ internal sealed class DiskTruth
                     ReadSnapshot(new WrittenFile(disk, name), new LogPosition(Convert.ToInt64(term, 16), Convert.ToInt64(index, 16)));
                     break;
                 case ["hard", "state"] or ["hard", "state", "again"]:
-                    var file = new WrittenFile(disk, name);
-                    for (int at = 0; at + SectorBytes <= file.Bytes.Length; at += SectorBytes) Copies.Add(file.Place(at, SectorBytes, PlaceRole.Copy, default));
+                    ReadCopies(new WrittenFile(disk, name));
                     break;
                 default:
                     break;
@@ -70,6 +69,9 @@ internal sealed class DiskTruth
 
     /// <summary>Null: the copy of term and vote is not as it was written.</summary>
     public VoteCopy? Copy { get; }
+
+    /// <summary>Both halves of a place of the copy are hit. It may have said that the log went further.</summary>
+    public bool IsReachLost { get; private set; }
 
     public IEnumerable<DiskPlace> Places => Log.Concat(Copies).Concat(Snapshots.SelectMany(places => places));
 
@@ -120,6 +122,17 @@ internal sealed class DiskTruth
     }
 
     public override string ToString() => string.Join("; ", Places.Where(place => place.WrongBits > 0).Select(place => $"{place}").DefaultIfEmpty("nothing"));
+
+    private void ReadCopies(WrittenFile file)
+    {
+        for (int at = 0; at + SectorBytes <= file.Bytes.Length; at += SectorBytes)
+        {
+            Copies.Add(file.Place(at, SectorBytes, PlaceRole.Copy, default));
+            IsReachLost |= IsHalfHit(at) && IsHalfHit(at + (SectorBytes / 2));
+        }
+
+        bool IsHalfHit(int at) => file.Place(at, SectorBytes / 2, PlaceRole.Copy, default).WrongBits > 0;
+    }
 
     private bool IsReadable(List<DiskPlace> snapshot) => snapshot[^1].Role == PlaceRole.SnapshotEnd && !snapshot.Exists(IsBeyondRepair);
 

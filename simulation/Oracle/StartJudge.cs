@@ -1,4 +1,5 @@
 using DEngine.Core.Recovery;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 
@@ -18,6 +19,9 @@ internal enum PastHarm : byte
 
     /// <summary>See <see cref="DiskTruth.EndsInDoubt"/>.</summary>
     Doubt = 16,
+
+    /// <summary>See <see cref="DiskTruth.IsReachLost"/>.</summary>
+    Reach = 32,
 }
 
 /// <summary>What one start must give back, may claim, must repair, and when it may be refused: by the damage that there really is.</summary>
@@ -29,11 +33,12 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
     /// <summary>What the next start is to know, should this one not come to its end.</summary>
     public PastHarm Harm { get; } =
         past | (before.IsLogHurt ? PastHarm.Log : 0) | (before.IsSnapshotHurt ? PastHarm.Snapshot : 0) | (before.IsCopyHurt ? PastHarm.Copy : 0)
-        | (before.EndsInDoubt ? PastHarm.Doubt : 0);
+        | (before.EndsInDoubt ? PastHarm.Doubt : 0) | (before.IsReachLost ? PastHarm.Reach : 0);
 
     /// <summary>The node may say that it has lost something to damage. Not for a snapshot, if an older one and the log have all of it.</summary>
     public bool MayClaimDamage(IReadOnlyList<LogPosition> owed) =>
-        (Harm & (PastHarm.Log | PastHarm.Files)) != 0 || past.HasFlag(PastHarm.Snapshot) || (before.IsSnapshotHurt && !IsSnapshotInLog(owed));
+        (Harm & (PastHarm.Log | PastHarm.Files | PastHarm.Reach)) != 0 || past.HasFlag(PastHarm.Snapshot)
+        || (before.IsSnapshotHurt && !IsSnapshotInLog(owed));
 
     /// <summary>Term and vote are in the log and in their copy: a node gives up only if neither can be believed.</summary>
     public void OnRefused(string reason)
@@ -46,6 +51,9 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
     /// <param name="after">The directory as the start leaves it.</param>
     public void OnStarted(NodeRecovery found, IReadOnlyList<LogPosition> owed, DiskTruth after)
     {
+        if (Harm.HasFlag(PastHarm.Reach) && found.Storage.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost)
+            throw Wrong("believes the end of its log, and has lost the word on how far that went (D10)");
+
         // A snapshot that the log contradicts was never acknowledged (K4).
         LogPosition readable = before.ReadableSnapshot;
         bool isContradicted = before.Log.Exists(place => place.HoldsEntry && place.Position != readable

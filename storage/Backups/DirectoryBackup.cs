@@ -37,7 +37,8 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         // Without a segment there is no log to open, and the snapshots are all that is left.
         if (!copy.List().Any(name => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _))) copy.Delete(HardStateFile.Name);
         using var hardStates = new HardStateFile(copy);
-        bool isEndUnknown = OtherLog is null && (hardStates.Read() is null || !hardStates.IsThere);
+        hardStates.Read();
+        bool isEndUnknown = OtherLog is null && !hardStates.IsThere;
         using ILogStorage log = OtherLog?.Invoke()
             ?? new WriteAheadLog(copy, Log with { Owner = WriteAheadLog.OwnerOf(copy), IsForReading = true, BootId = bootId });
         using SnapshotFiles snapshots = new(copy);
@@ -47,7 +48,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
         return found.Storage.Recovery switch
         {
-            RecoveryReason.None => isEndUnknown ? "The log is missing, or the file hard-state, which says where it must end, is missing or damaged" : "",
+            RecoveryReason.None => isEndUnknown ? "The log is missing, or the file hard-state, which says where it must end" : "",
             _ when found.Storage.Damage.Length > 0 => found.Storage.Damage,
             RecoveryReason.UnsyncedLost => "The node ran with MemFirst and did not stop cleanly, so the end of its log may not have reached the disk",
             _ => "The node had found that it lacks entries which it has acknowledged, and has not got them back",

@@ -62,7 +62,7 @@ public sealed record LogInspection
             replay.Run(FindNeeded(disk, copy.Reach, sequences));
             if (!copy.IsThere) throw LogDamage.CopyGone();
             if (copy.Contradicts(replay.HardState)) throw LogDamage.TwoVotes(replay.HardState, copy.Newest);
-            damage = string.Join("; ", replay.Damages);
+            damage = LogDamage.Of(replay);
         }
         catch (StorageDamagedException found)
         {
@@ -79,7 +79,7 @@ public sealed record LogInspection
             End = (SegmentName.Of(Math.Max(1, replay.End.Sequence)), replay.End.Offset),
             TornBytes = replay.TornBytes,
             Damage = damage,
-            Repairable = replay.Repairs.Count + replay.Headers.Count + (isCopyDamaged ? 1 : 0),
+            Repairable = replay.Repairs.Count + replay.Headers.Count,
         };
     }
 

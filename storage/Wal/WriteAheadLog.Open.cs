@@ -28,13 +28,16 @@ public sealed partial class WriteAheadLog
         List<long> sequences = _files.List();
         if (sequences.Count == 0) return Begin();
         LogReplay replay = ReadNeeded(sequences, copy, snapshot);
-        bool isNew = replay.RecordCount == 0 && replay.End.Sequence == 1 && !replay.IsTailLost;
+
+        // What cannot be read of the copy may have said that the log went further: a lost end leaves no trace in the log itself (D10).
+        bool mayLackEnd = replay.IsTailLost || replay.IsReachInDoubt;
+        bool isNew = replay.RecordCount == 0 && replay.End.Sequence == 1 && !mayLackEnd;
 
         // The copy is there, durably, before the first segment is: without it, a log that looks empty may have had a vote.
         if (!_hardStates.IsThere && !_options.IsForReading) throw LogDamage.CopyGone();
         HardState hardState = Newer(replay, copy);
         bool isMissed = replay.IsDamaged && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
-        LogLife life = replay.Life.Next(_options, isMissed, _lossNote.IsThere);
+        LogLife life = replay.Life.Next(_options, isMissed || mayLackEnd, _lossNote.IsThere);
         if (_hardStates.Life > 0 && _hardStates.Life < _options.LifeKnown) life = life with { Recovery = RecoveryReason.Superseded };
         LogStanding standing = StandingOf(replay, life);
         _committed = copy is null ? 0 : CommittedIn(replay, life);
@@ -71,12 +74,12 @@ public sealed partial class WriteAheadLog
 
         // Without the record of this life nothing would tell that entries may be acknowledged before they are synced.
         if (life.AcknowledgesUnsynced) TellReach(mustSync: true);
-        if (replay.IsTailLost) _hardStates.WriteBoth();
+        if (mayLackEnd) _hardStates.WriteBoth();
         WriteHeaders(replay.LostHeaders);
         MarkLost(replay.Lost, replay.End);
         _lossNote.Remove();
-        int repairs = replay.Repairs.Count + replay.Headers.Count + (copy is null ? 1 : 0);
-        string damage = string.Join("; ", replay.Damages);
+        int repairs = replay.Repairs.Count + replay.Headers.Count;
+        string damage = LogDamage.Of(replay);
         return new LogRecovery(
             hardState, last, isNew, replay.TornBytes, life.Recovery, repairs, damage, replay.Pieces, IsFillable(standing), replay.DroppedBefore,
             _committed);
@@ -206,8 +209,10 @@ public sealed partial class WriteAheadLog
         _files.SyncDirectory();
         _syncedThrough = end;
 
-        // The log is durable to where the copy says it is, and only now. Of a log that has lost its end the copy says so until the log says it itself.
-        _hardStates.Open(hardState, standing, replay.IsTailLost ? _hardStates.Reach : end, _committed);
+        // The log is durable to where the copy says it is, and only now. Of a log that may lack its end the copy says so until the log says it itself: if the
+        // reach is not known, by one that the notes of this opening cannot get to.
+        LogAddress reach = replay.IsReachInDoubt ? LogAddress.At(end.Sequence + 2, 0) : replay.IsTailLost ? _hardStates.Reach : end;
+        _hardStates.Open(hardState, standing, reach, _committed);
         _files.SyncDirectory();
     }
 

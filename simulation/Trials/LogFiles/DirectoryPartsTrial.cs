@@ -187,8 +187,8 @@ internal sealed class DirectoryPartsTrial : IDisposable
     private void JudgeInspection()
     {
         LogInspection found = LogInspection.Read(_seen);
-        bool isDamaged = IsRefused(isForReading: false) || (_segment == SegmentFate.Spoilt && _copy == CopyFate.Whole);
-        if (isDamaged != found.Damage.Length > 0 || found.Repairable != (_copy == CopyFate.Unreadable ? 1 : 0))
+        bool isDamaged = IsRefused(isForReading: false) || _copy == CopyFate.Unreadable || (_segment == SegmentFate.Spoilt && _copy == CopyFate.Whole);
+        if (isDamaged != found.Damage.Length > 0 || found.Repairable > 0)
             throw Broken($"is inspected with {found.Repairable} repairs and \"{found.Damage}\"");
     }
 

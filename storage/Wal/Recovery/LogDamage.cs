@@ -17,6 +17,11 @@ internal static class LogDamage
     public static string Describe(string file, long offset, long firstIndex, long lastIndex, string witness) =>
         $"{file} is damaged at offset {offset}: {Range(firstIndex, lastIndex)} cannot be read, though {witness}";
 
+    /// <summary>All that a replay could not read, in one line; empty: nothing.</summary>
+    public static string Of(LogReplay replay) => string.Join("; ", replay.IsReachInDoubt
+        ? [.. replay.Damages, $"{HardStateFile.Name} is damaged, and nothing else shows that the log has not lost entries behind index {replay.Extent.Last}"]
+        : replay.Damages);
+
     /// <summary>Term and vote may be among what cannot be read, and their copy cannot be read either.</summary>
     public static StorageDamagedException HardState(string damage) =>
         new($"{damage}. Term and vote may have been there, and {HardStateFile.Name}, which keeps a copy of them, cannot be read either: this node does not know which node it "

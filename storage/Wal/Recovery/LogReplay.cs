@@ -60,7 +60,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
     public long RecordCount { get; private set; }
 
-    /// <summary>Part of the copy is damaged, and may have said that the log was durable further on: what looks torn at its end may be damage too.</summary>
+    /// <summary>Part of the copy is damaged, and may have said that the log was durable further on: what looks torn at its end may have been a vote.</summary>
     public bool IsReachInDoubt { get; init; }
 
     /// <summary>Where the newest whole snapshot ends; the origin: there is none.</summary>

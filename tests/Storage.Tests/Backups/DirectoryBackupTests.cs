@@ -34,7 +34,7 @@ public sealed class DirectoryBackupTests : SnapshotDirectory
         var state = new SnapshotHarness();
         if (hasSnapshot) state.ApplyThrough(5).Save(Files);
         if (!hasHardState) Disk.Delete(HardStateFile.Name);
-        Assert.Equal(hasHardState ? "" : "The log is missing, or the file hard-state, which says where it must end, is missing or damaged", BackUp());
+        Assert.Equal(hasHardState ? "" : "The log is missing, or the file hard-state, which says where it must end", BackUp());
         Assert.Equal(0, Disk.OpenFiles);
         state.ApplyThrough(9).Save(Files);
         Assert.Equal(Disk.Peek(Name(9)), _backup);

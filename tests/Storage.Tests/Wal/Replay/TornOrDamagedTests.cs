@@ -97,7 +97,7 @@ public sealed class TornOrDamagedTests
         using SimulatedDisk disk = OneRecordInLastSegment(isRecycled: true, out long last);
         Harm.LosePlaceOfCopy(disk, place);
         LogRecovery found = Harm.Reopen(disk, out _);
-        Assert.Equal((last, 0L, RecoveryReason.None), (found.LastPosition.Index, found.TornBytes, found.Recovery));
+        Assert.Equal((last, 0L, RecoveryReason.Damaged), (found.LastPosition.Index, found.TornBytes, found.Recovery));
     }
 
     [Theory]
