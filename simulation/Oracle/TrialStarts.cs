@@ -47,6 +47,25 @@ internal sealed class TrialStarts(NodeId node, SimulatedDisk disk, DurableShadow
         }
     }
 
+    /// <summary>A start whose process ends before so many changes of the disk are done.</summary>
+    public static void EndHalfWay(SimulatedDisk disk, int count, Func<NodeRecovery> start)
+    {
+        var faults = new DiskFaults();
+        faults.Arm(new DiskFaultStep(0, DiskFaultKind.CrashBefore, null, count, 0, TimeSpan.Zero));
+        disk.Faults = faults;
+        try
+        {
+            start();
+        }
+        catch (Exception end) when (end is SimulatedCrashException or StorageDamagedException)
+        {
+            // The next start is judged.
+        }
+
+        (disk.Faults, disk.CapacityBytes) = (null, long.MaxValue);
+        disk.ProcessCrash();
+    }
+
     private DiskTruth Truth() => new(disk, mendBytesMax);
 
     /// <summary>Without the copy of the vote, or a segment that is needed, a start is refused or knows that it lacks something.</summary>
@@ -115,22 +134,9 @@ internal sealed class TrialStarts(NodeId node, SimulatedDisk disk, DurableShadow
     private void StartAndEnd(ref DeterministicRandom random)
     {
         _past = new StartJudge(node, Truth(), _past).Harm;
-        var faults = new DiskFaults();
         int count = (int)random.Between(6, 45);
-        faults.Arm(new DiskFaultStep(0, DiskFaultKind.CrashBefore, null, count, 0, TimeSpan.Zero));
         _story.Add($"a start that ends at its change {count}");
-        disk.Faults = faults;
-        try
-        {
-            start();
-        }
-        catch (Exception end) when (end is SimulatedCrashException or StorageDamagedException)
-        {
-            // The next start is judged.
-        }
-
-        (disk.Faults, disk.CapacityBytes) = (null, long.MaxValue);
-        disk.ProcessCrash();
+        EndHalfWay(disk, count, start);
     }
 
     /// <returns>Null: it is refused, and may be.</returns>

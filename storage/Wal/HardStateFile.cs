@@ -20,7 +20,7 @@ namespace DEngine.Storage.Wal;
 /// </remarks>
 /// <param name="disk">The directory.</param>
 /// <param name="owner">The directory's identity, written with every copy; none: not known.</param>
-/// <param name="life">The number of the directory's life, written with every copy; 0: not known.</param>
+/// <param name="life">The first <see cref="LifeToWrite"/>.</param>
 internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, uint life = 0) : IDisposable
 {
     public const string Name = "hard-state";
@@ -72,8 +72,11 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     /// <summary>The directory that wrote it; none: not known.</summary>
     public NodeIdentity Owner { get; private set; }
 
-    /// <summary>The life of the directory in which it was written, by its number; 0: not known, or part of the file cannot be read.</summary>
+    /// <summary>The life of the directory in which it was written, by its number; 0: not known.</summary>
     public uint Life { get; private set; }
+
+    /// <summary>The life that is written with every copy from here on; 0: not known.</summary>
+    public uint LifeToWrite { get; set; } = life;
 
     /// <summary>
     /// The file is there with both its places, readable or not. They are made before the log's first segment, so without them part of a directory is gone.
@@ -116,8 +119,8 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
             if (isOwn && misplaced.Version > _version) (_version, Newest, Reach) = (misplaced.Version, misplaced.HardState, misplaced.Reach);
         }
 
-        // What cannot be read may have been newer: it may have said that the log lacks more.
-        (Standing, Life, Committed) = (LogStanding.Unknown, 0, 0);
+        // What cannot be read may have been newer: it may have said that the log lacks more. An opening writes its life into both places.
+        (Standing, Committed) = (LogStanding.Unknown, 0);
         return null;
     }
 
@@ -140,7 +143,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         try
         {
             // Both places, also where they read as they should: an earlier process may have written them and not synced them, or failed to (seed 706820).
-            WriteBoth();
+            WriteBoth(Reach);
         }
         catch (DiskFullException) when (isNew)
         {
@@ -215,7 +218,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         bytes[StandingOffset] = (byte)Standing;
         BinaryPrimitives.WriteInt64LittleEndian(bytes[ReachOffset..], Reach.Packed);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[OwnerOffset..], owner.Value);
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes[LifeOffset..], life);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[LifeOffset..], LifeToWrite);
         uint checksum = Crc32C.Compute(bytes[..ChecksumOffset]);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], checksum);
         Span<byte> second = bytes[HalfBytes..];
@@ -239,8 +242,9 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     }
 
     /// <summary>Both places say the same, durably: what one of them said of a log that went further is no longer true.</summary>
-    public void WriteBoth()
+    public void WriteBoth(LogAddress reach)
     {
+        Reach = reach;
         for (int place = 0; place < 2; place++)
         {
             Put(Written);
@@ -279,7 +283,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         if (_isRefused) return false;
         Sync();
         if (IsAsWritten()) return false;
-        WriteBoth();
+        WriteBoth(Reach);
         return true;
     }
 
@@ -299,7 +303,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         }
 
         int newest = (int)(_version & 1);
-        var expected = new Copy(_version, Written, Standing, Reach, owner, life, Committed);
+        var expected = new Copy(_version, Written, Standing, Reach, owner, LifeToWrite, Committed);
         return TryRead(slots, newest, out Copy found, out bool isWhole) && isWhole && found == expected
             && TryRead(slots, 1 - newest, out _, out isWhole) && isWhole;
     }

@@ -53,8 +53,8 @@ public sealed record LogInspection
         if (sequences.Count == 0) throw new FileNotFoundException("There is no segment of a log (wal-*.log) in this directory.");
         using var copy = new HardStateFile(disk);
 
-        // Before the log: the node may be running, and a log only grows.
-        bool isCopyDamaged = copy.Read() is null && copy.IsThere;
+        // Before the log: the node may be running, and a log only grows. A read that meets a write is no damage.
+        bool isCopyDamaged = (copy.Read() ?? copy.Read()) is null && copy.IsThere;
         var replay = new LogReplay(disk, copy.Reach, new WriteAheadLogOptions()) { OnRecord = onRecord, IsReachInDoubt = isCopyDamaged };
         string damage;
         try

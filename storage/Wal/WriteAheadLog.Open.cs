@@ -38,7 +38,10 @@ public sealed partial class WriteAheadLog
         HardState hardState = Newer(replay, copy);
         bool isMissed = replay.IsDamaged && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
         LogLife life = replay.Life.Next(_options, isMissed || mayLackEnd, _lossNote.IsThere);
-        if (_hardStates.Life > 0 && _hardStates.Life < _options.LifeKnown) life = life with { Recovery = RecoveryReason.Superseded };
+
+        // Only the copy shows that this is the log of an earlier life, so it keeps that life until the log says it (Z8).
+        bool isOlder = _hardStates.Life > 0 && _hardStates.Life < _options.LifeKnown;
+        if (isOlder) (life, _hardStates.LifeToWrite) = (life with { Recovery = RecoveryReason.Superseded }, _hardStates.Life);
         LogStanding standing = StandingOf(replay, life);
         _committed = copy is null ? 0 : CommittedIn(replay, life);
         try
@@ -69,12 +72,7 @@ public sealed partial class WriteAheadLog
 
         // What can be read behind a gap may be the last copy: it stays until a leader's entries have taken its place.
         if (replay.Pieces.Count == 0) _gaps.GiveUp(Usable().Sequence);
-        _isReachWithheld = false;
-        Sync();
-
-        // Without the record of this life nothing would tell that entries may be acknowledged before they are synced.
-        if (life.AcknowledgesUnsynced) TellReach(mustSync: true);
-        if (mayLackEnd) _hardStates.WriteBoth();
+        SyncOpening(isCopyOutdated: mayLackEnd || isOlder);
         WriteHeaders(replay.LostHeaders);
         MarkLost(replay.Lost, replay.End);
         _lossNote.Remove();
@@ -83,6 +81,18 @@ public sealed partial class WriteAheadLog
         return new LogRecovery(
             hardState, last, isNew, replay.TornBytes, life.Recovery, repairs, damage, replay.Pieces, IsFillable(standing), replay.DroppedBefore,
             _committed);
+    }
+
+    /// <summary>The notes of this opening become durable, and from then on the copy says what is.</summary>
+    /// <param name="isCopyOutdated">It has kept a reach or a life only until the log says what follows from that.</param>
+    private void SyncOpening(bool isCopyOutdated)
+    {
+        (_isReachWithheld, _hardStates.LifeToWrite) = (false, _options.Life);
+        Sync();
+
+        // Without the record of this life nothing would tell that entries may be acknowledged before they are synced.
+        if (_life.AcknowledgesUnsynced) TellReach(mustSync: true);
+        if (isCopyOutdated) _hardStates.WriteBoth(_syncedThrough);
     }
 
     private LogReplay ReadNeeded(List<long> sequences, HardState? copy, LogPosition snapshot)

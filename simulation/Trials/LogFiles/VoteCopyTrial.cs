@@ -129,7 +129,7 @@ internal sealed class VoteCopyTrial : IDisposable
                 (version, due) = (misplaced.Version, due with { Vote = misplaced.Says.Vote, Reach = misplaced.Says.Reach });
         }
 
-        if (!isWhole) due = due with { Standing = 0, Life = 0, Committed = 0 };
+        if (!isWhole) due = due with { Standing = 0, Committed = 0 };
         HardState? certain = _file.Read();
         var found = new VoteCopy(_file.Newest, (byte)_file.Standing, _file.Reach.Packed, _file.Owner.Value, _file.Life, _file.Committed);
         if (found != due || certain != (isWhole ? due.Vote : null) || _file.IsThere != (_disk.UsedBytes == 2 * PlaceBytes))

@@ -9,6 +9,7 @@ using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Invariants.Logs;
 using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Disks;
 using DEngine.Storage.Identity;
 using DEngine.Storage.Snapshots;
@@ -70,6 +71,9 @@ internal sealed partial class SimulatedNode
             DirectoryIdentity.OnLogOpened(copy);
             BeginLife(copy);
             DirectoryIdentity.OnLogOpened(copy);
+            if (random.Chance(0.3) && ReadTruth(copy) is { BytesBehindEnd: 0, Copies: [_, _] places })
+                AimedDamage.Apply(copy, places[(int)random.Next(2)], Harm.Zeros, ref random);
+            if (random.Chance(0.7)) TrialStarts.EndHalfWay(copy, (int)random.Between(6, 30), () => StartOn(copy, LogOptions()));
             for (int starts = 0; starts < 2; starts++)
             {
                 if (StartOn(copy, LogOptions()).Storage.Recovery != RecoveryReason.Superseded)
