@@ -74,10 +74,7 @@ internal sealed class TrialStarts(NodeId node, SimulatedDisk disk, DurableShadow
         DiskTruth truth = Truth();
         string[] files = [.. truth.Log.Except(truth.Dropped).Concat(truth.Copies).Select(place => place.File).Distinct()];
         if (truth.Copy is not { } copy || truth.Log is not [_, .., var last] || copy.Reach <= last.Address >> 32 << 32) return false;
-        if (owed.SaysRecovering || truth.Places.Any(place => place.WrongBits > 0 || place.Role == PlaceRole.Lost)) return false;
-
-        // Like a marked record, a header that was made anew may stand for the note that earlier segments are not needed.
-        if (truth.Log.Exists(place => place.Role == PlaceRole.Header && (disk.Peek(place.File)[56] & 2) != 0)) return false;
+        if (owed.SaysRecovering || truth.Places.Any(place => place.WrongBits > 0)) return false;
         string file = files[random.Next(files.Length)];
         _story.Add($"{file} is lost");
         disk.Lose(file);

@@ -26,7 +26,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         }
 
         if (replay.IsReachInDoubt && (replay.TornBytes > 0 || expected.HasUnexplainedBytes) && !expected.IsTailLost) expected.LoseTail();
-        bool mayLackNote = expected.HasMetDamage || expected.Life.Recovery == RecoveryReason.Damaged;
+        bool mayLackNote = expected.Damages.Count > 0 || expected.Life.Recovery == RecoveryReason.Damaged;
         bool isNoteMissing = expected.FirstRead > expected.FirstNeeded;
         string? due = isNoteMissing && !mayLackNote ? $"{SegmentName.Of(expected.FirstRead - 1)} is missing" : null;
         if (due is null ? refusal is not null : refusal?.Contains(due, StringComparison.Ordinal) != true)

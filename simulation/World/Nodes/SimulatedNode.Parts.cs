@@ -146,14 +146,18 @@ internal sealed partial class SimulatedNode
     /// <summary>Garbage in a payload that the checksum takes for one flipped bit at its end.</summary>
     private void Imitate(Found record, ref DeterministicRandom random)
     {
-        // Twice in one record it would cancel out, and leave garbage with a right checksum (seed 31459).
-        if (Disk.FlipsOf(record.File).Keys.Any(at => at >= record.Offset && at < record.Offset + record.Length)) return;
-        OnRotten(record.File);
         const int Checksum = sizeof(uint);
         byte[] sound = Disk.Peek(record.File).AsSpan((int)record.Offset + Checksum, record.Length - Checksum).ToArray();
         byte[] damaged = [.. sound];
         int count = 5 + (int)random.Next(record.Length - RecordHeader.Bytes - 12);
         ImitatedFlip.Apply(damaged, RecordHeader.Bytes - Checksum, count, 8 * (sound.Length - 1), ref random);
+
+        // Twice in one record it cancels out: that forges a checksum, which no reader can notice (LongRecordTests).
+        byte[] whole = [.. Disk.Peek(record.File).AsSpan((int)record.Offset, Checksum), .. damaged];
+        bool isForged = SegmentName.TryParse(record.File, out long sequence)
+            && RecordHeader.ChecksumOf(whole, LogAddress.At(sequence, record.Offset)) == BitConverter.ToUInt32(whole);
+        if (isForged) return;
+        OnRotten(record.File);
         for (int at = 0; at < sound.Length; at++)
         {
             for (int bit = 0; bit < 8; bit++)

@@ -102,7 +102,8 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         DateGuesses();
 
         // What cannot be read may have been the note that they are not needed, now or at an opening that ended before it had written that note again.
-        bool isNoteLost = WasDamaged || Life.Recovery == RecoveryReason.Damaged;
+        // Damage that the node has recovered from explains nothing: the opening that found it wrote the note first.
+        bool isNoteLost = IsDamaged || Life.Recovery == RecoveryReason.Damaged;
         if (sequences[first] > FirstNeeded && !isNoteLost) throw LogDamage.Missing(SegmentName.Of(sequences[first] - 1), FirstNeeded, sequences[first]);
         if (!IsDamaged) return;
         Cover();

@@ -4,6 +4,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
+using DEngine.Storage.Tests.Wal.Replay;
 using DEngine.Storage.Wal;
 using DEngine.Storage.Wal.Format;
 using DEngine.Testing.Disk;
@@ -60,6 +61,33 @@ public sealed class LongRecordTests
         for (int steps = 0; steps < 20 && found.Damage is null or ""; steps++) found = log.Scrub(1 << 20);
         Assert.Equal("", found.Repaired);
         Assert.Contains($"offset {offset}", found.Damage, StringComparison.Ordinal);
+    }
+
+    /// <summary>
+    /// Two damages that each look like the same flipped bit leave the checksum right, as any garbage does once in 2^32 cases. That is the limit of a checksum,
+    /// and the simulator does not draw it. With any other bit the record is lost.
+    /// </summary>
+    [Theory]
+    [InlineData(0, RecoveryReason.None)]
+    [InlineData(1, RecoveryReason.Damaged)]
+    [InlineData(800, RecoveryReason.Damaged)]
+    public void A_long_record_that_is_damaged_twice_is_lost_unless_its_checksum_is_right_again(int bitsApart, RecoveryReason recovery)
+    {
+        using var disk = new SimulatedDisk();
+        using (WriteAheadLog log = LogHarness.Open(disk, Harm.OneSegment))
+        {
+            LogHarness.Append(log, term: 1, firstIndex: 1, count: 1, payloadBytes: 6000);
+            LogHarness.Append(log, term: 1, firstIndex: 2, count: 1);
+        }
+
+        (string file, long offset, long length) = Harm.Find(disk, 1);
+        byte[] covered = disk.Peek(file)[((int)offset + sizeof(uint))..(int)(offset + length)];
+        var random = new DeterministicRandom(5);
+        ImitatedFlip.Apply(covered, 100, 512, 8 * 5000, ref random);
+        ImitatedFlip.Apply(covered, 1000, 512, (8 * 5000) + bitsApart, ref random);
+        disk.Poke(file, offset + sizeof(uint), covered);
+        LogRecovery found = Harm.Reopen(disk, out _);
+        Assert.Equal((recovery, 0), (found.Recovery, found.Repairs));
     }
 
     /// <summary>What is made to look like a flipped bit does: without the limit it would be "put right".</summary>

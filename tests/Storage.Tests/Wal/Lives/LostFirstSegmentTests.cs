@@ -1,0 +1,64 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Tests.Wal.Calls;
+using DEngine.Storage.Wal.Format;
+
+namespace DEngine.Storage.Tests.Wal.Lives;
+
+/// <summary>
+/// The first segment has all entries, and the second one has damage that the node has recovered from. Such damage does not explain a missing segment: the start
+/// that found it would have written a lost note of a drop again.
+/// </summary>
+public sealed class LostFirstSegmentTests
+{
+    [Theory]
+    [InlineData(0, SegmentHeader.Bytes + RecordHeader.Bytes)]
+    [InlineData(SegmentHeader.Bytes, RecordHeader.Bytes)]
+    public void A_lost_segment_is_missed_behind_a_guessed_header_or_a_marked_record(int offset, int bytes)
+    {
+        using var bench = new LogBench();
+        BeginWithVotesInSecondSegment(bench);
+        Recover(bench, offset, bytes);
+        LogRecovery whole = bench.Open();
+        Assert.Equal((RecoveryReason.None, 10), (whole.Recovery, whole.LastPosition.Index));
+
+        bench.Log.Dispose();
+        bench.Disk.Lose(SegmentName.Of(1));
+        StorageDamagedException refusal = Assert.Throws<StorageDamagedException>(() => bench.Open());
+        Assert.Contains($"{SegmentName.Of(1)} is missing", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_dropped_segment_is_not_missed_when_the_damage_has_taken_the_note_of_the_drop()
+    {
+        using var bench = new LogBench();
+        BeginWithVotesInSecondSegment(bench);
+        bench.Log.DropBefore(11);
+        bench.Commit(new PersistBatch { HardState = new HardState(1000, NodeId.None) });
+        Assert.Equal("2", bench.Segments);
+        Recover(bench, SegmentHeader.Bytes, 4 * RecordHeader.Bytes);
+        Assert.Equal(RecoveryReason.None, bench.Open().Recovery);
+    }
+
+    /// <summary>The second segment has three records.</summary>
+    private static void BeginWithVotesInSecondSegment(LogBench bench)
+    {
+        bench.Begin(10);
+        long term = 1;
+        while (bench.Log.SegmentCount < 2) Vote();
+        Vote();
+        Vote();
+
+        void Vote() => bench.Commit(new PersistBatch { HardState = new HardState(++term, NodeId.None) });
+    }
+
+    private static void Recover(LogBench bench, int offset, int bytes)
+    {
+        bench.Log.Dispose();
+        bench.Disk.Poke(SegmentName.Of(2), offset, new byte[bytes]);
+        Assert.Equal(RecoveryReason.Damaged, bench.Open().Recovery);
+        bench.Commit(new PersistBatch { Recovery = RecoveryReason.None });
+    }
+}
