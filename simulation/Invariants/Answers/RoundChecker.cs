@@ -29,7 +29,7 @@ internal sealed class RoundChecker(int nodeCount)
         if (ReignOf(position, node) is { } reign && reign.Confirmed < node.Raft.Round) reign.Confirmed = Math.Max(reign.Confirmed, node.Raft.ConfirmedRound);
     }
 
-    /// <summary>A node answers a linearizable read that a client of its own has asked for.</summary>
+    /// <summary>A node answers a read of a client of its own that is linearizable, or that no lease has covered since it came.</summary>
     /// <param name="position">Of the node.</param>
     /// <param name="node">The node.</param>
     /// <param name="askedAt">When the request had come.</param>

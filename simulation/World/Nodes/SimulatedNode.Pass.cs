@@ -20,6 +20,9 @@ internal sealed partial class SimulatedNode : IPassPort
     private int _reached;
     private int _readsToAsk;
 
+    /// <summary>When the last pass began that found the lease valid; on true time.</summary>
+    private TimeSpan _leasedAt;
+
     /// <summary>A thread reads: at once, or when a pass comes to where it is to.</summary>
     public void ReadOnThread(ThreadReadStep read)
     {
@@ -33,6 +36,7 @@ internal sealed partial class SimulatedNode : IPassPort
         byte[] key = Encoding.UTF8.GetBytes(read.Key);
         KeyValueStore store = _store!.Inner.Store;
         if (!Running.Gate.TryGet(store, read.Consistency, Now, key, out KeyValueRecord? given)) return false;
+        if (!Running.Gate.Admits(read.Consistency, Now)) throw new ViolationException($"READ {Id} serves a {read.Consistency} read that its gate refuses");
         store.View().TryGet(key, out KeyValueRecord? shown);
         return given == shown ? true : throw new ViolationException($"READ the gate of {Id} gives another record for {read.Key} than its store has");
     }
@@ -58,6 +62,7 @@ internal sealed partial class SimulatedNode : IPassPort
         TimeSpan began = _world.Queue.Now;
         _isInPass = true;
         _reached = 0;
+        if (Running.Raft.HoldsLeaseAt(now)) _leasedAt = began;
         bool mustCampaign = !IsWitness && MembershipChecker.MustCampaign(Running.Raft, now);
         _conduct!.Begin(now);
         _administration!.BeforePass(now);

@@ -355,7 +355,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         Request request = _world.RequestOf(number);
         if (request.Consistency != ReadConsistency.Eventual) _world.Directories.OnServed(this);
-        if (request.Consistency == ReadConsistency.Linearizable) Home.Rounds.OnAnswered(Position, Running, _world.AskedAt(number));
+
+        // A lease that was last valid before the read came does not cover it.
+        if (request.Consistency == ReadConsistency.Linearizable || (request.Consistency == ReadConsistency.Lease && _leasedAt < _world.AskedAt(number)))
+            Home.Rounds.OnAnswered(Position, Running, _world.AskedAt(number));
         Answer shown = Show(request, appliedIndex);
 
         // Eventually another history's is what a client gets there: nothing to judge this one's by.
