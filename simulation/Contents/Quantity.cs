@@ -93,4 +93,11 @@ internal enum Quantity : byte
 
     /// <summary>Clean stops of a leader that has seen another node take over.</summary>
     StopHandOvers,
+
+    /// <summary>Operations that a client has given up without knowing their outcome.</summary>
+    GiveUps,
+    ClientRestarts,
+
+    /// <summary>Operations that were under way when their client restarted.</summary>
+    LostOperations,
 }

@@ -66,6 +66,8 @@ internal sealed record FaultRow(NodeFault Fault, string Name, NodePhases Possibl
         new(NodeFault.WireReset, "a client's connection resets", PhaseColumn.Running),
         new(NodeFault.WireSilent, "a client's connection hangs", PhaseColumn.Running),
         new(NodeFault.WireRefused, "a client is refused", NodePhases.Down),
+        new(NodeFault.ClientGivesUp, "its client gives up", PhaseColumn.Running | NodePhases.Down),
+        new(NodeFault.ClientRestarts, "its client restarts", PhaseColumn.Running | NodePhases.Down),
         new(NodeFault.LeftDown, "is left down", PhaseColumn.Running | NodePhases.Down),
         new(NodeFault.LeftDeaf, "is left deaf", PhaseColumn.Running | NodePhases.Down),
         new(NodeFault.LeftMute, "is left mute", PhaseColumn.Running | NodePhases.Down),

@@ -56,6 +56,8 @@ internal enum NodeFault : byte
     WireReset,
     WireSilent,
     WireRefused,
+    ClientGivesUp,
+    ClientRestarts,
     LeftDown,
     LeftDeaf,
     LeftMute,

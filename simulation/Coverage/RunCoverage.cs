@@ -134,6 +134,12 @@ internal sealed class RunCoverage : IWorldWatcher, IFaultWatcher
         Count(met, node.Node is null ? NodePhases.Down : _phases.Of(now, node));
     }
 
+    public void OnClientMoment(TimeSpan now, SimulatedNode node, Moment moment)
+    {
+        NodeFault met = moment == Moment.ClientRestarts ? NodeFault.ClientRestarts : NodeFault.ClientGivesUp;
+        Count(met, node.Node is null ? NodePhases.Down : _phases.Of(now, node));
+    }
+
     public void OnDiskHangs(TimeSpan now, SimulatedNode node) => Count(NodeFault.DiskHangs, _phases.Of(now, node));
 
     public void OnScrubFound(TimeSpan now, SimulatedNode node) => Count(NodeFault.ScrubFinds, _phases.Of(now, node));

@@ -158,9 +158,18 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 world.Perform(strike);
                 return;
             default:
-                DrawStrike(node, duration, ref random);
+                if (moment is Moment.ClientGivesUp or Moment.ClientRestarts) DrawBehindClient(node, duration, ref random);
+                else DrawStrike(node, duration, ref random);
                 return;
         }
+    }
+
+    /// <summary>What the client has left behind is with the node that it asked, or with the leader; or a copy of it gets there only now.</summary>
+    private void DrawBehindClient(int asked, TimeSpan duration, ref DeterministicRandom random)
+    {
+        int leader = world.LeaderOr(asked);
+        if (random.Chance(0.2)) world.Perform(DrawPast(leader, MessageKind.ForwardedCommand, ref random));
+        else DrawStrike(random.Chance(0.5) ? leader : asked, duration, ref random);
     }
 
     private void DrawStrike(int node, TimeSpan duration, ref DeterministicRandom random)

@@ -20,6 +20,8 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
 
     public BackupDraw Backups { get; } = new(plan, world);
 
+    public ClientRestartDraw ClientRestarts { get; } = new(plan, world);
+
     public FrameFate FateOf(in FrameName frame)
     {
         DeterministicRandom random = _draws.Of(Concern.FrameFate, frame.Subject, frame.Ordinal);
@@ -50,6 +52,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     {
         ScheduleNext();
         Backups.Begin();
+        ClientRestarts.ScheduleNext();
         if (_readers.IsOn) _readers.ScheduleNext();
     }
 
@@ -107,6 +110,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
 
     public void OnMoment(Moment moment, int node)
     {
+        ClientRestarts.OnMoment(moment, node);
         double probability = plan.Faults.Moments[(int)moment];
         if (probability == 0 || world.IsSettled) return;
         long subject = ((long)moment << 8) + node;

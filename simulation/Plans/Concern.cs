@@ -176,4 +176,10 @@ internal enum Concern
 
     /// <summary>What befalls a part of the engine that is tried alone; by trial and round.</summary>
     PartTrials = 2000,
+
+    /// <summary>In which runs clients restart, and faults strike where they do or give up.</summary>
+    ClientFaults = 2200,
+
+    /// <summary>When which client restarts; by purpose and ordinal.</summary>
+    ClientRestart,
 }

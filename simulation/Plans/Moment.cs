@@ -1,4 +1,5 @@
 using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Regimes;
 
 namespace DEngine.Simulation.Plans;
 
@@ -69,4 +70,10 @@ public enum Moment : byte
 
     /// <summary>A node's own snapshot covers entries that its log has yet to write. Drawn apart from the others, see <see cref="TrialDraw"/>.</summary>
     Outrun,
+
+    /// <summary>A client that has asked this node gives up without knowing the outcome. Drawn apart from the others, see <see cref="ClientRegimes"/>.</summary>
+    ClientGivesUp,
+
+    /// <summary>A client that has talked to this node starts anew, and forgets its session. Drawn apart from the others.</summary>
+    ClientRestarts,
 }

@@ -2,6 +2,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
@@ -87,6 +88,9 @@ internal sealed class SimulatedClient : ISessionPort
     /// <summary>The operation that began last; null: none has.</summary>
     public ClientOperation? Latest { get; private set; }
 
+    /// <summary>The node that it has turned to last, by position.</summary>
+    public int AskedNode => (_current is { IsNative: true } ? Native!.Wire?.Endpoint : _current?.Step.Via ?? _current?.Tries?.Endpoint) ?? _endpoint;
+
     /// <summary>Whether an operation is under way or waits its turn.</summary>
     public bool IsBusy => _current is not null || _waiting.Count > 0;
 
@@ -138,9 +142,13 @@ internal sealed class SimulatedClient : ISessionPort
     public void Restart()
     {
         if (Native is not null) return;
+        _world.Contents.Add(Quantity.ClientRestarts);
+        _world.OnClientMoment(AskedNode, Moment.ClientRestarts);
         _waiting.Clear();
         _session = new SessionClient(_plan.Node.OwnSession, this, _routing.NextUInt64());
-        if (_current is { } operation) GiveUp(operation);
+        if (_current is not { } operation) return;
+        _world.Contents.Add(Quantity.LostOperations);
+        FinishUnknown(operation);
     }
 
     public string Describe() =>
@@ -375,8 +383,7 @@ internal sealed class SimulatedClient : ISessionPort
                 Finish(_book.Refused(operation, now), succeeded: false);
                 break;
             case OperationOutcome.Unknown:
-                MoveOn();
-                Finish(_book.Unknown(operation, now), succeeded: false);
+                GiveUp(operation);
                 break;
             case OperationOutcome.Malformed:
             default:
@@ -385,6 +392,13 @@ internal sealed class SimulatedClient : ISessionPort
     }
 
     private void GiveUp(ClientOperation operation)
+    {
+        _world.Contents.Add(Quantity.GiveUps);
+        _world.OnClientMoment(AskedNode, Moment.ClientGivesUp);
+        FinishUnknown(operation);
+    }
+
+    private void FinishUnknown(ClientOperation operation)
     {
         MoveOn();
         Finish(_book.Unknown(operation, _world.Queue.Now), succeeded: false);

@@ -1,3 +1,4 @@
+using DEngine.Simulation.Plans;
 using DEngine.Simulation.World.Network;
 using DEngine.Simulation.World.Nodes;
 using DEngine.Testing.Disk;
@@ -68,6 +69,11 @@ internal interface IFaultWatcher
 
     /// <summary>A client is refused a connection, or one that it has is reset or falls silent; the node as it is then, its process may be gone.</summary>
     void OnWire(TimeSpan now, SimulatedNode node, WireFault fault)
+    {
+    }
+
+    /// <summary>A client gives up or restarts; the node that it has asked last, whose process may be gone.</summary>
+    void OnClientMoment(TimeSpan now, SimulatedNode node, Moment moment)
     {
     }
 

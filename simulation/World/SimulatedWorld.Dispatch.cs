@@ -231,6 +231,9 @@ internal sealed partial class SimulatedWorld
             case EventKind.BackupDue:
                 ((SwarmNemesis)_nemesis).Backups.OnDue();
                 break;
+            case EventKind.ClientRestarts:
+                ((SwarmNemesis)_nemesis).ClientRestarts.OnDue((int)due.Number);
+                break;
             case EventKind.WireBreaks:
                 Wires.Strike(due.Number, isReset: due.From != 0);
                 break;

@@ -332,6 +332,13 @@ internal sealed partial class SimulatedWorld
 
     public void OnMoment(SimulatedNode node, Moment moment) => _nemesis.OnMoment(moment, node.Position);
 
+    /// <summary>A client gives up or restarts, without a word to the node that it has asked last.</summary>
+    public void OnClientMoment(int node, Moment moment)
+    {
+        FaultWatcher?.OnClientMoment(Queue.Now, _nodes[node], moment);
+        _nemesis.OnMoment(moment, node);
+    }
+
     public void OnRoleChange(SimulatedNode node, RoleChange change)
     {
         node.Truth.Home.Checker.OnRoleChange(node.Node!, change);

@@ -97,6 +97,9 @@ internal enum EventKind : byte
 
     /// <summary>Decides: an operator takes a backup.</summary>
     BackupDue,
+
+    /// <summary>Decides: a client restarts, at a moment of node <c>Number</c>; -1: at any time.</summary>
+    ClientRestarts,
 }
 
 /// <summary>One thing that is going to happen.</summary>

@@ -7,10 +7,8 @@ namespace DEngine.Simulation.Scenarios.Steps;
 /// <param name="Number">Of the operation; names the stream that its routing is drawn from.</param>
 /// <param name="Function">What is to be done.</param>
 /// <param name="Key">With which key; of a scan: what the keys begin with.</param>
-internal sealed record OperationStep(int Client, long Number, ClientFunction Function, string Key) : Step
+internal sealed record OperationStep(int Client, long Number, ClientFunction Function, string Key) : ClientStep(Client)
 {
-    public override int Subject => Client;
-
     /// <summary>What is written or appended; unique in the run.</summary>
     public string Value { get; init; } = "";
 
@@ -34,7 +32,4 @@ internal sealed record OperationStep(int Client, long Number, ClientFunction Fun
 }
 
 /// <summary>A client's process starts anew: it forgets its session and its operations, without a word to the cluster.</summary>
-internal sealed record RestartClientStep(int Client) : Step
-{
-    public override int Subject => Client;
-}
+internal sealed record RestartClientStep(int Client) : ClientStep(Client);

@@ -16,6 +16,12 @@ internal abstract record NodeStep(int Node) : Step
     public override int Subject => Node;
 }
 
+/// <summary>A step of one client, or one that befalls it.</summary>
+internal abstract record ClientStep(int Client) : Step
+{
+    public override int Subject => Client;
+}
+
 /// <summary>How long something lasts that nothing ends but another step.</summary>
 internal static class Lasting
 {

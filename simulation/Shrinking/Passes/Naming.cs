@@ -25,7 +25,9 @@ internal sealed class Naming(Attempts attempts)
     {
         int nodes = candidate.Plan.NodeCount;
         List<int> clients = [.. candidate.Decisions.SelectMany(ClientsOf).Distinct().Order()];
-        Candidate named = Each(candidate, operation => operation with { Client = clients.IndexOf(operation.Client) });
+        Candidate named = candidate.Map(d => d is { Timed: { Step: ClientStep step } timed }
+            ? d with { Timed = timed with { Step = step with { Client = clients.IndexOf(step.Client) } } }
+            : d);
         named = named.Map(d => d.Framed is { } framed
             ? new Decision { Framed = (framed.Frame with { From = Moved(framed.Frame.From), To = Moved(framed.Frame.To) }, framed.Fate) }
             : d);
@@ -34,7 +36,7 @@ internal sealed class Naming(Attempts attempts)
         int Moved(int position) => position < nodes ? position : nodes + clients.IndexOf(position - nodes);
         IEnumerable<int> ClientsOf(Decision decision)
         {
-            if (decision.Timed is { Step: OperationStep operation }) yield return operation.Client;
+            if (decision.Timed is { Step: ClientStep step }) yield return step.Client;
             if (decision.Framed is not { } framed) yield break;
             if (framed.Frame.From >= nodes) yield return framed.Frame.From - nodes;
             if (framed.Frame.To >= nodes) yield return framed.Frame.To - nodes;

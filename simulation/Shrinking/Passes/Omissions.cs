@@ -89,7 +89,7 @@ internal sealed class Omissions(Attempts attempts)
         int ClientOf(Decision decision)
         {
             if (decision.Framed is { } framed) return Math.Max(0, Math.Max(framed.Frame.From, framed.Frame.To) - Best.Plan.NodeCount);
-            return decision.Timed is { Step: Scenarios.Steps.OperationStep operation } ? operation.Client : 0;
+            return decision.Timed is { Step: Scenarios.Steps.ClientStep step } ? step.Client : 0;
         }
     }
 

@@ -22,6 +22,7 @@ internal static class QuieterPlans
         if (plan.Disk.Stall > 0) yield return plan with { Disk = plan.Disk with { Stall = 0 } };
         if (SimplerWorlds.HasSnapshots(plan)) yield return SimplerWorlds.WithoutSnapshots(plan);
         if (faults.MishapOfNewLeader > 0) yield return plan with { Faults = faults with { MishapOfNewLeader = 0 } };
+        if (faults.ClientRestarts > 0) yield return plan with { Faults = faults with { ClientRestarts = 0 } };
         foreach (FaultKind kind in Enum.GetValues<FaultKind>())
         {
             if (faults.WeightOf(kind) > 0 && faults.WeightOf(kind) < faults.Weights.Sum()) yield return plan with { Faults = faults.With(kind, 0) };

@@ -186,6 +186,14 @@ public sealed class MeetingTests
     }
 
     [Fact]
+    public void A_client_that_restarts_or_gives_up_meets_the_node_that_it_has_asked()
+    {
+        RunCoverage met = Watch(Elected + "c0 put x 1 via n1\nrestart c0\ncrash n2\nc0 get x via n2 for 30ms\nwait 50ms");
+        Assert.Equal((1, 0), (met.CountOf(NodeFault.ClientRestarts, NodePhases.AtRest), met.CountOf(NodeFault.ClientGivesUp, NodePhases.AtRest)));
+        Assert.Equal((0, 1), (met.CountOf(NodeFault.ClientRestarts, NodePhases.Down), met.CountOf(NodeFault.ClientGivesUp, NodePhases.Down)));
+    }
+
+    [Fact]
     public void Frames_are_counted_by_what_became_of_them()
     {
         RunCoverage met = Watch(

@@ -11,7 +11,7 @@ public sealed class ContentsTests
 {
     private static readonly Type[] OfScenariosOnly =
     [
-        typeof(RuleStep), typeof(PassStep), typeof(ReleaseStep), typeof(SendStep), typeof(ResumeStep), typeof(RestartStep), typeof(RestartClientStep),
+        typeof(RuleStep), typeof(PassStep), typeof(ReleaseStep), typeof(SendStep), typeof(ResumeStep), typeof(RestartStep),
         typeof(NamedDamageStep), typeof(DiskResumeStep), typeof(DiskAdvanceStep), typeof(SaveSnapshotStep),
     ];
 

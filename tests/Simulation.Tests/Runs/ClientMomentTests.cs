@@ -1,0 +1,63 @@
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Runs;
+using DEngine.Simulation.Scenarios;
+using DEngine.Simulation.Scenarios.Steps;
+
+namespace DEngine.Simulation.Tests.Runs;
+
+/// <summary>Each test adds one thing to a cluster in which nothing else goes wrong.</summary>
+public sealed class ClientMomentTests
+{
+    private static readonly RunPlan Calm = SpeedPlan.Steady(TimeSpan.FromSeconds(10));
+
+    private static readonly FaultPlan Restarting = Calm.Faults with { ClientRestarts = 1, DurationMax = TimeSpan.FromSeconds(1) };
+
+    [Fact]
+    public void Clients_restart_at_moments_with_an_operation_under_way()
+    {
+        RunResult result = Run(Calm with { Faults = Restarting with { Interval = TimeSpan.FromDays(100) } });
+        Assert.NotEqual(0, result.Contents[Quantity.LostOperations]);
+    }
+
+    [Fact]
+    public void Clients_restart_at_any_time_and_a_recording_repeats_it()
+    {
+        RunPlan plan = Calm with { Faults = Restarting with { Interval = TimeSpan.FromMilliseconds(20) } };
+        var recording = new RunScript();
+        RunResult drawn = Run(plan, recording);
+
+        // One in 20 ms makes 500; the moments alone make less than 100.
+        Assert.InRange(recording.Steps.Count(timed => timed.Step is RestartClientStep), 300, 700);
+        Assert.Equal(drawn.ToString(), Simulator.Run(plan, new RunOptions { Script = recording }).ToString());
+    }
+
+    [Fact]
+    public void A_fault_strikes_where_a_client_restarts()
+    {
+        Assert.Equal(0, Run(Calm with { Faults = Restarting }).Faults);
+        Assert.NotEqual(0, Run(Calm with { Faults = Restarting.With(Moment.ClientRestarts, 1) }).Faults);
+    }
+
+    [Fact]
+    public void A_fault_strikes_where_a_client_gives_up()
+    {
+        RunPlan lossy = Calm with { Network = Calm.Network with { Loss = 0.2 }, Workload = Calm.Workload with { IsHasty = true } };
+        Assert.Equal(0, CountStrikes(lossy));
+        Assert.NotEqual(0, CountStrikes(lossy with { Faults = lossy.Faults.With(Moment.ClientGivesUp, 1) with { DurationMax = TimeSpan.FromSeconds(1) } }));
+    }
+
+    private static int CountStrikes(RunPlan plan)
+    {
+        var recording = new RunScript();
+        Run(plan, recording);
+        return recording.Steps.Count(timed => timed.Step is CrashStep or CutStep or PauseStep);
+    }
+
+    private static RunResult Run(RunPlan plan, RunScript? recording = null)
+    {
+        RunResult result = Simulator.Run(plan, new RunOptions { Recording = recording });
+        Assert.False(result.IsFailure, result.ToString());
+        return result;
+    }
+}
