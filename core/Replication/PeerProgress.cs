@@ -140,6 +140,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         IsReplaced = true;
         ReplacedInRound = round;
         if (State != ReplicationState.Snapshot) return;
+        Next = next;
         State = ReplicationState.Probe;
         ProbeSentAt = null;
         Transfer = null;

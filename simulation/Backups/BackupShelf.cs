@@ -68,6 +68,7 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
         var file = new ArrayBufferWriter<byte>();
         var verifier = new SnapshotVerifier();
         LogPosition owed = node.Durable.Vouched;
+        bool hasBeginning = node.ReadTruth(copy).HasBeginning;
         string warning;
         try
         {
@@ -76,7 +77,7 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
         }
         catch (IOException refusal)
         {
-            if (owed.Index == 0 || node.IsHurt || node.Truth.Harm != default) return;
+            if (!hasBeginning && (owed.Index == 0 || node.IsHurt || node.Truth.Harm != default)) return;
             throw new ViolationException($"BAK the directory of {node.Id} has entries up to {owed}, and is not saved: {refusal.Message}");
         }
 

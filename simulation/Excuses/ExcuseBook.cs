@@ -3,6 +3,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Excuses;
 
@@ -11,6 +12,8 @@ internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
 {
     /// <summary>In the ten election timeouts of peace. Votes may split by chance, again and again.</summary>
     private const int TermsAtPeaceMax = 12;
+
+    private const int SurplusSnapshotsMax = 2;
 
     private readonly SortedSet<Excuse> _taken = [];
 
@@ -21,6 +24,8 @@ internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
     public WrongStateExcuse WrongStates { get; } = new(world);
 
     public DeadEndExcuses DeadEnds { get; } = new(world);
+
+    public TrialExcuses Trials => new(_taken);
 
     /// <summary>Notes the excuse if it applies.</summary>
     public bool Take(Excuse excuse, bool applies)
@@ -43,6 +48,21 @@ internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
 
     /// <summary>Whether a start may take the end of its log for damaged. It marks the record, so the next start finds none.</summary>
     public bool ExcusesClaim(PastHarm harm) => Take(Excuse.TornLikeDamage, harm.HasFlag(PastHarm.Doubt));
+
+    /// <summary>
+    /// Whether a node may call its own sound directory replaced or removed. Until its log names members it believes what any node says of them, also one that
+    /// runs on a directory of another cluster.
+    /// </summary>
+    public bool ExcusesBlame(MembershipEvent told) => Take(
+        Excuse.BlamedByOtherCluster,
+        told is { Stage: MembershipStage.Replaced or MembershipStage.Removed, Membership.IsInitial: true }
+        && world.Nodes.ToArray().Any(node => node.HasChangedDirectory));
+
+    /// <summary>
+    /// Whether a node may keep so many snapshots more than it is told to. A process may end before it has removed one, and a loss of power may give back
+    /// another. A start removes none; the next snapshot does.
+    /// </summary>
+    public bool ExcusesSnapshots(SimulatedNode node, int surplus) => Take(Excuse.SnapshotsLeftOver, node.Life > 1 && surplus <= SurplusSnapshotsMax);
 
     /// <summary>
     /// Disks of this plan may take so long, all by themselves, that a leader takes its own for one that hangs and hands over. A job may have to wait for the

@@ -42,8 +42,8 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
         RecoveryReason claimed = recovery.Storage.Recovery;
         bool isDue = checker.DiskOf(position).SaysRecovering;
 
-        // Damage may have taken the record that names this run of the machine.
-        if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue && !harm.HasFlag(PastHarm.Log))
+        // A start that finds neither a clean stop nor this run of the machine is recovering, also if damage has taken that record.
+        if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue && !harm.HasFlag(PastHarm.Life))
             throw new ViolationException($"REC {node} takes itself to have lost entries, and its machine has not lost power");
         if (claimed == RecoveryReason.Damaged && !isHurt && !isDue && !excuses.ExcusesClaim(harm))
             throw new ViolationException($"REC {node} takes its log to be damaged, and has lost nothing that it cannot repair: {recovery.Storage.Damage}");

@@ -18,8 +18,8 @@ internal sealed class RottenSnapshots
     private readonly Dictionary<(NodeId Node, string File), int> _begun = [];
     private readonly HashSet<(NodeId Node, string File)> _offered = [];
 
-    /// <summary>Whether any snapshot has been damaged.</summary>
-    public bool IsAny => _sound.Count > 0;
+    /// <summary>Whether the snapshot that ends there has been damaged on any disk.</summary>
+    public bool WasHit(LogPosition last) => _sound.Keys.Any(hit => hit.File == FileOf(last));
 
     /// <summary>A file is about to be damaged.</summary>
     public void OnRot(NodeId node, string file, byte[] content)
@@ -34,7 +34,7 @@ internal sealed class RottenSnapshots
     /// <summary>A node sends a part of a snapshot.</summary>
     public void JudgeChunk(NodeId node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes)
     {
-        string file = string.Create(CultureInfo.InvariantCulture, $"snapshot-{chunk.Snapshot.Last.Index:x16}-{chunk.Snapshot.Last.Term:x16}.snap");
+        string file = FileOf(chunk.Snapshot.Last);
         _offered.Add((node, file));
         if (!_sound.TryGetValue((node, file), out byte[]? sound) || sound.Length != chunk.Snapshot.Bytes) return;
         int begun = _begun.GetValueOrDefault((node, file));
@@ -56,4 +56,6 @@ internal sealed class RottenSnapshots
         if (newest is not null && !after.Contains(newest, StringComparer.Ordinal))
             throw new ViolationException($"SCRUB {node} takes {newest} away, which its log rests on, and has no other");
     }
+
+    private static string FileOf(LogPosition last) => string.Create(CultureInfo.InvariantCulture, $"snapshot-{last.Index:x16}-{last.Term:x16}.snap");
 }

@@ -91,6 +91,12 @@ internal sealed class DiskTruth
     /// <summary>Without the copy, which says how far the log was durable, a torn end cannot be told from a damaged one.</summary>
     public bool IsLogHurt => Log.Exists(IsBeyondRepair) || (BytesBehindEnd > 0 && IsCopyHurt);
 
+    public bool IsLifeHurt => Log.Exists(place => place.Role == PlaceRole.Life && IsBeyondRepair(place));
+
+    /// <summary>A state can be made of it: a snapshot can be read, or the first entry of a log that has never rested on one.</summary>
+    public bool HasBeginning => ReadableSnapshot.Index > 0
+        || (Log.FindLast(ChangesBeginning) is { Role: PlaceRole.Entry } first && !IsBeyondRepair(first));
+
     public bool IsSnapshotHurt => Snapshots.Count > 0 && !IsReadable(Snapshots[^1]);
 
     public bool IsCopyHurt => Copies.Exists(IsBeyondRepair);
@@ -135,6 +141,9 @@ internal sealed class DiskTruth
     }
 
     private bool IsReadable(List<DiskPlace> snapshot) => snapshot[^1].Role == PlaceRole.SnapshotEnd && !snapshot.Exists(IsBeyondRepair);
+
+    private static bool ChangesBeginning(DiskPlace place) =>
+        place.Role is PlaceRole.Drop or PlaceRole.Restart || ((place.HoldsEntry || place.Role == PlaceRole.Cut) && place.Position.Index <= 1);
 
     private static bool IsRecordOf(LogPosition entry, WrittenFile file, long address, int at) =>
         file.I64(at + 16) == entry.Index && file.I64(at + 24) == entry.Term && LengthOf(file.Bytes.AsSpan(at)) is var length && at + length <= file.Bytes.Length

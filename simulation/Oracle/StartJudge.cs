@@ -22,6 +22,9 @@ internal enum PastHarm : byte
 
     /// <summary>See <see cref="DiskTruth.IsReachLost"/>.</summary>
     Reach = 32,
+
+    /// <summary>Of the log, a record that names a run of the machine or a clean stop.</summary>
+    Life = 64,
 }
 
 /// <summary>What one start must give back, may claim, must repair, and when it may be refused: by the damage that there really is.</summary>
@@ -33,7 +36,7 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
     /// <summary>What the next start is to know, should this one not come to its end.</summary>
     public PastHarm Harm { get; } =
         past | (before.IsLogHurt ? PastHarm.Log : 0) | (before.IsSnapshotHurt ? PastHarm.Snapshot : 0) | (before.IsCopyHurt ? PastHarm.Copy : 0)
-        | (before.EndsInDoubt ? PastHarm.Doubt : 0) | (before.IsReachLost ? PastHarm.Reach : 0);
+        | (before.EndsInDoubt ? PastHarm.Doubt : 0) | (before.IsReachLost ? PastHarm.Reach : 0) | (before.IsLifeHurt ? PastHarm.Life : 0);
 
     /// <summary>The node may say that it has lost something to damage. Not for a snapshot, if an older one and the log have all of it.</summary>
     public bool MayClaimDamage(IReadOnlyList<LogPosition> owed) =>
@@ -70,7 +73,8 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
 
         // The other way round, so that a mistake of the oracle's own parser does not go unnoticed. A write torn at its last bit is repaired (seed 506).
         bool isAsWritten = found.Storage.Repairs == 0 && found.Log.LastIndex > found.Log.Base.Index;
-        if (isAsWritten && !before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last) && !before.HasRecordOf(found.Log.Last))
+        bool hasRecord = before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last);
+        if (isAsWritten && !hasRecord && !(past != PastHarm.None && before.HasRecordOf(found.Log.Last)))
             throw Wrong($"gives back entry {found.Log.Last}, of which there is no record");
 
         IEnumerable<DiskPlace> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);

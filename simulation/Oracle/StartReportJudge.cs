@@ -74,12 +74,9 @@ internal sealed class StartReportJudge(NodeId node, DiskTruth before, PastHarm h
         if (after.BytesBehindEnd > 0 && !after.EndsInRecycled) throw Wrong($"leaves {after.BytesBehindEnd} bytes behind the end of its log");
         if (after.Copy is not { } copy) return;
         bool mayBeFilled = copy.Standing is VoteCopy.MayBeFilled or VoteCopy.MayBeFilledInMemory;
-
-        // A full disk may refuse the new reach of a log that has lost its end. The old one only says again that it has, until the next sync (seed 4542).
-        bool isReachOfBefore = report.Recovery != RecoveryReason.None && copy.Reach == before.Copy?.Reach;
         bool isTrue = copy.Vote == report.HardState && copy.Committed >= report.Committed && (mayBeFilled || !report.MayBeFilled)
             && (!copy.SaysWhole || report.Recovery == RecoveryReason.None) && (report.Recovery != RecoveryReason.None || copy.SaysWhole)
-            && (isReachOfBefore || after.Log is not [.., var last] || copy.Reach <= last.Address + last.Length);
+            && (after.Log is not [.., var last] || copy.Reach <= last.Address + last.Length);
         if (!isTrue) throw Wrong($"starts with {report.HardState}, recovery {report.Recovery}, and leaves a copy that says {copy}");
     }
 

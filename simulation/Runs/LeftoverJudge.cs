@@ -25,7 +25,7 @@ internal static class LeftoverJudge
             if (!world.TakesPart(node) || node.Node is not { } running) continue;
             string left = FindGrowingLog(running, plan.Node.Snapshots);
             if (left.Length == 0) left = FindUnsynced(node, plan, world.Queue.Now);
-            if (left.Length == 0) left = FindOldSnapshots(node, plan.Disk.SnapshotsRetained);
+            if (left.Length == 0) left = FindOldSnapshots(world, node, plan.Disk.SnapshotsRetained);
             if (left.Length == 0) left = FindOldSegments(node, running.Raft.Log.FirstIndex);
             if (left.Length > 0) return $"LEFT {node.Id} {left}";
         }
@@ -65,7 +65,7 @@ internal static class LeftoverJudge
         return overdue > plan.Node.Raft.ElectionTimeoutMax * 2 ? $"has not synced for {overdue.TotalSeconds:F3} s longer than it may" : "";
     }
 
-    private static string FindOldSnapshots(SimulatedNode node, int wanted)
+    private static string FindOldSnapshots(SimulatedWorld world, SimulatedNode node, int wanted)
     {
         int whole = 0;
         int parts = 0;
@@ -75,8 +75,7 @@ internal static class LeftoverJudge
             if (name.EndsWith(".part", StringComparison.Ordinal)) parts++;
         }
 
-        // The process may have ended before it removed one, and power may have given back another that was removed (seed 3127); the next snapshot makes good.
-        if (whole > wanted + 2) return $"keeps {whole} snapshots; {wanted} are wanted";
+        if (whole > wanted && !world.Excuses.ExcusesSnapshots(node, whole - wanted)) return $"keeps {whole} snapshots; {wanted} are wanted";
         return parts > 1 ? $"keeps parts of {parts} snapshots; there is one at a time" : "";
     }
 

@@ -31,7 +31,7 @@ internal static class Phases
     {
         for (int round = 0; round < plan.PartTrials; round++)
         {
-            SeedTrials.Run(plan.Seed, round);
+            SeedTrials.Run(plan.Seed, round, world.Excuses.Trials);
             world.Contents.Add(Quantity.PartTrials);
         }
 

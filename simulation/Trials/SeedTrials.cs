@@ -1,4 +1,5 @@
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Trials.BareRaft;
@@ -22,12 +23,12 @@ namespace DEngine.Simulation.Trials;
 internal static class SeedTrials
 {
     /// <summary>A trial keeps the number of its stream, so that a new one changes no other.</summary>
-    private static readonly (int Stream, double Chance, Action<DeterministicRandom> Run)[] All =
+    private static (int Stream, double Chance, Action<DeterministicRandom> Run)[] All(TrialExcuses excuses) =>
     [
         // The log, as a start reads it.
         (10, 1, SegmentTrial.Run),
         (11, 1, ForgedLogTrial.Run),
-        (12, 1, LogLivesTrial.Run),
+        (12, 1, random => LogLivesTrial.Run(random, excuses)),
         (13, 1, SparseLogTrial.Run),
         (14, 1, FormatTrial.Run),
         (15, 1, RaftLogTrial.Run),
@@ -89,9 +90,10 @@ internal static class SeedTrials
 
     /// <param name="seed">The run's.</param>
     /// <param name="round">Each gives other trials.</param>
-    public static void Run(ulong seed, int round)
+    /// <param name="excuses">The run's.</param>
+    public static void Run(ulong seed, int round, TrialExcuses excuses)
     {
-        foreach ((int stream, double chance, Action<DeterministicRandom> trial) in All)
+        foreach ((int stream, double chance, Action<DeterministicRandom> trial) in All(excuses))
         {
             DeterministicRandom random = new Draws(seed).Of(Concern.PartTrials, stream, round);
             if (random.Chance(chance)) trial(random);

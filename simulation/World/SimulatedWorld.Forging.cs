@@ -1,6 +1,8 @@
 using DEngine.Core.Output;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+using DEngine.Protocol.Wire.Frames;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Network;
@@ -12,9 +14,14 @@ namespace DEngine.Simulation.World;
 internal sealed partial class SimulatedWorld
 {
     private readonly HashSet<NodeId> _liars = [];
+    private readonly HashSet<(NodeId Hearer, MessageKind Kind)> _forged = [];
+    private readonly HashSet<NodeId> _copied = [];
 
-    /// <summary>Whether any frame has been forged.</summary>
-    public bool HasForged { get; private set; }
+    /// <summary>Whether a frame of a kind has been forged for a node.</summary>
+    public bool HasForged(NodeId hearer, MessageKind kind) => _forged.Contains((hearer, kind));
+
+    /// <summary>Whether a copy of a node's directory has spoken, in a later life than the node's.</summary>
+    public bool WasCopied(NodeId node) => _copied.Contains(node);
 
     /// <summary>Whether the step would do anything: both run, and the hearer can tell.</summary>
     public bool CanForge(ForgeStep step) => WriteForged(step) is not null;
@@ -39,7 +46,7 @@ internal sealed partial class SimulatedWorld
         DirectoryStamp stamp = liar.Node!.Raft.Stamp;
         if (step.What == Forgery.CopyOfDirectory)
         {
-            HasForged = true;
+            _copied.Add(liar.Id);
             var copy = new SenderDirectory(NextLife(stamp, (uint)step.By), Life: null);
             Network.Forge(liar.Position, hearer.Position, new SimulatedFrame(frame, copy, IsForged: true));
             return;
@@ -56,7 +63,7 @@ internal sealed partial class SimulatedWorld
 
     private void SendAs(SimulatedNode liar, SimulatedNode hearer, byte[] frame)
     {
-        HasForged = true;
+        _forged.Add((hearer.Id, FrameFormat.KindOf(frame)));
         _liars.Add(liar.Id);
         var sender = new SenderDirectory(liar.Node!.Raft.Stamp, liar.Truth.Past);
         Network.Forge(liar.Position, hearer.Position, new SimulatedFrame(frame, sender, IsForged: true));

@@ -118,9 +118,7 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options, TimeSp
     {
         if (_before.Peer is not { } peer || !raft.IsLeader || (isRead && heard.IsOfFollower && heard.Kind != MessageKind.HeartbeatResponse)) return;
         bool probes = peer.State == ReplicationState.Snapshot || (peer.State == ReplicationState.Probe && peer.Next > _before.LastIndex);
-
-        // A peer that is found replaced during a transfer is probed where the transfer began; a frame that was read may show it too (seed 15215).
-        if (peer.Match > 0 || (!probes && !peer.IsReplaced) || (!isRead && peer.ForkedInRound != raft.Round))
+        if (peer.Match > 0 || !probes || (!isRead && peer.ForkedInRound != raft.Round))
             throw new ViolationException($"IDN {raft.Id} hears another life of {heard.From}, and keeps match {peer.Match} and next {peer.Next}");
     }
 

@@ -1,6 +1,7 @@
 using DEngine.Core.Members;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Wire;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 
@@ -11,20 +12,19 @@ internal static class ClaimChecker
 {
     public static void OnEvent(SimulatedWorld world, SimulatedNode node, MembershipEvent told)
     {
-        if (node.HasChangedDirectory || world.HasForged) return;
-
-        // A node that belongs to no cluster yet believes a member of another one.
-        bool mayMeetOthers = world.Nodes.ToArray().Any(other => other.HasChangedDirectory);
-        if (mayMeetOthers && told.Membership.IsInitial) return;
+        // What a scenario makes a peer say against a node, the node cannot check.
+        if (node.HasChangedDirectory || world.HasForged(node.Id, MessageKind.IdentityNotice)) return;
         bool isTrue = told.Stage switch
         {
-            MembershipStage.Replaced or MembershipStage.OlderImage => false,
+            MembershipStage.Replaced => false,
+            MembershipStage.OlderImage => world.WasCopied(node.Id),
             MembershipStage.Removed => !told.Membership.IsMember(node.Id) || world.Checker.CommittedMemberships.Any(members => !members.IsMember(node.Id)),
             MembershipStage.PeerReplaced => world.Nodes[(int)told.Peer.Value - 1].HasChangedDirectory,
-            MembershipStage.OtherCluster => mayMeetOthers,
+            MembershipStage.OtherCluster => world.Nodes.ToArray().Any(other => other.HasChangedDirectory),
             _ => true,
         };
-        if (!isTrue) throw new ViolationException($"TOLD {node.Id} tells {told.Stage} {told.Peer}, and nothing of the kind has happened");
+        if (!isTrue && !world.Excuses.ExcusesBlame(told))
+            throw new ViolationException($"TOLD {node.Id} tells {told.Stage} {told.Peer}, and nothing of the kind has happened");
     }
 
     /// <summary>A node tells a peer that it is no member, or that the members know another directory.</summary>

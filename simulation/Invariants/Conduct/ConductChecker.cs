@@ -42,7 +42,7 @@ internal sealed class ConductChecker
     /// <summary>The instant of the input or the pass: the node reads its clock once, and a pass may stand still.</summary>
     private TimeSpan _now;
 
-    public ConductChecker(Node node, NodeOptions options, INetwork network, Func<bool> maySnapshotBeWrong, TimeSpan now)
+    public ConductChecker(Node node, NodeOptions options, INetwork network, Func<LogPosition, bool> maySnapshotBeWrong, TimeSpan now)
     {
         (_raft, _now, _stance) = (node.Raft, now, Stance.Of(node.Raft));
         _peers = new PeerViews(_raft);
@@ -197,6 +197,7 @@ internal sealed class ConductChecker
 
     private void Advance()
     {
+        Requests.LookAtLease(_now);
         if (_raft.Term != _stance.Term) _replies.OnNewTerm();
         if (_raft.TransferTarget != _stance.TransferTarget) _replies.OnTransfer();
         _stance = Stance.Of(_raft);

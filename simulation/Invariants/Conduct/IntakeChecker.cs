@@ -5,8 +5,8 @@ namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>A node keeps what has come of a snapshot, until that proves wrong or a newer one takes its place.</summary>
 /// <param name="node">The receiver.</param>
-/// <param name="mayBeWrong">Whether a disk has been damaged or a frame forged, so that a snapshot which has come whole may fail its check.</param>
-internal sealed class IntakeChecker(NodeId node, Func<bool> mayBeWrong)
+/// <param name="mayBeWrong">Whether the snapshot up to there has been damaged, or a part forged for this node, so that it may fail its check.</param>
+internal sealed class IntakeChecker(NodeId node, Func<LogPosition, bool> mayBeWrong)
 {
     private SnapshotResult.Stored? _stored;
 
@@ -16,7 +16,7 @@ internal sealed class IntakeChecker(NodeId node, Func<bool> mayBeWrong)
         {
             case SnapshotResult.Stored stored:
                 bool isLess = !stored.IsFull && stored.Snapshot == _stored?.Snapshot && stored.NextOffset < _stored.NextOffset;
-                if (isLess && !(stored.NextOffset == 0 && mayBeWrong()))
+                if (isLess && !(stored.NextOffset == 0 && mayBeWrong(stored.Snapshot.Last)))
                     throw new ViolationException($"COST {node} had {_stored!.NextOffset} bytes of {stored.Snapshot}, and asks for them again from {stored.NextOffset}");
 
                 // A whole one that the node does not take over is removed.

@@ -16,14 +16,24 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
 
     /// <summary>Counts what may fail the requests that wait: another role, term or leader, and refusals of the leader.</summary>
     private int _upsets;
+    private TimeSpan? _leaseHeldAt;
 
     public bool IsStopping { get; set; }
 
     public void OnUpset() => _upsets++;
 
+    /// <summary>After each input, for a pass may use the lease and then give it up.</summary>
+    public void LookAtLease(TimeSpan now)
+    {
+        if (_raft.HoldsLeaseAt(now)) _leaseHeldAt = now;
+    }
+
     /// <summary>A request is about to be submitted.</summary>
-    public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false) =>
+    public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false)
+    {
+        LookAtLease(now);
         _open.Add(new Open(token, isRead, mayUseLease, now, _upsets, _raft.IsLeader ? _raft.Term : 0, isRead ? _raft.Round : _raft.Log.LastIndex));
+    }
 
     /// <summary>A request is answered, if it is one that was told of.</summary>
     /// <param name="token">Its token.</param>
@@ -44,6 +54,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
     {
         if (node.PendingWrites == 0 && node.PendingWriteBytes != 0) throw new ViolationException($"TOLD {node.Id} counts {node.PendingWriteBytes} bytes of writes, and none waits");
         if (!_raft.IsLeader) return;
+        LookAtLease(now);
         foreach (Open request in _open)
         {
             if (request.Term != _raft.Term) continue;
@@ -51,7 +62,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
             if (!request.IsRead) continue;
 
             // A read that the lease has served needs no round, and may still wait for committed entries to be applied (seed 11779).
-            bool needsRound = !_raft.IsAlone && !(request.MayUseLease && node.AppliedIndex < _raft.CommitIndex);
+            bool needsRound = !_raft.IsAlone && !(request.MayUseLease && _leaseHeldAt >= request.Since && node.AppliedIndex < _raft.CommitIndex);
             if (needsRound && _raft.Round == request.After && now - request.Since > options.Raft.HeartbeatInterval / RoundsPerHeartbeat)
                 throw Slow($"begins no round for a read that has waited {(now - request.Since).TotalMilliseconds} ms");
             if (needsRound && _raft.Round == request.After && node.NextDeadline - request.Since > options.Raft.HeartbeatInterval / RoundsPerHeartbeat)

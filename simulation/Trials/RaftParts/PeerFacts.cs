@@ -20,5 +20,5 @@ internal readonly record struct PeerFacts(
 
     public PeerFacts Forked(long next, long round) => InNewLife(next) with { ForkedInRound = round };
 
-    public PeerFacts Replaced(long next, long round) => Forked(next, round) with { State = ReplicationState.Probe, ReplacedInRound = round };
+    public PeerFacts Replaced(long next, long round) => Forked(next, round) with { State = ReplicationState.Probe, Next = next, ReplacedInRound = round };
 }

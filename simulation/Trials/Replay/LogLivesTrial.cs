@@ -3,6 +3,7 @@ using DEngine.Core.Persistence;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Oracle;
 using DEngine.Storage.Wal;
@@ -14,7 +15,7 @@ namespace DEngine.Simulation.Trials.Replay;
 /// A real log lives several short lives under a <see cref="LoggingNode"/>. Between them any of its headers and records become unreadable, also in the middle of
 /// a recovery, of a fill or of a drop.
 /// </summary>
-internal sealed class LogLivesTrial(TrialDice dice, SimulatedDisk disk)
+internal sealed class LogLivesTrial(TrialDice dice, SimulatedDisk disk, TrialExcuses excuses)
 {
     private const int Histories = 2, Lives = 7;
 
@@ -28,15 +29,18 @@ internal sealed class LogLivesTrial(TrialDice dice, SimulatedDisk disk)
     };
 
     private bool _wasDamaged;
-    private bool _wasSnapshotLost;
+    private long _highestWritten;
 
-    public static void Run(DeterministicRandom random)
+    /// <summary>Where the snapshot ended that has been lost; 0: none has.</summary>
+    private long _lostSnapshot;
+
+    public static void Run(DeterministicRandom random, TrialExcuses excuses)
     {
         var dice = new TrialDice(random);
         for (int i = 0; i < Histories; i++)
         {
             using var disk = new SimulatedDisk();
-            new LogLivesTrial(dice, disk).Run();
+            new LogLivesTrial(dice, disk, excuses).Run();
         }
     }
 
@@ -64,6 +68,7 @@ internal sealed class LogLivesTrial(TrialDice dice, SimulatedDisk disk)
     {
         if (_node.Step() is not { } batch) return true;
         _node.ForPeers = [];
+        _highestWritten = Math.Max(_highestWritten, _node.Last.Index);
         bool mayEnd = batch.DropBefore is not null && dice.Chance(0.4);
         IEnumerable<string> names = mayEnd ? disk.Shown().Where(name => name.EndsWith(".log", StringComparison.Ordinal)) : [];
         (string Name, byte[] Bytes)[] files = [.. names.Select(name => (name, disk.Peek(name)))];
@@ -110,7 +115,8 @@ internal sealed class LogLivesTrial(TrialDice dice, SimulatedDisk disk)
         _node.Story.Add($"a start from {snapshot}: {found.Recovery}, up to {found.LastPosition}");
 
         // What a node does with it.
-        bool isMissing = Math.Max(found.DroppedBefore, entries.Count > 0 && found.Recovery == RecoveryReason.None ? entries[0].Index : 0) > snapshot.Index + 1;
+        long restsOn = Math.Max(found.DroppedBefore, entries.Count > 0 && found.Recovery == RecoveryReason.None ? entries[0].Index : 0) - 1;
+        bool isMissing = restsOn > snapshot.Index;
         var assembly = new LogAssembly(snapshot, isIncomplete: found.Recovery != RecoveryReason.None || isMissing);
         entries.ForEach(assembly.Add);
         assembly.Complete(out bool isDiscarded);
@@ -119,9 +125,8 @@ internal sealed class LogLivesTrial(TrialDice dice, SimulatedDisk disk)
         if (losesSnapshot && !isMissing && found.Recovery == RecoveryReason.None) throw new ViolationException("ROT a log does not miss its snapshot");
         if (!losesSnapshot)
         {
-            // An empty log whose lost entry had replaced others takes itself to begin behind those: the node recovers once more.
-            bool mayErr = _wasSnapshotLost || (_wasDamaged && entries.Count == 0);
-            if (isMissing && !mayErr) throw new ViolationException($"ROT a log rests on a snapshot that there never was: {found.DroppedBefore}");
+            if (isMissing && restsOn > _lostSnapshot && !excuses.ExcusesMissedSnapshot(_wasDamaged && entries.Count == 0, restsOn, _highestWritten))
+                throw new ViolationException($"ROT a log rests on a snapshot that there never was: up to {restsOn}");
             var judge = new LogStartJudge(_node, places, lost);
             judge.JudgeTruth(found, entries, kept);
             judge.JudgeLoss(found, entries, kept, isFirstDamage: !_wasDamaged);
@@ -135,6 +140,7 @@ internal sealed class LogLivesTrial(TrialDice dice, SimulatedDisk disk)
             log.Sync();
         }
 
+        if (losesSnapshot) (_lostSnapshot, _node.RestsBefore) = (_node.Snapshot.Index, 1);
         bool mayBeFilled = found.MayBeFilled && !isDiscarded && !isMissing;
         _node.LostEnd = !mayBeFilled ? null : _node.IsRecovering ? _node.LostEnd : _node.Last;
         _node.HasGap = found.Recovery != RecoveryReason.None && (_node.HasGap || found.MayBeFilled);
@@ -144,7 +150,6 @@ internal sealed class LogLivesTrial(TrialDice dice, SimulatedDisk disk)
         bool keepsPieces = found.Recovery != RecoveryReason.None && places.Count == truth.Log.Count;
         _node.ForPeers = isMissing ? given : keepsPieces ? [.. found.Pieces!.SelectMany(piece => piece).Select(entry => entry.Position)] : [];
         (_node.Log, _node.Snapshot, _node.IsRecovering, _node.IsHalfFilled) = (kept, snapshot, found.Recovery != RecoveryReason.None || isMissing, false);
-        if (losesSnapshot) _node.RestsBefore = 1;
-        (_wasDamaged, _wasSnapshotLost) = (_wasDamaged || losesSnapshot || lost.Count > 0, _wasSnapshotLost || losesSnapshot);
+        _wasDamaged |= losesSnapshot || lost.Count > 0;
     }
 }

@@ -10,6 +10,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Administration;
@@ -211,7 +212,8 @@ internal sealed partial class SimulatedNode
         _worker.Start(watched);
         NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), machine, life.Stamp) with { Listed = _world.FileOf(this) };
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
-        _conduct = new ConductChecker(Node, _plan.OptionsOf(Position), this, () => _world.HasForged || _world.Rotten.IsAny, Now);
+        _conduct = new ConductChecker(
+            Node, _plan.OptionsOf(Position), this, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.Rotten.WasHit(last), Now);
         _administration = new AdministrationChecker(Node, _plan.OptionsOf(Position).Raft, _world.Addresses.RoutesOf(Position), Now);
         BeginPasses();
         _hasRun = true;

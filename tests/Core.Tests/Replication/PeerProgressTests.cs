@@ -59,13 +59,13 @@ public sealed class PeerProgressTests
     }
 
     [Theory]
-    [InlineData(ReplicationState.Replicate, 31)]
-    [InlineData(ReplicationState.Snapshot, 11)]
-    public void A_replaced_peer_holds_nothing_and_counts_again_when_it_is_identified(ReplicationState state, long next)
+    [InlineData(ReplicationState.Replicate)]
+    [InlineData(ReplicationState.Snapshot)]
+    public void A_replaced_peer_holds_nothing_and_counts_again_when_it_is_identified(ReplicationState state)
     {
         PeerProgress peer = In(state);
         peer.BecomeReplaced(31, round: 4);
-        AssertProbes(peer, match: 0, next);
+        AssertProbes(peer, match: 0, 31);
         Assert.Equal((4, 4, false), (peer.ReplacedInRound, peer.ForkedInRound, peer.Counts));
         peer.Identify(DirectoryOf(2));
         peer.Identify(NodeIdentity.None);

@@ -91,7 +91,7 @@ public sealed class TrafficConductTests
     {
         static void StartOver(bool mayBeWrong)
         {
-            var checker = new IntakeChecker(N2, () => mayBeWrong);
+            var checker = new IntakeChecker(N2, _ => mayBeWrong);
             checker.OnResult(new SnapshotResult.Stored(Snapshot, 40));
             checker.OnResult(new SnapshotResult.Stored(Snapshot, 0));
         }

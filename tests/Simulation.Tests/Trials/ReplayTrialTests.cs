@@ -1,6 +1,7 @@
 using DEngine.Core.Log;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Trials;
 using DEngine.Simulation.Trials.Replay;
@@ -17,6 +18,8 @@ public sealed class ReplayTrialTests
 {
     private const int Seeds = 20;
 
+    private static TrialExcuses Excuses => new(new HashSet<Excuse>());
+
     /// <summary>By its <see cref="ReplayJudge"/>.</summary>
     [Fact]
     public void SegmentTrial_notices_a_repair_for_which_it_knows_no_reason() =>
@@ -32,7 +35,7 @@ public sealed class ReplayTrialTests
 
     /// <summary>By its <see cref="LogStartJudge"/>.</summary>
     [Fact]
-    public void LogLivesTrial_notices_an_entry_that_the_node_never_had() => GreenAndRed(LogLivesTrial.Run, "for whole", random =>
+    public void LogLivesTrial_notices_an_entry_that_the_node_never_had() => GreenAndRed(random => LogLivesTrial.Run(random, Excuses), "for whole", random =>
     {
         using var disk = new SimulatedDisk();
         using (var log = new WriteAheadLog(disk))
@@ -44,7 +47,7 @@ public sealed class ReplayTrialTests
             log.Sync();
         }
 
-        new LogLivesTrial(new TrialDice(random), disk).Run();
+        new LogLivesTrial(new TrialDice(random), disk, Excuses).Run();
     });
 
     [Fact]
