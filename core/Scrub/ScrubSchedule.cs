@@ -1,3 +1,5 @@
+using DEngine.Protocol.Primitives;
+
 namespace DEngine.Core.Scrub;
 
 /// <summary>When the next piece of what is on disk is to be read again. One thread: the one that drives the storage.</summary>
@@ -22,10 +24,10 @@ public sealed class ScrubSchedule
     /// <summary>The most that the next piece may have.</summary>
     public int PieceBytes => _limits?.PieceBytes ?? 0;
 
-    /// <summary>A piece has been read.</summary>
+    /// <summary>A piece has been read. Only with limits: without them none is due.</summary>
     public void OnStep(in ScrubStep step, TimeSpan now)
     {
-        if (_limits is null) return;
+        Invariant.Holds(_limits is not null, "a piece is read only when one is due");
         _next = now + TimeSpan.FromSeconds((double)step.Bytes / _limits.BytesPerSecond);
         if (!step.EndsPass) return;
         TimeSpan begins = _passBegan + _limits.Interval;

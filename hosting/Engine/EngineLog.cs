@@ -76,8 +76,8 @@ internal static partial class EngineLog
         + "this node does not vote, lead or count until a leader has brought it up to date")]
     public static partial void RecoveringFromPowerLoss(ILogger logger, uint node, long last);
 
-    [LoggerMessage(28, LogLevel.Warning, "[Node {Node}] Part of the log cannot be read any more. It is sound up to entry {Last}; "
-        + "this node does not vote, lead or count until a leader has given the rest back")]
+    [LoggerMessage(28, LogLevel.Warning, "[Node {Node}] Part of the log, or a snapshot that it rests on, is damaged or gone. "
+        + "What is left is sound up to entry {Last}; this node does not vote, lead or count until a leader has given the rest back")]
     public static partial void RecoveringFromDamage(ILogger logger, uint node, long last);
 
     [LoggerMessage(40, LogLevel.Information, "[Node {Node}] The members are {Members} from entry {Index} on{Legend}")]

@@ -57,7 +57,7 @@ internal sealed class NodeCondition(
     private bool IsRecovering => counters.Recovery != RecoveryReason.None;
 
     private string Recovering =>
-        $"This node lacks part of what it has acknowledged ({(counters.Recovery == RecoveryReason.Damaged ? "its log was damaged" : "it was not synced when the power went or the disk failed")}), "
+        $"This node lacks part of what it has acknowledged ({(counters.Recovery == RecoveryReason.Damaged ? "its log or a snapshot was damaged or lost" : "it was not synced when the power went or the disk failed")}), "
         + $"and waits for a leader to bring it up to date.{Missing}";
 
     private string Missing => leader() is null && missing() is { } silent

@@ -47,6 +47,12 @@ internal static class SweepCommand
                 Contents = parsed.GetValue(contents) ? new SweepContents() : null,
             };
             int code = Run(range, parsed.GetValue(jobs), parsed.GetValue(stopAtFirst), totals, parsed.InvocationConfiguration.Output);
+            if (totals.Runs == 0)
+            {
+                parsed.InvocationConfiguration.Error.WriteLine("No seed was run: --joining or --witnesses leaves out all of these. Give more with --seeds.");
+                return ExitCodes.WrongUse;
+            }
+
             if (met is null) return code;
             return Report(met, corpusPath, parsed.InvocationConfiguration) ? code : ExitCodes.WrongUse;
         });

@@ -33,10 +33,10 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
     }
 
     /// <summary>
-    /// A leader may make a voter of a node whose disk is wiped in that instant; where others are gone too, the new members are too few. Then no node can be
+    /// A scenario may wipe any voters; the nemesis gets here where a leader makes a voter of a node whose disk is wiped in that instant. No node can be
     /// elected: none knows a quorum that has its directories and no longer a log.
     /// </summary>
-    private bool IsWipedAtPromotion =>
+    private bool AreTooManyVotersWiped =>
         world.Checker.PossibleMemberships.Any(members => members.Voters.ToArray().Any(voter => !world.IsIntact(voter, members))) && !Nodes.Any(CanBeElected);
 
     private SimulatedNode[] Nodes => world.Nodes.ToArray();
@@ -48,7 +48,7 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
         world.Excuses.Take(Excuse.NoQuorumOfDisks, LacksQuorumOfDisks) ? "the nodes that can start are no quorum"
         : world.Excuses.WrongStates.ExcusesUndecided() ? "a wrong state has spread, and the others are no quorum"
         : world.Excuses.Take(Excuse.OnlyWitnessLeft, makesNoProgress && IsOnlyWitnessLeft) ? "the servers that have what a witness has seen are gone"
-        : world.Excuses.Take(Excuse.WipedAtPromotion, IsWipedAtPromotion) ? "disks were wiped just when their nodes became voters"
+        : world.Excuses.Take(Excuse.VotersWiped, AreTooManyVotersWiped) ? "voters have lost their directories, and the others can elect no leader"
         : null;
 
     private bool CanBeElected(SimulatedNode node) => node.Node is { Raft.Membership: Membership members }

@@ -15,8 +15,8 @@ internal enum Excuse : byte
     /// <summary>The servers that have what a witness has seen are gone.</summary>
     OnlyWitnessLeft = 4,
 
-    /// <summary>Disks were wiped just when their nodes became voters.</summary>
-    WipedAtPromotion = 5,
+    /// <summary>Voters have lost their directories, and the others can elect no leader.</summary>
+    VotersWiped = 5,
 
     /// <summary>An election at peace, where a healthy disk may take as long as one that hangs.</summary>
     SlowDisk = 6,

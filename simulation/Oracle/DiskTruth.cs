@@ -37,6 +37,9 @@ internal sealed class DiskTruth
                 case ["hard", "state"] or ["hard", "state", "again"]:
                     ReadCopies(new WrittenFile(disk, name));
                     break;
+                case ["identity"] or ["identity", "again"]:
+                    IsIdentityLost = disk.FlipsOf(name).Where(flip => flip.Value != 0).DistinctBy(flip => flip.Key / SectorBytes).Count() == 2;
+                    break;
                 default:
                     break;
             }
@@ -63,6 +66,9 @@ internal sealed class DiskTruth
 
     /// <summary>From the last whole record to the last byte of its segment that is not zero.</summary>
     public int BytesBehindEnd { get; }
+
+    /// <summary>Both copies in the file <c>identity</c> are hit.</summary>
+    public bool IsIdentityLost { get; }
 
     /// <summary>The last segment has been used before.</summary>
     public bool EndsInRecycled { get; }
@@ -127,7 +133,8 @@ internal sealed class DiskTruth
         return false;
     }
 
-    public override string ToString() => string.Join("; ", Places.Where(place => place.WrongBits > 0).Select(place => $"{place}").DefaultIfEmpty("nothing"));
+    public override string ToString() => string.Join("; ", Places.Where(place => place.WrongBits > 0).Select(place => $"{place}")
+        .Concat(IsIdentityLost ? ["both copies of identity"] : []).DefaultIfEmpty("nothing"));
 
     private void ReadCopies(WrittenFile file)
     {

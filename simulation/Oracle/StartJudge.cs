@@ -43,9 +43,10 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
         (Harm & (PastHarm.Log | PastHarm.Files | PastHarm.Reach)) != 0 || past.HasFlag(PastHarm.Snapshot)
         || (before.IsSnapshotHurt && !IsSnapshotInLog(owed));
 
-    /// <summary>Term and vote are in the log and in their copy: a node gives up only if neither can be believed.</summary>
+    /// <summary>Term and vote are in the log and in their copy: a node gives up only if neither can be believed, or nothing says whose they are (Z8).</summary>
     public void OnRefused(string reason)
     {
+        if (before.IsIdentityLost && before.Log.Count > 0) return;
         if (!Harm.HasFlag(PastHarm.Files) && !Harm.HasFlag(PastHarm.Log | PastHarm.Copy)) throw Wrong($"does not start: {reason}");
     }
 
@@ -56,6 +57,7 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
     {
         if (Harm.HasFlag(PastHarm.Reach) && found.Storage.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost)
             throw Wrong("believes the end of its log, and has lost the word on how far that went (D10)");
+        if (before.IsIdentityLost && before.Log.Count > 0) throw Wrong("starts on a log, and cannot know whose it is");
 
         // A snapshot that the log contradicts was never acknowledged (K4).
         LogPosition readable = before.ReadableSnapshot;

@@ -6,6 +6,8 @@ namespace DEngine.Simulation.Scenarios;
 /// <summary>A log written as the terms of its entries in order; a run of N entries of term T as <c>TxN</c>.</summary>
 internal static class TermRuns
 {
+    public const int EntriesMax = 100_000;
+
     public static string Write(IReadOnlyList<long> terms)
     {
         var text = new StringBuilder();
@@ -22,7 +24,7 @@ internal static class TermRuns
         return text.Length == 0 ? "empty" : text.ToString();
     }
 
-    /// <summary>False: a word is not a term or a run.</summary>
+    /// <summary>False: a word is not a term or a run, or there are more than <see cref="EntriesMax"/> entries.</summary>
     public static bool TryRead(IEnumerable<string> words, out List<long> terms)
     {
         terms = [];
@@ -33,7 +35,7 @@ internal static class TermRuns
             int count = 1;
             bool reads = parts.Length <= 2 && long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out _)
                 && (parts.Length == 1 || int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out count));
-            if (!reads) return false;
+            if (!reads || count < 1 || count > EntriesMax - terms.Count) return false;
             terms.AddRange(Enumerable.Repeat(long.Parse(parts[0], CultureInfo.InvariantCulture), count));
         }
 

@@ -41,6 +41,7 @@ internal static class SeedTrials
         (24, 0.5, DirectoryPartsTrial.Run),
         (25, 0.25, MemoryLogTrial.Run),
         (26, 0.5, LogBooksTrial.Run),
+        (29, 0.25, SegmentFilesTrial.Run),
 
         // Snapshots.
         (30, 1, SnapshotWorkTrial.Run),

@@ -326,7 +326,9 @@ internal sealed partial class SimulatedWorld
         catch (DiskFullException)
         {
             FaultWatcher?.OnDiskFault(Queue.Now, node, DiskFaultKind.Full, DiskOperationKind.Write);
-            EndProcess(node, Unsynced.Stays, _plan.Node.Raft.ElectionTimeoutMin);
+
+            // A disk that is too small does not heal: without a pause the node would start again and again at one instant.
+            EndProcess(node, Unsynced.Stays, _plan.Node.Raft.ElectionTimeoutMin, staysDownWhenSettled: true);
         }
         catch (WrongDirectoryException) when (node.Truth.Owner != node.Position)
         {
@@ -352,12 +354,12 @@ internal sealed partial class SimulatedWorld
     }
 
     /// <summary>Ends a process, which may have been starting; it starts again after a while.</summary>
-    private void EndProcess(SimulatedNode node, Unsynced unsynced, TimeSpan down)
+    private void EndProcess(SimulatedNode node, Unsynced unsynced, TimeSpan down, bool staysDownWhenSettled = false)
     {
         _faults++;
         node.Crash(unsynced);
         if (node.IsBroken || node.Aftermath == Aftermath.Down) return;
-        Queue.After(IsSettled ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
+        Queue.After(IsSettled && !staysDownWhenSettled ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
     }
 
     /// <summary>A process has stopped in order; it starts again after a while.</summary>

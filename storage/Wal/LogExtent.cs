@@ -3,8 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Wal;
 
 /// <summary>
-/// Which indexes a log holds: First..Last, empty when Last &lt; First. The one place that says what truncating, appending and starting anew
-/// mean, for writing and for replay.
+/// Which indexes a log holds: First..Last, empty when Last = First - 1, and Last is never lower. The one place that says what truncating, appending and
+/// starting anew mean, for writing and for replay.
 /// </summary>
 internal record struct LogExtent(long First, long Last)
 {
@@ -24,7 +24,6 @@ internal record struct LogExtent(long First, long Last)
     {
         Invariant.Holds(index == Last + 1, "an entry follows the one before it", index, Last);
         Last = index;
-        if (First > Last) First = Last;
     }
 
     /// <summary>Begins anew at an index that need not follow: what came before is covered by a snapshot.</summary>

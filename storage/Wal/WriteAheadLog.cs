@@ -66,6 +66,8 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// <inheritdoc/>
     public void GiveBack()
     {
+        // A log that has failed or is closed leaves its directory alone (D6).
+        if (!_isUsable) return;
         DropHeldBack();
         try
         {
@@ -220,7 +222,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// </summary>
     private void DropHeldBack()
     {
-        if (!_isUsable || _segment is not { } open) return;
+        OpenSegment open = Usable();
         long first = _extent.First;
         bool isClosed = _isDropOwed && first > 1 && CountDroppable(open, first) > 0;
         if (!isClosed && !MayCloseEarly(open, first)) return;

@@ -26,6 +26,7 @@ internal sealed class EffectChecker
         {
             bool isOfClient = Math.Max(frame.From, frame.To) >= scenario.Plan.NodeCount;
             if (isOfClient && fate.Kind is FateKind.Copied or FateKind.Corrupted) Await(line, () => false, "a client's message can only be lost or postponed");
+            else if (fate == new FrameFate(FateKind.Late)) Await(line, () => false, "the frame is postponed by no time");
             else if (scenario.Script.Fates[frame] != fate) Await(line, () => false, "a later line names the same frame");
             else Await(line, () => happened.Fates.ContainsKey(frame), "no such frame was sent over an open link");
         }

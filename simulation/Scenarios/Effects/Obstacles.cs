@@ -34,6 +34,11 @@ internal static class Obstacles
 
     private static string? ToMachine(NodeStep step, SimulatedNode node, TimeSpan now) => step switch
     {
+        ClockJumpStep { By.Ticks: 0 } => "the clock jumps by no time",
+        ClockRateStep { Duration.Ticks: 0 } or DiskFullStep { Duration.Ticks: 0 } => "it lasts no time",
+        ClockRateStep { Rate: 1 } when node.Clock.Rate == 1 => $"the clock of {node.Id} has that rate already",
+        SlowStep { Factor: 1 } when !node.IsSlow => "x1 is the usual pace",
+
         // A machine can lose power while its process is down.
         CrashStep { Unsynced: Unsynced.Stays } or ClockJumpStep => IfDown(node),
         RestartStep when node.Node is not null => $"{node.Id} still runs",

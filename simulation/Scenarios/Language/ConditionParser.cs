@@ -117,7 +117,7 @@ internal sealed class ConditionParser(RunPlan plan)
         bool reads = TermRuns.TryRead(runs, out List<long> terms) && runs.Count > 0;
         return reads
             ? node => new LogCondition($"{Name(node)} log {string.Join(' ', runs)}", node, terms)
-            : throw words.Wrong("a log is written as terms and runs of terms, such as 1x3 4 4 5, or 'empty'");
+            : throw words.Wrong($"a log is written as terms and runs of terms, such as 1x3 4 4 5, or 'empty'; it has at most {TermRuns.EntriesMax} entries");
     }
 
     /// <summary>As a configuration is written: n1 n2 (n3), with + and - in front of nodes that join and leave.</summary>

@@ -50,10 +50,12 @@ internal static class FrameText
         var numbers = new Dictionary<string, long>(StringComparer.Ordinal);
         var step = new SendStep(link.To, link.From, kind) { Numbers = numbers };
         if (fields[0] == "term") numbers["term"] = words.Expect("term").Number("term", 0, long.MaxValue);
+        HashSet<string> given = [.. numbers.Keys];
         while (!words.AtEnd)
         {
             string name = words.Next("a field");
             if (!fields.Contains(name)) throw words.Wrong($"'{name}' is no field of {kind}; it has {string.Join(", ", fields)}");
+            if (!given.Add(name)) throw words.Wrong($"'{name}' is given twice; leave one out");
             if (name == "entries") step = step with { Entries = ReadEntries(words) };
             else if (name == "anchor") step = step with { Anchor = ReadPosition(words) };
             else if (IsPosition(name)) step = step with { Position = ReadPosition(words) };
@@ -103,7 +105,7 @@ internal static class FrameText
 
     private static List<long> ReadEntries(Words words) => TermRuns.TryRead(words.Rest(), out List<long> terms)
         ? terms
-        : throw words.Wrong("entries come last, and are written as terms and runs of terms, such as 1x3 4 4 5");
+        : throw words.Wrong($"entries come last, and are written as terms and runs of terms, such as 1x3 4 4 5; at most {TermRuns.EntriesMax} of them");
 
     private static LogPosition ReadPosition(Words words)
     {

@@ -95,7 +95,8 @@ internal sealed class LineParser(Scenario scenario)
         {
             int node = words.Node(scenario.Plan);
             string word = words.Next("how the node is left");
-            left[node] = Enum.TryParse(word, ignoreCase: true, out Aftermath aftermath)
+            if (left.ContainsKey(node)) throw words.Wrong($"n{node + 1} is left in two ways; leave one out");
+            left[node] = Enum.TryParse(word, ignoreCase: true, out Aftermath aftermath) && Enum.IsDefined(aftermath)
                 ? aftermath
                 : throw words.Wrong($"'{word}' is no way to leave a node; {string.Join(", ", Enum.GetNames<Aftermath>())} are");
         }
@@ -112,6 +113,7 @@ internal sealed class LineParser(Scenario scenario)
             return false;
         }
 
+        if (scenario.ExpectedVerdict is { } earlier) throw words.Wrong($"a run has one verdict, and '{earlier}' is expected already; leave one out");
         scenario.ExpectedVerdict = string.Join(' ', words.Rest());
         return true;
     }

@@ -18,7 +18,10 @@ namespace DEngine.Simulation.Scenarios.Language;
 /// <param name="Read">The plan with the value that follows in the text.</param>
 internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Func<RunPlan, Words, RunPlan> Read)
 {
-    private const int CountMax = 1_000_000_000;
+    private const int CountMax = 1_000_000_000, WeightMax = 1_000_000;
+
+    /// <summary><c>finish</c> waits for multiples of these times.</summary>
+    private static readonly TimeSpan TimeMax = TimeSpan.FromHours(1);
 
     private static readonly FlushLimits DefaultFlush = new(1000, TimeSpan.FromSeconds(1), 10_000);
 
@@ -34,11 +37,11 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("addresses", p => p.HasAddresses ? "yes" : "no", (p, w) => p with { HasAddresses = YesNo(w) }),
         new("own-machine", p => p.Machine is null ? "no" : p.Machine == Warehouse.Own ? "json" : "yes",
             (p, w) => p with { Machine = w.Skip("json") ? Warehouse.Own : YesNo(w) ? p.Machine ?? Ledger.Own : null }),
-        Time("stale-learner", p => p.Node.Raft.StaleLearnerTimeout, (p, t) => WithRaft(p, p.Node.Raft with { StaleLearnerTimeout = t })),
+        Period("stale-learner", p => p.Node.Raft.StaleLearnerTimeout, (p, t) => WithRaft(p, p.Node.Raft with { StaleLearnerTimeout = t })),
         Count("learner-lag", p => (int)p.Node.Raft.LearnerLagMax, (p, n) => WithRaft(p, p.Node.Raft with { LearnerLagMax = n }), 0),
         new("clients", p => $"{p.Workload.ClientCount}", (p, w) => WithLoad(p, p.Workload with { ClientCount = (int)w.Number("number of clients", 0, 64) })),
         new("keys", p => $"{p.Workload.KeyCount}", (p, w) => WithLoad(p, p.Workload with { KeyCount = (int)w.Number("number of keys", 1, 1000) })),
-        new("think", p => Times.Write(p.Workload.ThinkTimeMax), (p, w) => WithLoad(p, p.Workload with { ThinkTimeMax = w.Time("think time") })),
+        Time("think", p => p.Workload.ThinkTimeMax, (p, t) => WithLoad(p, p.Workload with { ThinkTimeMax = t })),
         new("lease-reads", p => Text(p.Workload.LeaseReads), (p, w) => WithLoad(p, p.Workload with { LeaseReads = w.Fraction("share", 1) })),
         new("eventual-reads", p => Text(p.Workload.EventualReads), (p, w) => WithLoad(p, p.Workload with { EventualReads = w.Fraction("share", 1) })),
         new("follower-reads", p => Text(p.Workload.FollowerReads), (p, w) => WithLoad(p, p.Workload with { FollowerReads = w.Fraction("share", 1) })),
@@ -54,11 +57,11 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("mix", p => WriteMix(p.Workload), ReadMix),
         Range("election", p => (p.Node.Raft.ElectionTimeoutMin, p.Node.Raft.ElectionTimeoutMax),
             (p, min, max) => WithRaft(p, p.Node.Raft with { ElectionTimeoutMin = min, ElectionTimeoutMax = max })),
-        Time("heartbeat", p => p.Node.Raft.HeartbeatInterval, (p, t) => WithRaft(p, p.Node.Raft with { HeartbeatInterval = t })),
+        Period("heartbeat", p => p.Node.Raft.HeartbeatInterval, (p, t) => WithRaft(p, p.Node.Raft with { HeartbeatInterval = t })),
         Time("lease", p => p.Node.Raft.LeaseDuration, (p, t) => WithRaft(p, p.Node.Raft with { LeaseDuration = t })),
         Count("append-entries", p => p.Node.Raft.AppendEntriesMax, (p, n) => WithRaft(p, p.Node.Raft with { AppendEntriesMax = n })),
         Count("append-bytes", p => p.Node.Raft.AppendBytesMax, (p, n) => WithRaft(p, p.Node.Raft with { AppendBytesMax = n })),
-        Count("inflight", p => p.Node.Raft.InflightMessagesMax, (p, n) => WithRaft(p, p.Node.Raft with { InflightMessagesMax = n })),
+        Count("inflight", p => p.Node.Raft.InflightMessagesMax, (p, n) => WithRaft(p, p.Node.Raft with { InflightMessagesMax = n }), 1, 1 << 16),
         Count("inflight-bytes", p => (int)p.Node.Raft.InflightBytesMax, (p, n) => WithRaft(p, p.Node.Raft with { InflightBytesMax = n })),
         Count("sessions", p => p.Node.Sessions.SessionsMax, (p, n) => WithSessions(p, p.Node.Sessions with { SessionsMax = n })),
         Count("session-window", p => p.Node.Sessions.RememberedRepliesMax, (p, n) => WithSessions(p, p.Node.Sessions with { RememberedRepliesMax = n }), 1, 1 << 20),
@@ -71,14 +74,14 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("trials", p => p.Disk.TrialsMax, (p, n) => p with { Disk = p.Disk with { TrialsMax = n } }, 0, 1000),
         Count("part-trials", p => p.PartTrials, (p, n) => p with { PartTrials = n }, 0, 1_000_000),
         Count("read-ahead", p => p.Disk.ReadAheadBytes, (p, n) => p with { Disk = p.Disk with { ReadAheadBytes = n } }, 32, 1 << 26),
-        Time("retry", p => p.Node.OwnSession.RetryInterval,
+        Period("retry", p => p.Node.OwnSession.RetryInterval,
             (p, t) => WithNode(p, p.Node with { OwnSession = p.Node.OwnSession with { RetryInterval = t } })),
-        Time("attempt", p => p.Node.OwnSession.AttemptTimeout,
+        Period("attempt", p => p.Node.OwnSession.AttemptTimeout,
             (p, t) => WithNode(p, p.Node with { OwnSession = p.Node.OwnSession with { AttemptTimeout = t } })),
         Count("pending-writes", p => p.Node.PendingWritesMax, (p, n) => WithNode(p, p.Node with { PendingWritesMax = n })),
         Count("pending-write-bytes", p => (int)p.Node.PendingWriteBytesMax, (p, n) => WithNode(p, p.Node with { PendingWriteBytesMax = n })),
         Count("pending-reads", p => p.Node.PendingReadsMax, (p, n) => WithNode(p, p.Node with { PendingReadsMax = n })),
-        Time("forward", p => p.Node.ForwardTimeout, (p, t) => WithNode(p, p.Node with { ForwardTimeout = t })),
+        Period("forward", p => p.Node.ForwardTimeout, (p, t) => WithNode(p, p.Node with { ForwardTimeout = t })),
         Count("apply", p => p.Node.ApplyEntriesMax, (p, n) => WithNode(p, p.Node with { ApplyEntriesMax = n })),
         new("snapshots", p => p.Node.Snapshots.IsEnabled ? "yes" : "no", (p, w) => WithSnapshots(p, p.Node.Snapshots with { IsEnabled = YesNo(w) })),
         Count("snapshot-entries", p => (int)p.Node.Snapshots.EntriesMax, (p, n) => WithSnapshots(p, p.Node.Snapshots with { EntriesMax = n })),
@@ -87,9 +90,9 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("snapshot-chunk", p => p.Node.Snapshots.ChunkBytes, (p, n) => WithSnapshots(p, p.Node.Snapshots with { ChunkBytes = n })),
         Count("snapshot-window", p => (int)p.Node.Snapshots.WindowBytes, (p, n) => WithSnapshots(p, p.Node.Snapshots with { WindowBytes = n })),
         Count("snapshot-pace", p => (int)p.Node.Snapshots.BytesPerSecondMax, (p, n) => WithSnapshots(p, p.Node.Snapshots with { BytesPerSecondMax = n }), 0),
-        Time("snapshot-patience", p => p.Node.Snapshots.Patience, (p, t) => WithSnapshots(p, p.Node.Snapshots with { Patience = t })),
-        Time("digest-interval", p => p.Node.DigestInterval, (p, t) => p with { Node = p.Node with { DigestInterval = t } }),
-        Time("snapshot-retry", p => p.Node.Snapshots.RetryInterval, (p, t) => WithSnapshots(p, p.Node.Snapshots with { RetryInterval = t })),
+        Period("snapshot-patience", p => p.Node.Snapshots.Patience, (p, t) => WithSnapshots(p, p.Node.Snapshots with { Patience = t })),
+        Period("digest-interval", p => p.Node.DigestInterval, (p, t) => p with { Node = p.Node with { DigestInterval = t } }),
+        Period("snapshot-retry", p => p.Node.Snapshots.RetryInterval, (p, t) => WithSnapshots(p, p.Node.Snapshots with { RetryInterval = t })),
         Range("delay", p => (p.Network.DelayMin, p.Network.DelayMax), (p, min, max) => p with { Network = p.Network with { DelayMin = min, DelayMax = max } }),
         Time("latest", p => p.Network.LateMax, (p, t) => p with { Network = p.Network with { LateMax = t } }),
         Count("bandwidth", p => (int)p.Network.BytesPerSecond, (p, n) => p with { Network = p.Network with { BytesPerSecond = n } }, 0),
@@ -106,13 +109,13 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("mend-bytes", p => p.Disk.MendBytesMax, (p, n) => p with { Disk = p.Disk with { MendBytesMax = n } }, 0, WriteAheadLogOptions.MendBytesMaxDefault),
         new("mem-first", p => p.Disk.Flush is null ? "no" : "yes", (p, w) => WithFlush(p, YesNo(w) ? p.Disk.Flush ?? DefaultFlush : null)),
         Count("flush-entries", p => (p.Disk.Flush ?? DefaultFlush).Threshold, (p, n) => WithFlush(p, (p.Disk.Flush ?? DefaultFlush) with { Threshold = n })),
-        Time("flush-interval", p => (p.Disk.Flush ?? DefaultFlush).Interval, (p, t) => WithFlush(p, (p.Disk.Flush ?? DefaultFlush) with { Interval = t })),
+        Period("flush-interval", p => (p.Disk.Flush ?? DefaultFlush).Interval, (p, t) => WithFlush(p, (p.Disk.Flush ?? DefaultFlush) with { Interval = t })),
         Count("buffered-entries", p => (p.Disk.Flush ?? DefaultFlush).BufferedEntriesMax,
             (p, n) => WithFlush(p, (p.Disk.Flush ?? DefaultFlush) with { BufferedEntriesMax = n })),
         new("scrub", p => p.Disk.Scrub is null ? "no" : "yes", (p, w) => WithScrub(p, YesNo(w) ? p.Disk.Scrub ?? DefaultScrub : null)),
         Count("scrub-pace", p => (int)(p.Disk.Scrub ?? DefaultScrub).BytesPerSecond,
             (p, n) => WithScrub(p, (p.Disk.Scrub ?? DefaultScrub) with { BytesPerSecond = n })),
-        Time("scrub-interval", p => (p.Disk.Scrub ?? DefaultScrub).Interval, (p, t) => WithScrub(p, (p.Disk.Scrub ?? DefaultScrub) with { Interval = t })),
+        Period("scrub-interval", p => (p.Disk.Scrub ?? DefaultScrub).Interval, (p, t) => WithScrub(p, (p.Disk.Scrub ?? DefaultScrub) with { Interval = t })),
         Count("scrub-piece", p => (p.Disk.Scrub ?? DefaultScrub).PieceBytes, (p, n) => WithScrub(p, (p.Disk.Scrub ?? DefaultScrub) with { PieceBytes = n })),
         new("drift", p => Text(p.Clocks.Drift), (p, w) => p with { Clocks = p.Clocks with { Drift = w.Fraction("drift", 0.5) } }),
         new("clocks-at-bounds", p => p.Clocks.IsAtBounds ? "yes" : "no", (p, w) => p with { Clocks = p.Clocks with { IsAtBounds = YesNo(w) } }),
@@ -132,7 +135,15 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         };
 
     private static PlanSetting Time(string name, Func<RunPlan, TimeSpan> get, Func<RunPlan, TimeSpan, RunPlan> set) =>
-        new(name, p => Times.Write(get(p)), (p, w) => set(p, w.Time(name)));
+        new(name, p => Times.Write(get(p)), (p, w) => set(p, Bounded(name, w.Time(name), w)));
+
+    /// <summary>A time after which something is done again or given up: with 0 no time would pass.</summary>
+    private static PlanSetting Period(string name, Func<RunPlan, TimeSpan> get, Func<RunPlan, TimeSpan, RunPlan> set) =>
+        new(name, p => Times.Write(get(p)), (p, w) =>
+            w.Time(name) is { Ticks: > 0 } time ? set(p, Bounded(name, time, w)) : throw w.Wrong($"'{name}' must be above 0s"));
+
+    private static TimeSpan Bounded(string name, TimeSpan time, Words words) =>
+        time <= TimeMax ? time : throw words.Wrong($"'{name}' must be at most {Times.Write(TimeMax)}");
 
     private static PlanSetting Count(string name, Func<RunPlan, int> get, Func<RunPlan, int, RunPlan> set, int min = 1, int max = CountMax) =>
         new(name, p => get(p).ToString(CultureInfo.InvariantCulture), (p, w) => set(p, (int)w.Number(name, min, max)));
@@ -151,7 +162,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         string word = words.Next($"the range of {name}, such as 1ms..5ms,");
         string[] ends = word.Split("..");
         bool reads = Times.TryRead(ends[0], out TimeSpan min) & Times.TryRead(ends[^1], out TimeSpan max) & ends.Length <= 2;
-        return reads && min <= max ? set(plan, min, max) : throw words.Wrong($"'{word}' is no range of times; it is written 1ms..5ms, or 1ms");
+        return reads && min <= max ? set(plan, min, Bounded(name, max, words)) : throw words.Wrong($"'{word}' is no range of times; it is written 1ms..5ms, or 1ms");
     }
 
     private static string WriteMix(WorkloadPlan load) =>
@@ -166,7 +177,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         bool reads = parts.Length == functions.Length;
         for (int i = 0; reads && i < parts.Length; i++)
         {
-            reads = int.TryParse(parts[i], NumberStyles.None, CultureInfo.InvariantCulture, out int weight) && weight <= CountMax;
+            reads = int.TryParse(parts[i], NumberStyles.None, CultureInfo.InvariantCulture, out int weight) && weight <= WeightMax;
             load = load.With(functions[i], weight);
         }
 

@@ -1,12 +1,10 @@
-using DEngine.Core.Log;
-using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Plans;
-
 namespace DEngine.Simulation.Scenarios.Language;
 
 /// <summary>Reads scenarios. Settings and presets come first, then what happens, line by line.</summary>
 internal sealed class ScenarioParser
 {
+    private const int StatementsMax = 200_000;
+
     private readonly string _name;
     private readonly List<Words> _lines = [];
 
@@ -24,7 +22,7 @@ internal sealed class ScenarioParser
     /// <summary>The words that begin a line between settings and steps, each with the reader of the rest.</summary>
     public static Dictionary<string, Action<Scenario, Words>> Presets { get; } = new()
     {
-        ["preset"] = ReadDisk,
+        ["preset"] = PresetParser.Read,
         ["down"] = ReadDown,
         ["recorded"] = (scenario, _) => scenario.IsRecorded = true,
     };
@@ -38,25 +36,22 @@ internal sealed class ScenarioParser
     private Scenario Read()
     {
         int next = 0;
-        RunPlan plan = PlainPlan.Create();
-        while (next < _lines.Count && PlanSetting.Find(_lines[next].Peek) is not null) plan = ReadSettings(plan, _lines[next++]);
-        try
-        {
-            plan.Node.Raft.Validate();
-        }
-        catch (ArgumentException wrong)
-        {
-            throw new ScenarioSyntaxException(_name, next == 0 ? 1 : _lines[next - 1].Line, wrong.Message);
-        }
-
-        var scenario = new Scenario { Name = _name, Plan = plan };
+        var settings = new SettingsParser();
+        while (next < _lines.Count && PlanSetting.Find(_lines[next].Peek) is not null) settings.Read(_lines[next++]);
+        settings.CheckTogether();
+        var scenario = new Scenario { Name = _name, Plan = settings.Plan };
         while (next < _lines.Count && TryReadPreset(scenario, _lines[next])) next++;
-        ReadBlock(new LineParser(scenario), next, null);
-        return scenario;
+
+        // A shrunk run may have lost the node that was a witness.
+        if (!scenario.IsRecorded) settings.CheckWitnesses();
+        if (!scenario.IsRecorded && scenario.Presets.Count > 0) PresetParser.CheckTerms(scenario, _lines[next - 1]);
+        ReadBlock(scenario, new LineParser(scenario), next, null);
+        if (scenario.Statements.Count > 0 || scenario.ExpectedVerdict is not null) return scenario;
+        throw new ScenarioSyntaxException(_name, _lines.Count == 0 ? 1 : _lines[^1].Line, "nothing happens in this scenario; add steps, or 'finish'");
     }
 
     /// <summary>Reads lines up to the <c>end</c> of the <paramref name="repeat"/> that they belong to, or all of them; gives where that is.</summary>
-    private int ReadBlock(LineParser parser, int next, Words? repeat)
+    private int ReadBlock(Scenario scenario, LineParser parser, int next, Words? repeat)
     {
         for (; next < _lines.Count; next++)
         {
@@ -68,7 +63,7 @@ internal sealed class ScenarioParser
                 return repeat is null ? throw words.Wrong("this 'end' has no 'repeat' above it") : next;
             }
 
-            if (words.Peek == "repeat") next = ReadRepeat(parser, next);
+            if (words.Peek == "repeat") next = ReadRepeat(scenario, parser, next);
             else parser.Read(words);
         }
 
@@ -76,30 +71,22 @@ internal sealed class ScenarioParser
     }
 
     /// <summary>Reads the lines of a block as often as they are to be carried out; each time anew, so that operations have numbers of their own.</summary>
-    private int ReadRepeat(LineParser parser, int next)
+    private int ReadRepeat(Scenario scenario, LineParser parser, int next)
     {
         Words repeat = _lines[next];
         repeat.Expect("repeat");
         int times = repeat.Times();
         repeat.End();
         int end = next;
-        for (int i = 0; i < times; i++) end = ReadBlock(parser, next + 1, repeat);
-        return end;
-    }
-
-    /// <summary>One or more settings, with commas between them.</summary>
-    private static RunPlan ReadSettings(RunPlan plan, Words words)
-    {
-        while (!words.AtEnd)
+        for (int i = 0; i < times; i++)
         {
-            string name = words.Next("a setting");
-            PlanSetting setting = PlanSetting.Find(name)
-                ?? throw words.Wrong($"'{name}' is no setting; {string.Join(", ", PlanSetting.All.Select(s => s.Name))} are");
-            plan = setting.Read(plan, words);
-            if (!words.AtEnd) words.Expect(",");
+            int before = scenario.Statements.Count;
+            end = ReadBlock(scenario, parser, next + 1, repeat);
+            if (scenario.Statements.Count == before) throw repeat.Wrong("nothing happens between this 'repeat' and its 'end'; add a step, or leave it out");
+            if (scenario.Statements.Count > StatementsMax) throw repeat.Wrong($"this 'repeat' makes more than {StatementsMax} steps; repeat less often");
         }
 
-        return plan;
+        return end;
     }
 
     private static bool TryReadPreset(Scenario scenario, Words words)
@@ -114,26 +101,5 @@ internal sealed class ScenarioParser
     {
         do scenario.DownAtFirst.Add(words.Node(scenario.Plan));
         while (!words.AtEnd);
-    }
-
-    private static void ReadDisk(Scenario scenario, Words words)
-    {
-        int node = words.Node(scenario.Plan);
-        long term = -1;
-        NodeId vote = NodeId.None;
-        if (words.Skip("term")) term = words.Number("term", 0, long.MaxValue);
-        if (words.Skip("voted"))
-        {
-            words.Expect("for");
-            vote = new NodeId((uint)words.Node(scenario.Plan) + 1);
-        }
-
-        var terms = new List<long>();
-        bool reads = !words.Skip("log") || TermRuns.TryRead(words.Rest(), out terms);
-        if (!reads) throw words.Wrong("a log is written as terms and runs of terms, such as 1x3 4 4 5");
-        long last = terms.Count == 0 ? 0 : terms[^1];
-        if (term < 0) term = last;
-        if (term < last) throw words.Wrong($"the node's term {term} lies before that of its last entry, {last}");
-        scenario.Presets.Add(new Preset(node, terms, new HardState(term, vote)));
     }
 }

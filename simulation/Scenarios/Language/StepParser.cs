@@ -313,7 +313,8 @@ internal sealed class StepParser(RunPlan plan)
         string key = words.Next("a key");
         words.Expect("at");
         string at = words.Next("a point in a pass");
-        if (!Enum.TryParse(at, ignoreCase: true, out PassPoint point)) throw words.Wrong($"'{at}' is no point in a pass; rest, send, apply, publish and answer are");
+        if (!Enum.TryParse(at, ignoreCase: true, out PassPoint point) || !Enum.IsDefined(point))
+            throw words.Wrong($"'{at}' is no point in a pass; rest, send, apply, publish and answer are");
         int count = char.IsAsciiDigit(words.Peek.FirstOrDefault()) ? (int)words.Number("count", 1, int.MaxValue) : 1;
         TimeSpan stall = words.Skip("after") ? words.Time("how long the pass stands still") : TimeSpan.Zero;
         return new ThreadReadStep(node, consistency, key, point) { Count = count, Stall = stall };

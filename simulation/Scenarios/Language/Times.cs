@@ -25,6 +25,7 @@ internal static class Times
             _ => ("", 0L),
         };
         if (!decimal.TryParse(number, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out decimal value)) return false;
+        if (value > Lasting.Forever.Ticks) return false;
         decimal ticks = value * unit;
         if (ticks != decimal.Truncate(ticks) || ticks > Lasting.Forever.Ticks) return false;
         time = new TimeSpan((long)ticks);

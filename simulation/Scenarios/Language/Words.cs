@@ -97,7 +97,9 @@ internal sealed class Words
     /// <summary>A client, such as c0.</summary>
     public int Client(RunPlan plan, string word) => Position(word, 'c') is { } position && position < plan.Workload.ClientCount
         ? position
-        : throw Wrong($"'{word}' is no client; clients are c0 to c{plan.Workload.ClientCount - 1}");
+        : throw Wrong(plan.Workload.ClientCount == 0
+            ? $"'{word}' is no client; set 'clients' to 1 or more"
+            : $"'{word}' is no client; clients are c0 to c{plan.Workload.ClientCount - 1}");
 
     /// <summary>The two ends of a link such as n1&gt;n2; clients have the positions after those of the nodes.</summary>
     public (int From, int To) Ends(RunPlan plan, string word)

@@ -182,10 +182,13 @@ internal sealed partial class LogLifeTrial : IDisposable
 
     private void ExpectUnusable()
     {
+        long operations = _disk.OperationCount;
+        _log!.GiveBack();
+        if (_disk.OperationCount != operations) throw Broken("gives room back after it has failed or was closed (D6)");
         try
         {
-            if (_random.Chance(0.5)) _log!.Sync();
-            else _log!.Write(new PersistBatch());
+            if (_random.Chance(0.5)) _log.Sync();
+            else _log.Write(new PersistBatch());
         }
         catch (IOException)
         {

@@ -33,6 +33,8 @@ internal static class RoundTripTrial
             for (; depth > 0; depth--) pair = Wrap(pair, dice.Next(depth > 2 ? 2 : 3));
             Judge(pair.Written, pair.Read, pair.Path);
         }
+
+        JudgeFailure(isOfRead: dice.OneIn(2), dice.OneIn(3) ? new InsufficientMemoryException() : new InvalidOperationException($"Failure {dice.Next(100)}."));
     }
 
     /// <param name="written">The value.</param>
@@ -45,6 +47,16 @@ internal static class RoundTripTrial
         if (path is null ? refusal is not null : refusal?.Contains($": state.Item{path} ", StringComparison.Ordinal) != true)
             throw new ViolationException(
                 $"OWN a {written?.GetType().Name} comes back {(path is null ? "the same" : $"changed at Item{path}")}, and is: {refusal ?? "taken"}");
+    }
+
+    /// <summary>What a converter throws is a refusal with its words. A lack of memory is not: it says nothing about the value.</summary>
+    private static void JudgeFailure(bool isOfRead, Exception failure)
+    {
+        JsonTypeInfo<Holder> json = JsonMetadataServices.CreateValueInfo<Holder>(Options, new FailingConverter(isOfRead, failure));
+        Exception? thrown = DiceDraws.Thrown<Exception>(() => RoundTrip.Write(new Holder(1), json, "state"));
+        bool isRefused = thrown is NotSupportedException && thrown.Message.Contains($"survive JSON: {failure.Message} ", StringComparison.Ordinal);
+        if (failure is OutOfMemoryException ? thrown != failure : !isRefused)
+            throw new ViolationException($"OWN a converter throws {failure.GetType().Name}, and the value is: {thrown?.Message ?? "taken"}");
     }
 
     private static Pair DrawLeaf(Dice dice)
@@ -87,5 +99,12 @@ internal static class RoundTripTrial
         public override Holder Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => read;
 
         public override void Write(Utf8JsonWriter writer, Holder value, JsonSerializerOptions options) => writer.WriteNumberValue(0);
+    }
+
+    private sealed class FailingConverter(bool isOfRead, Exception failure) : JsonConverter<Holder>
+    {
+        public override Holder Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => throw failure;
+
+        public override void Write(Utf8JsonWriter writer, Holder value, JsonSerializerOptions options) => writer.WriteNumberValue(isOfRead ? 0 : throw failure);
     }
 }

@@ -1,4 +1,5 @@
 using DEngine.Core.Scrub;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Scrub;
 
@@ -12,10 +13,10 @@ public sealed class ScrubScheduleTests
     public void Without_limits_nothing_is_ever_due() => Assert.Null(new ScrubSchedule(null, Start).NextAt);
 
     [Fact]
-    public void Without_limits_a_step_makes_nothing_due()
+    public void Without_limits_there_is_no_step()
     {
         var schedule = new ScrubSchedule(null, Start);
-        schedule.OnStep(ScrubStep.Nothing, Start);
+        Assert.Throws<InvariantViolationException>(() => schedule.OnStep(ScrubStep.Nothing, Start));
         Assert.Equal((null, 0), (schedule.NextAt, schedule.PieceBytes));
     }
 

@@ -23,7 +23,7 @@ public sealed class AcceptedLossTests
         using (FileStream file = File.OpenWrite(newest)) file.SetLength(Array.FindLastIndex(bytes, value => value != 0) - 1000);
         cluster.Start(1);
         cluster.Start(2);
-        await UntilAsync(cluster, 1, "Part of the log cannot be read any more");
+        await UntilAsync(cluster, 1, "a snapshot that it rests on, is damaged or gone");
         await UntilAsync(cluster, 1, "dengine accept-loss");
         Session refused = await Session.Run("accept-loss", "--yes", "--endpoints", cluster.Addresses[0]);
         Assert.Equal(1, refused.ExitCode);

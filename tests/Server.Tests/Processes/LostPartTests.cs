@@ -5,7 +5,7 @@ namespace DEngine.Server.Tests.Processes;
 /// <summary>Real nodes whose newest file of the log is gone or cut short while they are down (D10).</summary>
 public sealed class LostPartTests
 {
-    private const string CannotBeRead = "Part of the log cannot be read any more";
+    private const string CannotBeRead = "a snapshot that it rests on, is damaged or gone";
 
     [Fact]
     public async Task A_lone_node_without_its_newest_segment_says_so_and_does_not_lead()

@@ -41,7 +41,7 @@ public sealed class RescueTests
         byte[] log = File.ReadAllBytes(LogOf(cluster));
         File.WriteAllBytes(LogOf(cluster), log[..log.AsSpan().IndexOf("second"u8)]);
         cluster.Start(1);
-        await cluster.UntilLoggedAsync(1, "Part of the log cannot be read");
+        await cluster.UntilLoggedAsync(1, "a snapshot that it rests on, is damaged or gone");
         await cluster[1].TerminateAsync();
 
         string backup = cluster.DataOf(1) + "-backup";

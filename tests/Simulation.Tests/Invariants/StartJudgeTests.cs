@@ -8,6 +8,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Oracle;
+using DEngine.Storage.Disk;
 using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
 using DEngine.Testing.Disk;
@@ -70,6 +71,18 @@ public sealed class StartJudgeTests : IDisposable
         Noticed("does not start", () => Judge.OnRefused(""));
         Flip(Truth.Copies[0], 2);
         Judge.OnRefused("");
+    }
+
+    [Fact]
+    public void A_start_is_refused_if_and_only_if_both_copies_of_its_identity_are_hit()
+    {
+        using (IDiskFile identity = _disk.Create("identity")) identity.Write(0, new byte[1024]);
+        _disk.FlipBit("identity", 0, 0);
+        _disk.FlipBit("identity", 511, 0);
+        Noticed("does not start", () => Judge.OnRefused(""));
+        _disk.FlipBit("identity", 512, 0);
+        Judge.OnRefused("");
+        Noticed("cannot know whose it is", () => Judge.OnStarted(Start(), Owed, Truth));
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed partial class LanguageTests
     [
         .. ScenarioParser.Presets.Keys,
         .. LineParser.Fates.Keys,
-        .. new LineParser(ScenarioParser.Read("empty", "")).Verbs.Keys,
+        .. new LineParser(ScenarioParser.Read("plain", "finish")).Verbs.Keys,
         .. new StepParser(PlainPlan.Create()).Verbs.Keys,
         .. OperationParser.Verbs.Keys.Select(verb => $"c0 {verb}"),
     ];
@@ -52,7 +52,7 @@ public sealed partial class LanguageTests
     [Fact]
     public void Every_optional_word_of_a_statement_has_an_example()
     {
-        string[] parsers = ["ScenarioParser", "LineParser", "StepParser", "OperationParser"];
+        string[] parsers = ["ScenarioParser", "PresetParser", "LineParser", "StepParser", "OperationParser"];
         string sources = string.Concat(parsers.Select(parser => ScenarioFiles.Read($"../../simulation/Scenarios/Language/{parser}.cs")));
         string[] words = [.. Regex.Matches(sources, @"Skip\(""(.+?)""\)").Select(match => match.Groups[1].Value)];
         Assert.Contains("garbles", words);

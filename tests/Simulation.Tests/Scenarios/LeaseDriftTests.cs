@@ -41,7 +41,7 @@ public sealed class LeaseDriftTests(ITestOutputHelper output)
     {
         string text = ScenarioFiles.Read(Name).Replace("lease 90ms", "lease 100ms", StringComparison.Ordinal);
         FormatException refused = Assert.Throws<FormatException>(() => ScenarioRunner.Run(Name, text));
-        Assert.Contains("LeaseDuration must be below ElectionTimeoutMin less the drift bound", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("'lease' is 100ms, and must be below", refused.Message, StringComparison.Ordinal);
     }
 
     private static ScenarioResult RunWith(double drift, string lease)
@@ -50,6 +50,7 @@ public sealed class LeaseDriftTests(ITestOutputHelper output)
             .Replace("rate 0.96", string.Create(CultureInfo.InvariantCulture, $"rate {1 - drift}"), StringComparison.Ordinal)
             .Replace("rate 1.04", string.Create(CultureInfo.InvariantCulture, $"rate {1 + drift}"), StringComparison.Ordinal)
             .Replace("lease 90ms", $"lease {lease}", StringComparison.Ordinal);
+        if (drift == 0) text = text.Replace("\nclock ", "\nmaybe clock ", StringComparison.Ordinal);
         ScenarioResult result = ScenarioRunner.Run(Name, text);
         Assert.NotEqual(RunVerdict.Stuck, result.Run.Verdict);
         return result;

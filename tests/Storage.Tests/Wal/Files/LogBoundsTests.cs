@@ -41,7 +41,7 @@ public sealed class LogBoundsTests
         extent.Restart(7);
         extent.Append(8);
         Assert.Equal(new LogExtent(7, 8), extent);
-        extent = new LogExtent(9, 4);
+        extent = new LogExtent(5, 4);
         extent.Append(5);
         Assert.Equal(new LogExtent(5, 5), extent);
     }

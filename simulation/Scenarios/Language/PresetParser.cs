@@ -1,0 +1,73 @@
+using DEngine.Core.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Scenarios.Language;
+
+/// <summary>Reads what a disk holds at first. What no cluster can have written is refused: the checkers would blame the engine for it.</summary>
+internal static class PresetParser
+{
+    private const long TermMax = 1L << 48, TermsApartMax = 1L << 31;
+
+    /// <summary>Of a record without payload; and of identity, the copy of the vote, and a segment's header and zeros.</summary>
+    private const int EntryBytes = 48, DirectoryBytes = 16 << 10;
+
+    public static void Read(Scenario scenario, Words words)
+    {
+        int node = words.Node(scenario.Plan);
+        if (scenario.Presets.Exists(other => other.Node == node)) throw words.Wrong($"n{node + 1} has a preset already; leave one out");
+        long term = -1;
+        NodeId vote = NodeId.None;
+        if (words.Skip("term")) term = words.Number("term", 0, TermMax);
+        if (words.Skip("voted"))
+        {
+            words.Expect("for");
+            vote = new NodeId((uint)words.Node(scenario.Plan) + 1);
+        }
+
+        List<long> terms = words.Skip("log") ? ReadLog(words) : [];
+        long last = terms.Count == 0 ? 0 : terms[^1];
+        if (term < 0) term = last;
+        if (term < last) throw words.Wrong($"the node's term {term} lies before that of its last entry, {last}");
+        var preset = new Preset(node, terms, new HardState(term, vote));
+
+        // A recorded run may begin with what a faulty engine has written.
+        if (!scenario.IsRecorded) Check(preset, scenario, words);
+        scenario.Presets.Add(preset);
+    }
+
+    /// <summary>After the last preset. A node takes a frame for damaged whose term is very far ahead of its own.</summary>
+    public static void CheckTerms(Scenario scenario, Words last)
+    {
+        long TermOf(int node) => scenario.Presets.Find(preset => preset.Node == node)?.HardState.Term ?? 0;
+        long highest = Enumerable.Range(0, scenario.Plan.NodeCount).Max(TermOf);
+        int lowest = Enumerable.Range(0, scenario.Plan.NodeCount - scenario.Plan.Spares).MinBy(TermOf);
+        if (highest - TermOf(lowest) > TermsApartMax)
+            throw last.Wrong($"n{lowest + 1} is more than {TermsApartMax} terms behind another node; give it a preset with a later term");
+    }
+
+    private static List<long> ReadLog(Words words) => TermRuns.TryRead(words.Rest(), out List<long> terms)
+        ? terms
+        : throw words.Wrong($"a log is written as terms and runs of terms, such as 1x3 4 4 5; it has at most {TermRuns.EntriesMax} entries");
+
+    private static void Check(Preset preset, Scenario scenario, Words words)
+    {
+        if (preset.Terms.Any(term => term is < 1 or > TermMax) || !preset.Terms.Order().SequenceEqual(preset.Terms))
+            throw words.Wrong($"the terms of a log are from 1 to {TermMax}, and never fall; write them in order, such as 1 2 2 3");
+        if (preset.HardState is { Term: 0, VotedFor.IsNone: false }) throw words.Wrong("there is no vote in term 0; write 'term 1' before 'voted'");
+        foreach (Preset other in scenario.Presets) CheckMatching(preset.Terms, other, words);
+        long bytes = DirectoryBytes + ((long)EntryBytes * preset.Terms.Count);
+        if (bytes > scenario.Plan.Disk.CapacityBytes) throw words.Wrong($"this preset needs more room; set 'disk-bytes' to {bytes} or more");
+    }
+
+    /// <summary>Log Matching (Raft, figure 3).</summary>
+    private static void CheckMatching(IReadOnlyList<long> terms, Preset other, Words words)
+    {
+        int differs = 0;
+        for (int index = 1; index <= Math.Min(terms.Count, other.Terms.Count); index++)
+        {
+            if (terms[index - 1] != other.Terms[index - 1]) differs = index;
+            else if (differs > 0)
+                throw words.Wrong($"n{other.Node + 1} has the same entry {index} and another entry {differs}; logs that share an entry agree before it");
+        }
+    }
+}

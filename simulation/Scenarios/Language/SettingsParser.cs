@@ -1,0 +1,58 @@
+using DEngine.Core.Raft;
+using DEngine.Simulation.Plans;
+
+namespace DEngine.Simulation.Scenarios.Language;
+
+/// <summary>Reads the settings of a scenario, and refuses those that do not fit together.</summary>
+internal sealed class SettingsParser
+{
+    private readonly List<(PlanSetting Setting, string Value, Words Line)> _given = [];
+
+    public RunPlan Plan { get; private set; } = PlainPlan.Create();
+
+    /// <summary>One or more settings, with commas between them.</summary>
+    public void Read(Words words)
+    {
+        while (!words.AtEnd)
+        {
+            string name = words.Next("a setting");
+            PlanSetting setting = PlanSetting.Find(name)
+                ?? throw words.Wrong($"'{name}' is no setting; {string.Join(", ", PlanSetting.All.Select(s => s.Name))} are");
+            if (_given.Find(given => given.Setting == setting).Line is { } first)
+                throw words.Wrong($"'{name}' is set in line {first.Line} already; leave one out");
+            Plan = setting.Read(Plan, words);
+            if (_given.Find(given => given.Setting.Write(Plan) != given.Value) is { Setting: { } undone } earlier)
+                throw words.Wrong($"'{name}' undoes '{undone.Name} {earlier.Value}'; leave one out");
+            _given.Add((setting, setting.Write(Plan), words));
+            if (!words.AtEnd) words.Expect(",");
+        }
+    }
+
+    /// <summary>After the last setting: refuses a world that cannot be built.</summary>
+    public void CheckTogether()
+    {
+        if (Plan.Spares >= Plan.NodeCount)
+            throw Wrong($"'spares' must be below 'nodes', which is {Plan.NodeCount}: a cluster needs a member", "spares", "nodes");
+        RaftOptions raft = Plan.Node.Raft;
+        if (raft.ElectionTimeoutMin <= TimeSpan.Zero || raft.ElectionTimeoutMax <= raft.ElectionTimeoutMin)
+            throw Wrong("'election' must be a range that begins above 0s and ends later, such as 100ms..200ms", "election");
+        if (raft.HeartbeatInterval >= raft.ElectionTimeoutMin / 2)
+            throw TooLong("heartbeat", raft.HeartbeatInterval, raft.ElectionTimeoutMin / 2, "half of the shortest 'election' timeout");
+        if (raft.LeaseDuration >= raft.LeaseDurationMax)
+            throw TooLong("lease", raft.LeaseDuration, raft.LeaseDurationMax, "the shortest 'election' timeout less the drift bound");
+    }
+
+    /// <summary>Refuses a witness that is not among the nodes.</summary>
+    public void CheckWitnesses()
+    {
+        int last = (2 * Plan.Witnesses) + 1;
+        if (last > Plan.NodeCount) throw Wrong($"'witnesses {Plan.Witnesses}' makes n{last} a witness; set 'nodes' to {last} or more", "witnesses", "nodes");
+    }
+
+    private ScenarioSyntaxException TooLong(string name, TimeSpan time, TimeSpan bound, string what) =>
+        Wrong($"'{name}' is {Times.Write(time)}, and must be below {Times.Write(bound)}: {what}", name, "election");
+
+    /// <summary>At the last line with one of these settings. There is one, because the defaults fit together.</summary>
+    private ScenarioSyntaxException Wrong(string message, params string[] names) =>
+        _given.FindLast(given => names.Contains(given.Setting.Name)).Line.Wrong(message);
+}

@@ -1,0 +1,38 @@
+using DEngine.Simulation.CommandLine;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios;
+
+namespace DEngine.Simulation.Tests.Scenarios;
+
+/// <summary>Input that can be read, and is at the edge of what makes sense, gets a true answer.</summary>
+public sealed class OddInputTests
+{
+    private const string Led = "elect n1; c0 put x 1; until c0 ok; wait 50ms; ";
+
+    [Theory]
+    [InlineData(Led + "disk n2 damages identity at 0 over 1024; crash n2; restart n2; finish; expect n2 down")]
+    [InlineData(Led + "disk n2 damages identity at 0 over 512; crash n2; restart n2; finish; expect n2 holds x 1")]
+    [InlineData(Led + "disk n2 damages identity at 0 over 1024; finish")]
+    [InlineData("disk-bytes 100; finish; expect stuck")]
+    [InlineData("nodes 2, witnesses 1; recorded; finish")]
+    public void It_ends_with_the_right_verdict(string lines)
+    {
+        ScenarioResult result = Run(lines);
+        Assert.True(result.IsAsExpected, result.ToString());
+    }
+
+    [Fact]
+    public void A_wiped_majority_is_called_that() =>
+        Assert.Contains("voters have lost their directories", Run(Led + "wipe n2; wipe n3; finish").Run.Describe(), StringComparison.Ordinal);
+
+    [Fact]
+    public void A_sweep_that_runs_no_seed_is_wrong_use()
+    {
+        int seed = Enumerable.Range(1, 100).First(seed => RunPlan.Draw((ulong)seed).Witnesses == 0);
+        using var error = new StringWriter();
+        Assert.Equal(2, SimulatorCommand.Run(["sweep", "--seeds", $"{seed}", "--witnesses", "--jobs", "1"], Stream.Null, TextWriter.Null, error));
+        Assert.StartsWith("No seed was run", error.ToString(), StringComparison.Ordinal);
+    }
+
+    private static ScenarioResult Run(string lines) => ScenarioRunner.Run("odd", lines.Replace(';', '\n'));
+}
