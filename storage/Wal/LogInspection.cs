@@ -35,7 +35,7 @@ public sealed record LogInspection
     /// <summary>Bytes behind the end that a crash left: never acknowledged, dropped at the next start.</summary>
     public required long TornBytes { get; init; }
 
-    /// <summary>What of the log cannot be read any more, or why a start refuses it; empty: nothing. What was read up to there is in the other properties.</summary>
+    /// <summary>What of the log cannot be read any more, or why a start refuses it; empty: nothing. The other properties have what was read.</summary>
     public required string Damage { get; init; }
 
     /// <summary>Places in which a bit has turned over, or the like, which the next start puts right.</summary>

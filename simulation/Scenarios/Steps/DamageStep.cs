@@ -27,3 +27,6 @@ internal sealed record DamageStep(int Node, PlaceRole? Role, int Back, Harm Harm
 
 /// <summary>The next write of records to the log is missing at its place, and lands so many sectors before it, or at the beginning of the segment.</summary>
 internal sealed record MisdirectStep(int Node, int Sectors) : NodeStep(Node);
+
+/// <summary>The next command that the node applies has another effect there than elsewhere: its memory, or its processor, is at fault.</summary>
+internal sealed record WrongEffectStep(int Node) : NodeStep(Node);

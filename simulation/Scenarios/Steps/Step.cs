@@ -41,6 +41,3 @@ internal sealed record SaveSnapshotStep(int Node) : NodeStep(Node);
 
 /// <summary>An operator orders the node to go on although what it has acknowledged may be lost.</summary>
 internal sealed record AcceptLossStep(int Node) : NodeStep(Node);
-
-/// <summary>The next command that the node applies has another effect there than elsewhere: its memory, or its processor, is at fault.</summary>
-internal sealed record WrongEffectStep(int Node) : NodeStep(Node);

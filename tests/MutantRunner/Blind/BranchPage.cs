@@ -37,7 +37,10 @@ internal static class BranchPage
         });
 
         Branch[] branches =
-            [.. probes.Select((probe, site) => new Branch(probe, firstSeeds.GetValueOrDefault(site), tested.ContainsKey(site), reasons.GetValueOrDefault(probe)))];
+        [
+            .. probes.Select((probe, site) =>
+                new Branch(probe, firstSeeds.GetValueOrDefault(site), tested.ContainsKey(site), reasons.GetValueOrDefault(probe))),
+        ];
         File.WriteAllLines(Path.Combine(root, Page), Lines(branches, options.Seeds));
         Console.WriteLine($"{Page} is written");
         if (!failures.IsEmpty) throw new MutantException($"the unchanged tree has failed {failures.Count} times");

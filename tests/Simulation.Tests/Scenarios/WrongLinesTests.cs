@@ -40,7 +40,6 @@ public sealed class WrongLinesTests
     [InlineData("finish leaving n1 99", "'99' is no way to leave a node")]
     [InlineData("finish leaving n1 Down leaving n1 Deaf", "n1 is left in two ways")]
     [InlineData("thread n1 lease-get x at 99", "'99' is no point in a pass")]
-    [InlineData("expect stuck\nexpect violation", "a run has one verdict")]
     [InlineData("preset n1 term 1 log 1 2", "the node's term 1 lies before that of its last entry, 2")]
     [InlineData("preset n1 log one", "a log is written as terms and runs of terms, such as 1x3 4 4 5")]
     [InlineData("explode n1", "'explode' begins no line; a line begins with wait, until, expect, never, elect, campaign, count, repeat, finish, or a step")]
@@ -61,12 +60,6 @@ public sealed class WrongLinesTests
     [InlineData("at 1s lose n1>c0 #1", "'at' has no effect here: this line holds for the whole run")]
     [InlineData("segment 1024", "'1024' is no segment; it is a whole number from 4096 to ")]
     [InlineData("lose n1>n2 12", "'12' is no number of a frame; it is written #12")]
-    [InlineData("expect n1 is King", "'King' is no role; Follower, PreCandidate, Candidate, Leader are")]
-    [InlineData("expect n1 rich", "'rich' is nothing that can be said of a node; leads, down, is, replaced, older-image, members, has lease, log, holds, term, commit, applied, last, durable, first, snapshot, refused and missing are")]
-    [InlineData("expect n1 commit > 3", "'>' is no number; it is a whole number from 0 to ")]
-    [InlineData("expect n1 leads and n2 leads or n3 leads", "a line has 'and' or 'or', not both; write two lines, or leave one out")]
-    [InlineData("expect c0 great", "'great' is no outcome; ok, failed, unknown, busy and done are")]
-    [InlineData("until n1 leads within", "the time after 'within' is missing at the end of the line")]
     [InlineData("finish leaving n1 Happy", "'Happy' is no way to leave a node; Whole, Down, ")]
     [InlineData("end", "this 'end' has no 'repeat' above it")]
     [InlineData("repeat x3", "this 'repeat' has no 'end' below it")]
@@ -78,6 +71,16 @@ public sealed class WrongLinesTests
         int line = 1 + lines.Split('\n').Length;
         Assert.StartsWith($"a.scenario:{line}: {message}", wrong.Message, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("expect stuck\nexpect violation", "a run has one verdict")]
+    [InlineData("expect n1 is King", "'King' is no role; Follower, PreCandidate, Candidate, Leader are")]
+    [InlineData("expect n1 rich", "'rich' is nothing that can be said of a node; leads, down, is, replaced, older-image, members, has lease, log, holds, term, commit, applied, last, durable, first, snapshot, refused and missing are")]
+    [InlineData("expect n1 commit > 3", "'>' is no number; it is a whole number from 0 to ")]
+    [InlineData("expect n1 leads and n2 leads or n3 leads", "a line has 'and' or 'or', not both; write two lines, or leave one out")]
+    [InlineData("expect c0 great", "'great' is no outcome; ok, failed, unknown, busy and done are")]
+    [InlineData("until n1 leads within", "the time after 'within' is missing at the end of the line")]
+    public void So_is_a_wrong_condition(string lines, string message) => A_wrong_line_is_named_and_explained(lines, message);
 
     [Theory]
     [InlineData("", "nothing happens in this scenario")]
