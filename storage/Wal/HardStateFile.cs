@@ -54,6 +54,9 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     private bool _isRefused;
     private LogAddress _durableReach;
 
+    /// <summary>Stands for a reach that could not be read, while an opening writes down what follows from that. No log gets there.</summary>
+    public static LogAddress LostReach => new(int.MaxValue, 0);
+
     /// <summary>What the copy says of the log, or is to say with what is written next.</summary>
     public LogStanding Standing { get; private set; }
 
@@ -110,7 +113,8 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
             Committed = found.Committed;
         }
 
-        if (readable == 2) return Newest;
+        // An opening that has ended between the two places knew term and vote, and nothing has been acted upon since.
+        if (readable == 2 || Reach == LostReach) return Newest;
 
         // A write that has landed in the other place may be all that is left of a vote (E1).
         for (int slot = 0; slot < 2; slot++)

@@ -219,9 +219,8 @@ public sealed partial class WriteAheadLog
         _files.SyncDirectory();
         _syncedThrough = end;
 
-        // The log is durable to where the copy says it is, and only now. Of a log that may lack its end the copy says so until the log says it itself: if the
-        // reach is not known, by one that the notes of this opening cannot get to.
-        LogAddress reach = replay.IsReachInDoubt ? LogAddress.At(end.Sequence + 2, 0) : replay.IsTailLost ? _hardStates.Reach : end;
+        // The log is durable to where the copy says it is, and only now. Of a log that may lack its end the copy says so until the log says it itself.
+        LogAddress reach = replay.IsReachInDoubt ? HardStateFile.LostReach : replay.IsTailLost ? _hardStates.Reach : end;
         _hardStates.Open(hardState, standing, reach, _committed);
         _files.SyncDirectory();
     }

@@ -16,11 +16,15 @@ internal static class SegmentFilesTrial
 {
     private static readonly WriteAheadLogOptions Options = new() { SegmentBytes = 4096, ZeroAheadBytes = 4096, RecycledSegmentsMax = 0 };
 
-    public static void Run(DeterministicRandom random)
+    public static void Run(DeterministicRandom random) => Run(random, disk => disk);
+
+    /// <param name="random">Decides everything.</param>
+    /// <param name="around">Comes between the log and its disk.</param>
+    public static void Run(DeterministicRandom random, Func<IDisk, IDisk> around)
     {
         var dice = new TrialDice(random);
         using var disk = new SimulatedDisk();
-        using var log = new WriteAheadLog(disk, Options);
+        using var log = new WriteAheadLog(around(disk), Options);
         log.Open(_ => { });
         long last = 0;
         for (int segments = dice.Between(2, 4); log.SegmentCount < segments;) Append(log, ++last, dice);

@@ -18,6 +18,7 @@ namespace DEngine.Simulation.Trials.LogFiles;
 internal sealed class VoteCopyTrial : IDisposable
 {
     private const int HalfBytes = 256, PlaceBytes = 512;
+    private const long LostReach = (long)int.MaxValue << 32;
     private const uint Life = 9;
 
     private readonly SimulatedDisk _disk = new();
@@ -97,6 +98,7 @@ internal sealed class VoteCopyTrial : IDisposable
         for (int i = 0; i < length; i++)
         {
             if (i % 2 == 0 || _random.Chance(0.3)) half = new Half((2 * _random.Between(1, 3)) + (_random.Chance(0.75) ? i / 2 : 1 - (i / 2)), DrawContent());
+            if (half.Says.Life % 10 == 0) half = half with { Says = half.Says with { Reach = LostReach } };
             halves[i] = half with { Says = half.Says with { Committed = i % 2 * half.Says.Committed } };
             Span<byte> target = bytes.AsSpan(i * HalfBytes, HalfBytes);
             Encode(target, half.Version, halves[i]!.Value.Says);
@@ -123,7 +125,8 @@ internal sealed class VoteCopyTrial : IDisposable
         Half?[] readable = [.. places.Select((place, slot) => place?.Version % 2 == slot ? place : null)];
         bool isWhole = Array.TrueForAll(readable, place => place is not null);
         (long version, VoteCopy due) = Newer(readable[0], readable[1]) ?? default;
-        foreach (Half misplaced in places.Except(readable).OfType<Half>())
+        isWhole |= due.Reach == LostReach;
+        foreach (Half misplaced in isWhole ? [] : places.Except(readable).OfType<Half>())
         {
             if (misplaced.Says.Owner == (_owner == 0 ? due.Owner : _owner) && misplaced.Version > version)
                 (version, due) = (misplaced.Version, due with { Vote = misplaced.Says.Vote, Reach = misplaced.Says.Reach });

@@ -13,7 +13,8 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
 {
     /// <summary>Runs the replay.</summary>
     /// <param name="sequences">The segments that are there.</param>
-    public void Judge(List<long> sequences)
+    /// <param name="start">Reads them as a start does: again without the dropped ones, if those are in the way.</param>
+    public void Judge(List<long> sequences, Func<LogReplay> start)
     {
         string? refusal = null;
         try
@@ -25,6 +26,10 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
             refusal = error.Message;
         }
 
+        // Damage in a dropped segment may be the cut of its entries, or hide which of them follow each other.
+        bool isReadAgain = expected.HasMetDamage && expected.FirstRead < expected.FirstNeeded;
+        if (isReadAgain) JudgeStart(start);
+        if (isReadAgain && refusal is not null) return;
         if (replay.IsReachInDoubt && (replay.TornBytes > 0 || expected.HasUnexplainedBytes) && !expected.IsTailLost) expected.LoseTail();
         bool mayLackNote = expected.Damages.Count > 0 || expected.Life.Recovery == RecoveryReason.Damaged;
         bool isNoteMissing = expected.FirstRead > expected.FirstNeeded;
@@ -35,9 +40,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         JudgeEnd();
         JudgeDamage();
         JudgeSegments();
-
-        // Damage in a dropped segment may be the cut of its entries. A start reads again without that segment.
-        if (!replay.IsDamaged && !isNoteMissing && !expected.IsBehindDamage) JudgeEntries();
+        if (!replay.IsDamaged && !isNoteMissing && !expected.IsBehindDamage && !isReadAgain) JudgeEntries(replay);
 
         // Only a note says that a damaged log rests on a snapshot, and where it begins does not.
         long noted = expected.Believed.Select(part => part.After.RestsBefore).DefaultIfEmpty(1).Max();
@@ -120,17 +123,29 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         }
     }
 
+    private void JudgeStart(Func<LogReplay> start)
+    {
+        try
+        {
+            if (start() is { IsDamaged: false } again && !expected.IsBehindDamage) JudgeEntries(again);
+        }
+        catch (StorageDamagedException error)
+        {
+            throw new ViolationException($"ROT a start refuses with '{error.Message}'");
+        }
+    }
+
     /// <summary>A log that is not damaged is what its writer had.</summary>
-    private void JudgeEntries()
+    private void JudgeEntries(LogReplay found)
     {
         WriterState state = expected.State;
-        if (!LogBytes.AreSame(replay.Entries, state.Entries))
-            throw new ViolationException($"ROT a replay gives back {string.Join(", ", replay.Entries.ToArray())}, and not {string.Join(", ", state.Entries)}");
-        Same(replay.Extent, new LogExtent(state.Next - state.Entries.Length, state.Next - 1));
+        if (!LogBytes.AreSame(found.Entries, state.Entries))
+            throw new ViolationException($"ROT a replay gives back {string.Join(", ", found.Entries.ToArray())}, and not {string.Join(", ", state.Entries)}");
+        Same(found.Extent, new LogExtent(state.Next - state.Entries.Length, state.Next - 1));
 
         // A log that begins anew without a snapshot rests on none, and need not say so before its first entry.
         bool beginsAnew = expected.Believed is [.., { Kind: RecordKind.Truncate, Index: 1, Term: 0 }];
-        if (!beginsAnew) Same(Math.Max(1, replay.DroppedBefore), state.RestsBefore);
-        if (replay.Life.Recovery == RecoveryReason.None) Same(replay.Pieces.Count, 0);
+        if (!beginsAnew) Same(Math.Max(1, found.DroppedBefore), state.RestsBefore);
+        if (found.Life.Recovery == RecoveryReason.None) Same(found.Pieces.Count, 0);
     }
 }

@@ -30,13 +30,22 @@ internal static class SegmentTrial
             var replay = new LogReplay(disk, LogAddress.Unpack(reach), options) { IsReachInDoubt = dice.Chance(0.2) };
             try
             {
-                new ReplayJudge(new ExpectedReplay(log.Parts, files, reach, mendBytesMax), replay).Judge([.. files.Keys.Order()]);
+                List<long> sequences = [.. files.Keys.Order()];
+                new ReplayJudge(new ExpectedReplay(log.Parts, files, reach, mendBytesMax), replay)
+                    .Judge(sequences, () => ReadNeeded(disk, LogAddress.Unpack(reach), options, sequences));
             }
             catch (ViolationException wrong)
             {
                 throw new ViolationException($"{wrong.Message}. Durable up to {reach >> 32}/{(uint)reach}, repairs up to {mendBytesMax} bytes: {log}");
             }
         }
+    }
+
+    private static LogReplay ReadNeeded(IDisk disk, LogAddress reach, WriteAheadLogOptions options, List<long> sequences)
+    {
+        var replay = new LogReplay(disk, reach, options);
+        replay.Run(new NeededSegments(disk, reach, options).TryAll(new LogReplay(disk, reach, options), sequences) ?? sequences);
+        return replay;
     }
 
     /// <returns>The longest record that is to be repaired: often that of a damaged one, or just less.</returns>

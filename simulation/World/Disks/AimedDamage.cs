@@ -27,10 +27,16 @@ internal static class AimedDamage
     /// <summary>What any loss of power leaves.</summary>
     public static DiskTruth ReadDurable(SimulatedDisk disk, int mendBytesMax)
     {
-        using SimulatedDisk synced = disk.Copy();
-        DeterministicRandom unused = DeterministicRandom.For(0, 0);
-        synced.PowerLoss(ref unused, PowerLossPolicy.LoseEverything);
+        using SimulatedDisk synced = AfterPowerLoss(disk);
         return new DiskTruth(synced, mendBytesMax);
+    }
+
+    /// <summary>No loss of power changes its bytes.</summary>
+    public static bool IsDurable(SimulatedDisk disk, DiskPlace place)
+    {
+        using SimulatedDisk synced = AfterPowerLoss(disk);
+        return synced.Exists(place.File) && synced.Peek(place.File).Skip(place.Offset).Take(place.Length)
+            .SequenceEqual(disk.Peek(place.File).Skip(place.Offset).Take(place.Length));
     }
 
     public static void Apply(SimulatedDisk disk, DiskPlace place, Harm harm, ref DeterministicRandom random)
@@ -55,5 +61,13 @@ internal static class AimedDamage
                 if ((flips >> bit & 1) != 0) disk.FlipBit(place.File, at, bit);
             }
         }
+    }
+
+    private static SimulatedDisk AfterPowerLoss(SimulatedDisk disk)
+    {
+        SimulatedDisk synced = disk.Copy();
+        DeterministicRandom unused = DeterministicRandom.For(0, 0);
+        synced.PowerLoss(ref unused, PowerLossPolicy.LoseEverything);
+        return synced;
     }
 }

@@ -73,7 +73,10 @@ internal sealed partial class SimulatedNode
         if (AimedDamage.Find(Disk, step, _plan.Disk.MendBytesMax) is not { } place) return false;
         OnRotten(place.File);
         DeterministicRandom random = _draws.Of(Concern.Damage, Position, _world.Queue.Now.Ticks);
-        AimedDamage.Apply(Disk, place, step.Harm, ref random);
+
+        // Flipped bits outlast a loss of power. If that brought an older copy back under them, the three would add up to a fourth with a right checksum.
+        bool mayForge = step.Harm == Harm.Misdirected && place.Role == PlaceRole.Copy && !AimedDamage.IsDurable(Disk, place);
+        AimedDamage.Apply(Disk, place, mayForge ? Harm.Garbage : step.Harm, ref random);
         return true;
     }
 

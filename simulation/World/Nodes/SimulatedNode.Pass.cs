@@ -67,6 +67,7 @@ internal sealed partial class SimulatedNode : IPassPort
         _conduct!.Begin(now);
         _administration!.BeforePass(now);
         _pass!.Run();
+        if (Running.Raft.HoldsLeaseAt(now)) _leasedAt = began;
         _conduct.OnPass();
         _administration.OnPass();
         if (mustCampaign && Running.Raft.Role == Role.Follower)

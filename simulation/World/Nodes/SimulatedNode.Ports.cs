@@ -356,7 +356,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         Request request = _world.RequestOf(number);
         if (request.Consistency != ReadConsistency.Eventual) _world.Directories.OnServed(this);
 
-        // A lease that was last valid before the read came does not cover it.
+        // A lease that was last valid before the read came does not cover it. One may begin within a pass, where a transfer is given up.
+        if (Running.Raft.HoldsLeaseAt(Now)) _leasedAt = _world.Queue.Now;
         if (request.Consistency == ReadConsistency.Linearizable || (request.Consistency == ReadConsistency.Lease && _leasedAt < _world.AskedAt(number)))
             Home.Rounds.OnAnswered(Position, Running, _world.AskedAt(number));
         Answer shown = Show(request, appliedIndex);

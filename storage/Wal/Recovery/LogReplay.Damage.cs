@@ -120,6 +120,8 @@ internal sealed partial class LogReplay
             return begins;
         }
 
+        // As if the replay began here, which it does once the segments before are dropped: it must not find a gap then that it has not seen now (D10).
+        if (!_isStartKnown) (_extent, _isStartKnown) = (new LogExtent(begins.NextIndex, begins.NextIndex - 1), true);
         HardState = begins.HardState;
         IsHardStateCertain = true;
         if (begins.Life != Life) OnLife(begins.Life, LogAddress.At(sequence, 0));
@@ -224,7 +226,9 @@ internal sealed partial class LogReplay
         return isFound;
     }
 
-    private string WitnessOfCopy => $"{HardStateFile.Name} says that the log was durable up to offset {reach.Offset} of {SegmentName.Of(reach.Sequence)}";
+    private string WitnessOfCopy => reach == HardStateFile.LostReach
+        ? $"there may have been more: an earlier start found {HardStateFile.Name} damaged"
+        : $"{HardStateFile.Name} says that the log was durable up to offset {reach.Offset} of {SegmentName.Of(reach.Sequence)}";
 
     /// <summary>
     /// What was durable behind an address is gone: cut off, overwritten, or in segments that are missing. Nothing in the log tells it from a log that never

@@ -51,6 +51,13 @@ public sealed class LogWritingTrialTests
     }
 
     [Fact]
+    public void The_files_of_segments_fail_if_one_that_is_gone_is_made_anew()
+    {
+        Green(SegmentFilesTrial.Run);
+        Red("is gone, and a pass says", random => SegmentFilesTrial.Run(random, disk => new DeafDisk(disk, null) { CreatesOnOpen = true }));
+    }
+
+    [Fact]
     public void A_log_in_memory_fails_if_it_has_more_than_it_was_given()
     {
         Green(MemoryLogTrial.Run);
@@ -80,13 +87,16 @@ public sealed class LogWritingTrialTests
             && text.Contains(words, StringComparison.Ordinal));
 
     /// <summary>Leaves out one kind of operation.</summary>
-    private sealed class DeafDisk(IDisk disk, DiskOperationKind ignored) : IDisk
+    private sealed class DeafDisk(IDisk disk, DiskOperationKind? ignored) : IDisk
     {
+        /// <summary>It does not hear that a file is gone.</summary>
+        public bool CreatesOnOpen { get; init; }
+
         public long FreeBytes => disk.FreeBytes;
 
         public IDiskFile Create(string name) => disk.Create(name);
 
-        public IDiskFile Open(string name) => disk.Open(name);
+        public IDiskFile Open(string name) => CreatesOnOpen && !disk.Exists(name) ? disk.Create(name) : disk.Open(name);
 
         public bool Exists(string name) => disk.Exists(name);
 

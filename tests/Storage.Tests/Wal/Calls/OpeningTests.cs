@@ -61,6 +61,25 @@ public sealed class OpeningTests : IDisposable
         Assert.Throws<StorageDamagedException>(() => _bench.Open());
     }
 
+    [Theory]
+    [InlineData(512)]
+    [InlineData(1024)]
+    public void A_log_whose_copy_is_damaged_recovers_wherever_its_opening_ends(int damagedBytes)
+    {
+        for (int changes = 0; ; changes++)
+        {
+            using var bench = new LogBench();
+            bench.Begin(10);
+            bench.Disk.Poke(HardStateFile.Name, 0, new byte[damagedBytes]);
+            bench.Disk.Faults = new FaultFrom(bench.Disk.OperationCount + changes, new DiskFault(DiskFaultKind.CrashBefore), Enum.GetValues<DiskOperationKind>());
+            if (Record.Exception(() => bench.Open()) is not SimulatedCrashException) break;
+            bench.Disk.Faults = null;
+            bench.Disk.ProcessCrash();
+            LogRecovery found = bench.Open();
+            Assert.Equal((RecoveryReason.Damaged, 10L), (found.Recovery, found.LastPosition.Index));
+        }
+    }
+
     [Fact]
     public void A_log_that_has_lost_all_its_records_is_not_new_and_neither_place_of_the_copy_says_the_old_end()
     {

@@ -61,6 +61,16 @@ public sealed class ReplayedDamageTests
         Assert.Equal((true, isVoteCertain, 0), (replay.IsDamaged, replay.IsHardStateCertain, replay.Headers.Count));
     }
 
+    /// <summary>Else nothing is written down, and the entries are behind a gap for the first start that begins with the second segment.</summary>
+    [Fact]
+    public void A_lost_first_entry_is_missed_by_the_header_before_it_also_if_the_first_header_is_a_guess()
+    {
+        using var log = new ScriptedSegments("1:1! @ well drop=2=1 | 1:2? 1:3 1:4");
+        log.Write(log.Headers[0] with { GuessedAt = 1 });
+        LogReplay replay = log.Replay(snapshot: new LogPosition(1, 3));
+        Assert.Equal((true, 4L), (replay.IsWhole, replay.CoveredBefore));
+    }
+
     [Theory]
     [InlineData("1:1 1:2 1:3 cut=2? | drop=2=2")]
     [InlineData("1:1 1:2 1:3 cut=2? | drop=2=2 |")]
