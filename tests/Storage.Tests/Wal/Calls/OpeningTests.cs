@@ -71,7 +71,8 @@ public sealed class OpeningTests : IDisposable
             using var bench = new LogBench();
             bench.Begin(10);
             bench.Disk.Poke(HardStateFile.Name, 0, new byte[damagedBytes]);
-            bench.Disk.Faults = new FaultFrom(bench.Disk.OperationCount + changes, new DiskFault(DiskFaultKind.CrashBefore), Enum.GetValues<DiskOperationKind>());
+            var crash = new DiskFault(DiskFaultKind.CrashBefore);
+            bench.Disk.Faults = new FaultFrom(bench.Disk.OperationCount + changes, crash, Enum.GetValues<DiskOperationKind>());
             if (Record.Exception(() => bench.Open()) is not SimulatedCrashException) break;
             bench.Disk.Faults = null;
             bench.Disk.ProcessCrash();
