@@ -76,19 +76,14 @@ internal static class BranchPage
                let counts = marks.Select(mark => room.Count(branch => branch.FirstSeed > 0 && branch.FirstSeed <= mark))
                select $"| {room.Key} | {room.Count()} | {string.Join(" | ", counts)} | {room.Count(branch => branch.FirstSeed > 0 || branch.IsTested)} |",
             "",
-            $"No seed runs `{RoomWithoutSeeds}`, which has the threads. These of its branches no test executes either, but for the explored interleavings and real processes:",
-            "",
-            .. from branch in branches
-               where branch.Probe.File.Room == RoomWithoutSeeds && !branch.IsTested
-               select $"- {branch.Place}",
-            "",
+            $"No seed runs `{RoomWithoutSeeds}`, which has the threads: a branch of it is listed only if no test executes it.",
             $"Of the other branches {branches.Count(branch => branch.IsUnexplained)} are executed by no seed, and have no reason in [unreached.txt](unreached.txt).",
             "",
             "| where | branch | executed by a test | why no seed executes it |",
             "|---|---|---|---|",
             .. from branch in branches
-               where branch.FirstSeed == 0 && branch.Probe.File.Room != RoomWithoutSeeds
-               let reason = ScorePage.Cell(branch.Reason ?? "**not known**")
+               where branch.FirstSeed == 0 && (branch.Probe.File.Room != RoomWithoutSeeds || !branch.IsTested)
+               let reason = ScorePage.Cell(branch.Reason ?? (branch.IsUnexplained ? "**not known**" : "No seed runs threads."))
                select $"| {branch.Place} | {BlindPage.Code(branch.Probe.Code)} | {(branch.IsTested ? "yes" : "no")} | {reason} |",
         ];
     }
