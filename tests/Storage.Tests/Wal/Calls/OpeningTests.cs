@@ -61,6 +61,22 @@ public sealed class OpeningTests : IDisposable
         Assert.Throws<StorageDamagedException>(() => _bench.Open());
     }
 
+    [Fact]
+    public void A_first_opening_that_loses_power_leaves_no_segment_without_the_copy()
+    {
+        for (ulong seed = 0; seed < 400; seed++)
+        {
+            using var bench = new LogBench();
+            bench.Disk.Faults = new FaultFrom((long)(seed % 20), new DiskFault(DiskFaultKind.CrashBefore), Enum.GetValues<DiskOperationKind>());
+            if (Record.Exception(() => bench.Open()) is not SimulatedCrashException) continue;
+            bench.Disk.Faults = null;
+            var random = new DeterministicRandom(seed);
+            bench.Disk.PowerLoss(ref random, PowerLossPolicy.Shuffle);
+            LogRecovery found = bench.Open();
+            Assert.Equal((true, RecoveryReason.None), (found.IsNew, found.Recovery));
+        }
+    }
+
     [Theory]
     [InlineData(512)]
     [InlineData(1024)]
