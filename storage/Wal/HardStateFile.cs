@@ -54,7 +54,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     private bool _isRefused;
     private LogAddress _durableReach;
 
-    /// <summary>Stands for a reach that could not be read, while an opening writes down what follows from that. No log gets there.</summary>
+    /// <summary>Stands for a reach that is unreadable or beyond the log, while an opening writes down what follows from that. No log gets there.</summary>
     public static LogAddress LostReach => new(int.MaxValue, 0);
 
     /// <summary>What the copy says of the log, or is to say with what is written next.</summary>

@@ -28,16 +28,13 @@ public sealed partial class WriteAheadLog
         List<long> sequences = _files.List();
         if (sequences.Count == 0) return Begin();
         LogReplay replay = ReadNeeded(sequences, copy, snapshot);
-
-        // What cannot be read of the copy may have said that the log went further: a lost end leaves no trace in the log itself (D10).
-        bool mayLackEnd = replay.IsTailLost || replay.IsReachInDoubt;
-        bool isNew = replay.RecordCount == 0 && replay.End.Sequence == 1 && !mayLackEnd;
+        bool isNew = replay.RecordCount == 0 && replay.End.Sequence == 1 && !replay.MayLackEnd;
 
         // The copy is there, durably, before the first segment is: without it, a log that looks empty may have had a vote.
         if (!_hardStates.IsThere && !_options.IsForReading) throw LogDamage.CopyGone();
         HardState hardState = Newer(replay, copy);
         bool isMissed = replay.IsDamaged && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
-        LogLife life = replay.Life.Next(_options, isMissed || mayLackEnd, _lossNote.IsThere);
+        LogLife life = replay.Life.Next(_options, isMissed || replay.MayLackEnd, _lossNote.IsThere);
 
         // Only the copy shows that this is the log of an earlier life, so it keeps that life until the log says it (Z8).
         bool isOlder = _hardStates.Life > 0 && _hardStates.Life < _options.LifeKnown;
@@ -72,7 +69,7 @@ public sealed partial class WriteAheadLog
 
         // What can be read behind a gap may be the last copy: it stays until a leader's entries have taken its place.
         if (replay.Pieces.Count == 0) _gaps.GiveUp(Usable().Sequence);
-        SyncOpening(isCopyOutdated: mayLackEnd || isOlder);
+        SyncOpening(isCopyOutdated: replay.MayLackEnd || isOlder);
         WriteHeaders(replay.LostHeaders);
         MarkLost(replay.Lost, replay.End);
         _lossNote.Remove();
@@ -219,9 +216,9 @@ public sealed partial class WriteAheadLog
         _files.SyncDirectory();
         _syncedThrough = end;
 
-        // The log is durable to where the copy says it is, and only now. Of a log that may lack its end the copy says so until the log says it itself.
-        LogAddress reach = replay.IsReachInDoubt ? HardStateFile.LostReach : replay.IsTailLost ? _hardStates.Reach : end;
-        _hardStates.Open(hardState, standing, reach, _committed);
+        // The log is durable to where the copy says it is, and only now. Of a log that may lack its end the copy says so until the log says it itself:
+        // not by the old address, which a new segment or the first note of this opening may pass (D10).
+        _hardStates.Open(hardState, standing, replay.MayLackEnd ? HardStateFile.LostReach : end, _committed);
         _files.SyncDirectory();
     }
 

@@ -5,6 +5,7 @@ using DEngine.Storage.Disk;
 using DEngine.Storage.Faster.Log;
 using DEngine.Storage.Tests;
 using DEngine.Storage.Wal;
+using DEngine.Testing;
 using DEngine.Testing.Disk;
 using Xunit.Abstractions;
 
@@ -26,6 +27,32 @@ public sealed class LogDamageTests(ITestOutputHelper output)
         FasterLogHarness.Open(disk, FasterLogHarness.Tiny with { Life = 2, LifeKnown = 1 }).Dispose();
         using var log = new FasterLogStorage(older, FasterLogHarness.Tiny with { Life = 3, LifeKnown = known });
         Assert.Equal(expected, log.Open(_ => { }).Recovery);
+    }
+
+    [Fact]
+    public void An_older_image_stays_one_wherever_its_opening_ends()
+    {
+        using var image = new SimulatedDisk();
+        FasterLogHarness.Open(image, FasterLogHarness.Tiny with { Life = 1 }).Dispose();
+        var random = new DeterministicRandom(1);
+        int crashes = 0;
+        for (; ; crashes++)
+        {
+            using SimulatedDisk disk = image.Copy();
+            disk.Faults = new FaultAt(disk.OperationCount + (crashes / 8), new DiskFault(DiskFaultKind.CrashBefore));
+            using (var first = new FasterLogStorage(disk, FasterLogHarness.Tiny with { Life = 3, LifeKnown = 2 }))
+            {
+                if (Record.Exception(() => first.Open(_ => { })) is null) break;
+            }
+
+            disk.Faults = null;
+            if (crashes % 8 == 0) disk.ProcessCrash();
+            else disk.PowerLoss(ref random, PowerLossPolicy.Shuffle);
+            using var next = new FasterLogStorage(disk, FasterLogHarness.Tiny with { Life = 4, LifeKnown = 2 });
+            Assert.Equal((crashes, RecoveryReason.Superseded), (crashes, next.Open(_ => { }).Recovery));
+        }
+
+        Assert.True(crashes >= 3 * 8, $"only {crashes} crashes");
     }
 
     [Fact]

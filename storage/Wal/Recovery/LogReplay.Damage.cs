@@ -43,6 +43,9 @@ internal sealed partial class LogReplay
     /// <summary>The log ends before what was durable once: how many entries it has lost there is not known.</summary>
     public bool IsTailLost { get; private set; }
 
+    /// <summary>What cannot be read of the copy may have said that the log went further: a lost end leaves no trace in the log itself (D10).</summary>
+    public bool MayLackEnd => IsTailLost || IsReachInDoubt;
+
     /// <summary>
     /// Entries behind the last gap, when nothing that cannot be read can have come after them: what the log ended with. Empty: there is no gap, or where the
     /// log ended is in doubt.
@@ -227,7 +230,7 @@ internal sealed partial class LogReplay
     }
 
     private string WitnessOfCopy => reach == HardStateFile.LostReach
-        ? $"there may have been more: an earlier start found {HardStateFile.Name} damaged"
+        ? $"there may have been more: an earlier start missed the end of the log, or found {HardStateFile.Name} damaged"
         : $"{HardStateFile.Name} says that the log was durable up to offset {reach.Offset} of {SegmentName.Of(reach.Sequence)}";
 
     /// <summary>

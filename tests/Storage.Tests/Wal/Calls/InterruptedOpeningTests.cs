@@ -1,0 +1,90 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Tests.Wal.Replay;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Testing;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Wal.Calls;
+
+/// <summary>What an opening has found is not forgotten, wherever it ends: the next one recovers for the same reason, with the same vote and log (D10).</summary>
+public sealed class InterruptedOpeningTests
+{
+    private static readonly HardState Vote = new(1, new NodeId(2));
+
+    private static readonly string First = SegmentName.Of(1);
+
+    /// <summary>Null: only the process ends.</summary>
+    private static readonly PowerLossPolicy?[] Ends = [null, PowerLossPolicy.LoseEverything, PowerLossPolicy.Shuffle, PowerLossPolicy.Shuffle];
+
+    private static readonly Dictionary<string, Action<LogBench>> Findings = new()
+    {
+        ["end zeroed"] = bench => bench.Disk.Poke(First, Harm.Find(bench.Disk, 59).Offset, new byte[2 * 88]),
+        ["end cut off"] = bench => bench.Disk.CutShort(First, Harm.Find(bench.Disk, 58).Offset),
+        ["gap"] = bench => Harm.Garble(bench.Disk, 30),
+        ["first place of the copy"] = bench => Harm.LosePlaceOfCopy(bench.Disk, 0),
+        ["second place of the copy"] = bench => Harm.LosePlaceOfCopy(bench.Disk, 1),
+        ["both places of the copy"] = bench => bench.Disk.Poke(HardStateFile.Name, 0, new byte[2 * HardStateFile.SlotBytes]),
+        ["earlier life"] = bench => bench.Options = bench.Options with { Life = 6, LifeKnown = 5 },
+    };
+
+    public static TheoryData<string, bool> Cases()
+    {
+        TheoryData<string, bool> cases = [];
+        foreach (string finding in Findings.Keys)
+        {
+            cases.Add(finding, false);
+            cases.Add(finding, true);
+        }
+
+        return cases;
+    }
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public void The_next_opening_finds_what_an_interrupted_one_had_found(string finding, bool isSegmentFull)
+    {
+        using LogBench undisturbed = Prepare(finding, isSegmentFull);
+        long operation = undisturbed.Disk.OperationCount;
+        LogRecovery expected = undisturbed.Open();
+        long operations = undisturbed.Disk.OperationCount;
+        Assert.Equal((true, isSegmentFull ? "1 2" : "1"), (expected.Recovery != RecoveryReason.None, undisturbed.Segments));
+        var random = new DeterministicRandom(1);
+        for (; operation < operations; operation++)
+        {
+            foreach (PowerLossPolicy? end in Ends)
+            {
+                using LogBench bench = Prepare(finding, isSegmentFull);
+                bench.Disk.Faults = new FaultAt(operation, new DiskFault(DiskFaultKind.CrashBefore));
+                Assert.Throws<SimulatedCrashException>(() => bench.Open());
+                bench.Disk.Faults = null;
+                if (end is { } policy) bench.Disk.PowerLoss(ref random, policy);
+                else bench.Disk.ProcessCrash();
+                LogRecovery found = bench.Open();
+                Assert.Equal((operation, expected.Recovery, Vote, expected.LastPosition), (operation, found.Recovery, found.HardState, found.LastPosition));
+            }
+        }
+    }
+
+    /// <summary>Sixty entries that were synced, as is the word of that. In a full segment the notes of the opening find no room, and begin the next.</summary>
+    private static LogBench Prepare(string finding, bool isSegmentFull)
+    {
+        var bench = new LogBench { Options = Harm.OneSegment with { Life = 1 } };
+        bench.Open();
+        bench.Commit(new PersistBatch { HardState = Vote });
+        LogHarness.Append(bench.Log, 1, 1, 60);
+        bench.Open();
+        if (isSegmentFull)
+        {
+            bench.Options = bench.Options with { SegmentBytes = LogHarness.Tiny.SegmentBytes };
+            bench.Disk.CutShort(First, LogInspection.Read(bench.Disk).End.Offset);
+        }
+
+        Findings[finding](bench);
+        return bench;
+    }
+}
