@@ -9,6 +9,7 @@ namespace DEngine.Simulation.Scenarios.Language;
 internal sealed class OperationParser(RunPlan plan)
 {
     private readonly Dictionary<int, long> _numbers = [];
+    private readonly Dictionary<string, (int Client, long Number)> _writers = [];
 
     /// <summary>The words that name an operation.</summary>
     public static Dictionary<string, (ClientFunction Function, ReadConsistency Consistency)> Verbs { get; } = new()
@@ -62,6 +63,7 @@ internal sealed class OperationParser(RunPlan plan)
         string value = function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append ? words.Next("a value") : "";
         if (function == ClientFunction.Add && words.Skip("proposing")) value = words.Next("a command");
         if (words.Skip("length")) value = value.PadRight((int)words.Number("length", 1, 1 << 20), '.');
+        if (function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append) CheckUnique(words, value, (client, number));
         bool fromFollower = words.Skip("from");
         if (fromFollower) words.Expect("follower");
         bool throughNode = words.Skip("through");
@@ -79,6 +81,13 @@ internal sealed class OperationParser(RunPlan plan)
             Via = via,
             Patience = patience,
         };
+    }
+
+    /// <summary>The checks tell by its value that a write is applied twice, so two writes of one value would be taken for that (XO).</summary>
+    private void CheckUnique(Words words, string value, (int Client, long Number) writer)
+    {
+        if (!_writers.TryAdd(value, writer) && _writers[value] != writer)
+            throw words.Wrong($"'{value.TrimEnd('.')}' is written a second time; give each write a value of its own, or use 'c{writer.Client} works x10'");
     }
 
     private static (ClientFunction Function, ReadConsistency Consistency) ReadVerb(Words words)
