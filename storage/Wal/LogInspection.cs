@@ -45,10 +45,17 @@ public sealed record LogInspection
     /// <param name="disk">A node's data directory: <see cref="ReadOnlyDisk"/>.</param>
     /// <param name="onRecord">Told each record; nothing, if only the result is wanted.</param>
     /// <exception cref="FileNotFoundException">There is no log.</exception>
-    /// <exception cref="IOException">It cannot be read, or is of a newer format.</exception>
+    /// <exception cref="IOException">It cannot be read, is of a newer format, or a start has a segment between two names.</exception>
     public static LogInspection Read(IDisk disk, LoggedRecordReader? onRecord = null)
     {
         ArgumentNullException.ThrowIfNull(disk);
+        if (disk.List().FirstOrDefault(name => SegmentName.TryParseAgain(name, out _)) is { } renamed)
+        {
+            throw new IOException(
+                $"A start is under way, or was interrupted, and has left a segment named {renamed}. That is no damage: the next start renames it. "
+                + "To inspect the log before that, copy the directory and change .again to .log there.");
+        }
+
         List<long> sequences = new SegmentFiles(disk, new WriteAheadLogOptions()).List();
         if (sequences.Count == 0) throw new FileNotFoundException("There is no segment of a log (wal-*.log) in this directory.");
         using var copy = new HardStateFile(disk);

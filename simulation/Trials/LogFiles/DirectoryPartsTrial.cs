@@ -167,6 +167,8 @@ internal sealed class DirectoryPartsTrial : IDisposable
         if (WriteAheadLog.IsIn(_seen) != (hasSegment || _copy != CopyFate.Gone || _isCopyEmpty) || WriteAheadLog.OwnerOf(_seen) != (isOwned ? Owner : default))
             throw Broken("is wrong about whether it has a log, or whose");
         if (!hasSegment && ErrorOf(() => LogInspection.Read(_seen)) is not FileNotFoundException) throw Broken("is inspected as if it had a log");
+        if (_segment == SegmentFate.BetweenNames && ErrorOf(() => LogInspection.Read(_seen)) is null or FileNotFoundException)
+            throw Broken("is inspected as if that segment were gone");
         if (_segment is SegmentFate.Whole or SegmentFate.Spoilt) JudgeInspection();
         var options = new WriteAheadLogOptions { SegmentBytes = 4096, Owner = new((ulong)(_random.Next(2) * 7) + (_random.Chance(0.2) ? 1u : 0)) };
         options = options with { IsForReading = _random.Chance(0.3) };

@@ -116,11 +116,14 @@ internal sealed partial class SimulatedNode
         else Disk.CutShort(file, Math.Max(0, end - bytes));
     }
 
+    private static bool HasLogToInspect(SimulatedDisk disk) =>
+        disk.Shown().Any(name => SegmentName.TryParse(name, out _)) && !disk.Shown().Any(name => SegmentName.TryParseAgain(name, out _));
+
     /// <summary>Records that are known to be durable, in order.</summary>
     private static List<Found> Records(SimulatedDisk disk, LogAddress reach)
     {
         var found = new List<Found>();
-        if (reach == default || !disk.Shown().Any(name => SegmentName.TryParse(name, out _))) return found;
+        if (reach == default || !HasLogToInspect(disk)) return found;
         LogInspection.Read(disk, (in LoggedRecord record) =>
         {
             if (!SegmentName.TryParse(record.File, out long sequence)) return;

@@ -59,7 +59,7 @@ internal sealed partial class SimulatedNode
     /// <summary>The newest record with this index: older ones were replaced by it.</summary>
     private Found? FindRecordOf(long index)
     {
-        if (Segments().Length == 0) return null;
+        if (!HasLogToInspect(Disk)) return null;
         SimulatedDisk copy = Disk.Copy();
         copy.ProcessCrash();
         Found? found = null;
