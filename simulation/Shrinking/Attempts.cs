@@ -22,6 +22,9 @@ internal sealed class Attempts(RunResult failure, Candidate first, Func<bool> is
     /// <summary>Runs so far.</summary>
     public int Runs { get; private set; }
 
+    /// <summary>Events of nodes in those runs: what they have cost.</summary>
+    public long Events { get; private set; }
+
     public bool IsTimeUp => isTimeUp();
 
     /// <summary>Runs are short enough by now to be tried under other seeds.</summary>
@@ -81,6 +84,10 @@ internal sealed class Attempts(RunResult failure, Candidate first, Func<bool> is
         catch (Exception e) when (e is OutOfPatienceException or InvalidOperationException or ArgumentException or IndexOutOfRangeException or IOException)
         {
             return null;
+        }
+        finally
+        {
+            Events += patience.Events;
         }
     }
 

@@ -11,11 +11,12 @@ internal sealed class Patience(long eventsMax, bool onlySafetyPhase, Func<bool> 
 {
     private const int EventsBetweenLooks = 1024;
 
-    private long _events;
+    /// <summary>Events of nodes so far.</summary>
+    public long Events { get; private set; }
 
     public void OnNode(TimeSpan now, SimulatedNode node, EventKind happened)
     {
-        if (++_events > eventsMax || (_events % EventsBetweenLooks == 0 && isTimeUp())) throw new OutOfPatienceException();
+        if (++Events > eventsMax || (Events % EventsBetweenLooks == 0 && isTimeUp())) throw new OutOfPatienceException();
     }
 
     public void OnSettled(TimeSpan now)

@@ -14,10 +14,14 @@ internal sealed class SimplerRuns(Attempts attempts)
     private const int SeedsPerWorld = 150;
 
     /// <summary>What is rare is not found there, and the time is needed for leaving things out.</summary>
-    private const int RunsInWorldsMax = 1000;
+    private const long EventsPerSearchMax = 1_500_000;
 
     private const int SeedsPerStep = 40;
     private const int Enough = 40;
+
+    private long _eventsMax;
+
+    private bool IsOver => attempts.Events > _eventsMax || attempts.IsTimeUp;
 
     /// <summary>What a scenario says of a plan is all that a scenario can keep of it.</summary>
     public static Candidate AsScenario(RunPlan plan, IReadOnlyList<Preset> presets, RunScript recording)
@@ -31,7 +35,8 @@ internal sealed class SimplerRuns(Attempts attempts)
     {
         List<(RunPlan Plan, IReadOnlyList<Preset> Presets)> worlds = [.. SimplerWorlds.Of(plan).Select(w => (w, (IReadOnlyList<Preset>)[]))];
         worlds.AddRange(samples.SelectMany(s => SimplerWorlds.From(plan).Select(w => (w, s))));
-        for (int i = 0; i < Math.Min(worlds.Count * SeedsPerWorld, RunsInWorldsMax) && !attempts.IsTimeUp; i++)
+        _eventsMax = attempts.Events + EventsPerSearchMax;
+        for (int i = 0; i < worlds.Count * SeedsPerWorld && !IsOver; i++)
         {
             (RunPlan world, IReadOnlyList<Preset> presets) = worlds[i % worlds.Count];
             if (Try(world with { Seed = (ulong)(1 + (i / worlds.Count)) }, presets)) return true;
@@ -43,13 +48,14 @@ internal sealed class SimplerRuns(Attempts attempts)
     /// <summary>From the failing world itself, one thing less at a time, for as long as some seed still fails and there is a lot left.</summary>
     public void FindStepByStep(RunPlan plan)
     {
+        _eventsMax = attempts.Events + EventsPerSearchMax;
         bool isQuieter = true;
         while (isQuieter)
         {
             isQuieter = false;
             foreach (RunPlan quieter in QuieterPlans.Of(plan))
             {
-                if (attempts.Best.Decisions.Count <= Enough || attempts.IsTimeUp) return;
+                if (attempts.Best.Decisions.Count <= Enough || IsOver) return;
                 if (!TrySeeds(quieter)) continue;
                 plan = quieter;
                 isQuieter = true;
@@ -70,7 +76,7 @@ internal sealed class SimplerRuns(Attempts attempts)
 
     private bool Try(RunPlan plan, IReadOnlyList<Preset> presets)
     {
-        if (attempts.IsTimeUp) return false;
+        if (IsOver) return false;
         var recording = new RunScript();
         bool fails = attempts.Fails(plan, new RunOptions { Presets = presets, Recording = recording });
         return fails && recording.Count < attempts.Best.Decisions.Count && attempts.Try(AsScenario(plan, presets, recording));
