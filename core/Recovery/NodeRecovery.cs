@@ -129,7 +129,7 @@ public sealed record NodeRecovery
             MayBeFilled = found.MayBeFilled && !isLost && !isDiscarded && Reaches(joined, found.Pieces![^1]),
             Committed = isLost ? 0 : Math.Min(found.Committed, joined.LastIndex),
         };
-        if (isDiscarded || isLost) WriteDown(log, isLost ? reason : null, isDiscarded ? snapshot.Last.Index : null);
+        WriteDown(log, isLost ? reason : null, isDiscarded ? snapshot.Last.Index : null);
 
         // Only now: what was lost with it is written down.
         foreach (SnapshotId aside in damaged) snapshots.SetAside(aside);
@@ -142,15 +142,23 @@ public sealed record NodeRecovery
         SnapshotRestore Begin() => new(new SessionTable(sessions), stateMachine.BeginRestore());
     }
 
+    /// <summary>
+    /// The reason is durable first: the cut takes away the word that the log rests on a newer snapshot, and a torn write may leave the cut alone (D10). Said
+    /// again behind the cut, it keeps for peers what has been cut.
+    /// </summary>
     /// <param name="log">The log.</param>
     /// <param name="recovery">Why the node is recovering from now on; null: nothing has changed.</param>
     /// <param name="restartsBehind">The log begins anew behind this index; null: it does not.</param>
     private static void WriteDown(ILogStorage log, RecoveryReason? recovery, long? restartsBehind)
     {
-        var batch = new PersistBatch { Recovery = recovery };
-        if (restartsBehind is { } index) (batch.TruncateFrom, batch.RestartsBehind) = (1, index);
-        log.Write(batch);
-        log.Sync();
+        if (recovery is not null) Commit(new PersistBatch { Recovery = recovery });
+        if (restartsBehind is { } index) Commit(new PersistBatch { Recovery = recovery, TruncateFrom = 1, RestartsBehind = index });
+
+        void Commit(PersistBatch batch)
+        {
+            log.Write(batch);
+            log.Sync();
+        }
     }
 
     /// <summary>

@@ -64,7 +64,11 @@ internal static class StoppedDirectory
     private static string Read(RealDisk disk, Action<ReadOnlyMemory<byte>> receive, EngineServices? services)
     {
         using StateMachineSet store = new HostedMachines(services).Beside(new KeyValueStore());
-        var backup = new DirectoryBackup(disk, MachineRun.Id) { OtherLog = FasterLogStorage.IsIn(disk) ? () => new FasterLogStorage(disk) : null };
+        var backup = new DirectoryBackup(disk, MachineRun.Id)
+        {
+            OtherLog = FasterLogStorage.IsIn(disk) ? life => new FasterLogStorage(disk, new FasterLogOptions { LifeKnown = life }) : null,
+            HasMachineNote = new MachineNote(MachineNote.Memory, WriteAheadLog.OwnerOf(disk)).IsThere,
+        };
         string missing = backup.Write(store, receive);
         return disk.Exists(LostLogNote.Name) ? LostLogNote.What : missing;
     }

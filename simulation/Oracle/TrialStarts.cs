@@ -52,6 +52,11 @@ internal sealed class TrialStarts(NodeId node, SimulatedDisk disk, DurableShadow
     {
         var faults = new DiskFaults();
         faults.Arm(new DiskFaultStep(0, DiskFaultKind.CrashBefore, null, count, 0, TimeSpan.Zero));
+        EndHalfWay(disk, faults, start);
+    }
+
+    private static void EndHalfWay(SimulatedDisk disk, IDiskFaults faults, Func<NodeRecovery> start)
+    {
         disk.Faults = faults;
         try
         {
@@ -131,6 +136,13 @@ internal sealed class TrialStarts(NodeId node, SimulatedDisk disk, DurableShadow
     private void StartAndEnd(ref DeterministicRandom random)
     {
         _past = new StartJudge(node, Truth(), _past).Harm;
+        if (random.Chance(0.4))
+        {
+            _story.Add("a start that ends between two notes");
+            EndHalfWay(disk, new TornNotes(skipped: random.Chance(0.7) ? 0 : 1, kept: (int)random.Next(6)), start);
+            return;
+        }
+
         int count = (int)random.Between(6, 45);
         _story.Add($"a start that ends at its change {count}");
         EndHalfWay(disk, count, start);

@@ -5,6 +5,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Messages;
 using DEngine.Storage.Disk;
+using DEngine.Storage.Identity;
 using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
 using DEngine.Storage.Wal.Format;
@@ -19,8 +20,11 @@ namespace DEngine.Storage.Backups;
 /// <param name="bootId">Names the present run of the machine.</param>
 internal sealed class DirectoryBackup(IDisk copy, long bootId)
 {
-    /// <summary>Opens the log if it is no write-ahead log; null: it is one.</summary>
-    public Func<ILogStorage>? OtherLog { get; init; }
+    /// <summary>Opens the log if it is no write-ahead log, given the life that it must know of; null: it is one.</summary>
+    public Func<uint, ILogStorage>? OtherLog { get; init; }
+
+    /// <summary>The machine has the directory's <see cref="IMachineNote"/>. That stays for the node's next start.</summary>
+    public bool HasMachineNote { get; init; }
 
     /// <summary>Those that the node has run with.</summary>
     public WriteAheadLogOptions Log { get; init; } = new();
@@ -39,8 +43,10 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         using var hardStates = new HardStateFile(copy);
         hardStates.Read();
         bool isEndUnknown = OtherLog is null && !hardStates.IsThere;
-        using ILogStorage log = OtherLog?.Invoke()
-            ?? new WriteAheadLog(copy, Log with { Owner = WriteAheadLog.OwnerOf(copy), IsForReading = true, BootId = bootId });
+        if (HasMachineNote) new LossNote(copy, machine: null).Write();
+        uint life = DirectoryIdentity.LifeInLog(copy);
+        using ILogStorage log = OtherLog?.Invoke(life)
+            ?? new WriteAheadLog(copy, Log with { Owner = WriteAheadLog.OwnerOf(copy), IsForReading = true, BootId = bootId, LifeKnown = life });
         using SnapshotFiles snapshots = new(copy);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);
         using SnapshotCapture capture = ApplyAll(found, machine).Capture(level: found.Members?.Level ?? default);
@@ -51,6 +57,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
             RecoveryReason.None => isEndUnknown ? "The log is missing, or the file hard-state, which says where it must end" : "",
             _ when found.Storage.Damage.Length > 0 => found.Storage.Damage,
             RecoveryReason.UnsyncedLost => "The node ran with MemFirst and did not stop cleanly, so the end of its log may not have reached the disk",
+            RecoveryReason.Superseded => "The log is an older copy: the node has run since it was made",
             _ => "The node had found that it lacks entries which it has acknowledged, and has not got them back",
         };
     }

@@ -82,6 +82,10 @@ public static class DirectoryIdentity
             Overwrite(disk, record with { InLog = record.Incarnation.Starts, ProtectsMs = protectsMs }, found.Copy);
     }
 
+    /// <summary>The life that the log beside the file must know of; 0: not known. Changes nothing.</summary>
+    internal static uint LifeInLog(IDisk disk) =>
+        disk.List().FirstOrDefault(IsNameOf) is { } name ? Read(disk, name, hasLog: true).Record.GetValueOrDefault().InLog : 0;
+
     /// <summary>The newer copy. Two of different directories: a start without a log was interrupted, and a log beside them is of neither for certain.</summary>
     private static Found Read(IDisk disk, string name, bool hasLog)
     {

@@ -492,7 +492,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             }
             _buffer.Append(kind, entry);
         }
-        // Last: a crash in between leaves the node recovering.
+        // Last: a crash in between does not end a recovery. One that begins has a batch of its own before any cut.
         if (batch.Recovery is { } reason) _buffer.Append(RecordKind.Life, _life.BootId, (long)reason);
         return extent;
     }

@@ -11,6 +11,7 @@ using DEngine.Simulation.Trials.LogWriting;
 using DEngine.Storage;
 using DEngine.Storage.Backups;
 using DEngine.Storage.Disk;
+using DEngine.Storage.Identity;
 using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
 using DEngine.Storage.Wal.Format;
@@ -87,6 +88,7 @@ internal sealed class DirectoryPartsTrial : IDisposable
         if (trial._random.Chance(0.3)) trial.JudgeBackup();
         else trial.JudgeOpening();
         if (trial._random.Chance(0.1)) trial.JudgeOptions();
+        if (trial._random.Chance(0.2)) trial.JudgeWordsBesideLog();
     }
 
     public void Dispose() => _disk.Dispose();
@@ -227,7 +229,7 @@ internal sealed class DirectoryPartsTrial : IDisposable
         if (_copy > CopyFate.Unreadable || _segment > SegmentFate.BetweenNames) return;
         Prepare(SnapshotEntries + 1);
         bool isOther = _random.Chance(0.2), hasEntries = !isOther && _segment != SegmentFate.Gone;
-        var backup = new DirectoryBackup(_seen, bootId: 1) { OtherLog = isOther ? () => new MemoryLog() : null, Log = new() { SegmentBytes = 4096 } };
+        var backup = new DirectoryBackup(_seen, bootId: 1) { OtherLog = isOther ? _ => new MemoryLog() : null, Log = new() { SegmentBytes = 4096 } };
         (byte[] second, string warning) = ([], "");
         Exception? error = ErrorOf(() => second = Save(backup, out warning));
         if (error?.Message != (_isWitness && hasEntries ? BackupRestore.OfWitness : null)) throw Broken($"is saved with \"{error?.Message}\"");
@@ -237,6 +239,31 @@ internal sealed class DirectoryPartsTrial : IDisposable
             throw Broken($"is saved up to {Verify(second).Last}, with the warning \"{warning}\"");
 
         Exception? Restore(IDisk disk) => ErrorOf(() => BackupRestore.Restore(new MemoryStream(first), Verify(first).Id, disk, "it", new KeyValueStore()));
+    }
+
+    /// <summary>A log that is whole by itself. The identity beside it may know of a later life, and the machine of a failed sync: then its backup warns.</summary>
+    private void JudgeWordsBesideLog()
+    {
+        using var disk = new SimulatedDisk();
+        (bool isOlder, bool hasNote) = (_random.Chance(0.3), _random.Chance(0.3));
+        for (int life = 1; life <= (isOlder ? 2 : 1); life++)
+        {
+            DirectoryIdentity.Begin(disk, new DirectoryOwner("trial", new NodeId(1)), hasLog: life > 1, () => Owner.Value, nonce: 1);
+            DirectoryIdentity.OnLogOpened(disk);
+        }
+
+        using (var log = new WriteAheadLog(disk, new WriteAheadLogOptions { SegmentBytes = 4096, Life = 1, AcknowledgesUnsynced = true, BootId = 1 }))
+        {
+            log.Open(_ => { });
+            var batch = new PersistBatch();
+            batch.Add(new Entry(new LogPosition(1, 1), EntryKind.Noop, default));
+            log.Write(batch);
+        }
+
+        Save(new DirectoryBackup(disk, bootId: 1) { HasMachineNote = hasNote }, out string warning);
+        string due = isOlder ? "The log is an older copy" : hasNote ? "The node ran with MemFirst" : "";
+        if (!warning.StartsWith(due, StringComparison.Ordinal) || (due.Length == 0 && warning.Length > 0))
+            throw new ViolationException($"WAL the backup of a directory warns \"{warning}\"; due is \"{due}\"");
     }
 
     private void JudgeOptions()

@@ -81,7 +81,8 @@ internal static class JoiningTrial
         Entry[] log = isCut || entries.Length == 0 ? used.Path : path;
         bool isLost = isMissing || damaged.Any(snapshot => snapshot.Path.Length > log.Length);
         RecoveryReason reason = isLost && found.Recovery != RecoveryReason.Superseded ? RecoveryReason.Damaged : found.Recovery;
-        if (isCut || isLost) changes.AddRange(FoundStorage.Written(isLost ? reason : null, isCut ? 1 : null, isCut ? used.Path.Length : 0), "sync");
+        if (isLost) changes.AddRange(FoundStorage.Written(reason, null, 0), "sync");
+        if (isCut) changes.AddRange(FoundStorage.Written(isLost ? reason : null, 1, used.Path.Length), "sync");
         changes.AddRange(damaged.Select(snapshot => $"set aside {snapshot.Id.Last}"));
 
         using var storage = new FoundStorage(found, entries, snapshots);
