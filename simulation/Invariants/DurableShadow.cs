@@ -60,6 +60,9 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     public LogPosition Vouched =>
         Settled is [.., var last] && last.Index > _vouchedIndex ? last : _vouchedIndex > 0 ? Committed[(int)_vouchedIndex - 1] : default;
 
+    /// <summary>A fault has removed a snapshot since the last start.</summary>
+    public bool IsSnapshotTaken { get; set; }
+
     /// <summary>Up to here its word rests on a snapshot.</summary>
     public long RestsOn => _vouchedIndex;
 
@@ -219,10 +222,11 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         JudgeHardState(node, recovery.HardState);
         long reached = Math.Max(recovery.Snapshot.Last.Index, recovery.Log.LastIndex);
 
-        // The process may have ended while it put damage aside: what it has lost is written down before.
-        if (reached < _vouchedIndex && recovery.Storage is { Damage.Length: 0, Recovery: not RecoveryReason.Damaged })
+        // The process may have ended while it put damage aside: what it has lost is written down before. Or power has taken the log's word of the snapshot.
+        bool cannotKnow = IsSnapshotTaken && recovery.Storage.Recovery == RecoveryReason.UnsyncedLost;
+        if (reached < _vouchedIndex && !cannotKnow && recovery.Storage is { Damage.Length: 0, Recovery: not RecoveryReason.Damaged })
             throw new ViolationException($"DUR {node} lost its snapshot up to {_vouchedIndex}; recovered {recovery.Snapshot}");
-        IsLossAccepted = false;
+        IsLossAccepted = IsSnapshotTaken = false;
         _regained.Clear();
         if (recovery.Storage.Recovery == RecoveryReason.None)
         {

@@ -22,8 +22,8 @@ internal sealed class Tally(IWorldWatcher? next) : IWorldWatcher
     /// <summary>When each frame, or a copy of it, last reached a running node; by id.</summary>
     public Dictionary<long, TimeSpan> ArrivedAt { get; } = [];
 
-    /// <summary>The operations that have begun.</summary>
-    public HashSet<OperationStep> Begun { get; } = new(ReferenceEqualityComparer.Instance);
+    /// <summary>When each operation has begun.</summary>
+    public Dictionary<OperationStep, TimeSpan> BegunAt { get; } = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Frames of a kind sent on a link since counting began.</summary>
     public long SentOn(Link link, MessageKind kind) => _sent.GetValueOrDefault((link, kind));
@@ -67,7 +67,7 @@ internal sealed class Tally(IWorldWatcher? next) : IWorldWatcher
 
     public void OnBegun(TimeSpan now, OperationStep operation)
     {
-        Begun.Add(operation);
+        BegunAt[operation] = now;
         next?.OnBegun(now, operation);
     }
 

@@ -104,7 +104,7 @@ internal sealed class EffectChecker
                 AwaitArrival(line, [.. _world.Network.Rules.HeldFor(release).Select(held => held.Id)]);
                 break;
             case OperationStep operation:
-                Await(line, () => _tally.Begun.Contains(operation), $"c{operation.Client} was busy with an earlier operation, and never began this one");
+                AwaitOperation(line, operation);
                 break;
             case DiskFaultStep fault:
                 Await(line, () => NodeOf(fault).Faults.Struck.Contains(fault), "the disk never came to that operation");
@@ -125,6 +125,14 @@ internal sealed class EffectChecker
             default:
                 break;
         }
+    }
+
+    /// <summary>Every operation of a line, and so its last one, has to begin, and time has to pass behind that.</summary>
+    private void AwaitOperation(int line, OperationStep operation)
+    {
+        string reason = $"c{operation.Client} did not get to all of it; add 'until c{operation.Client} done'";
+        _awaited.RemoveAll(awaited => awaited.Line == line);
+        Await(line, () => _tally.BegunAt.TryGetValue(operation, out TimeSpan at) && at < _world.Queue.Now, reason);
     }
 
     private void AwaitArrival(int line, long[] frames)

@@ -39,6 +39,7 @@ internal sealed partial class SimulatedNode
                 break;
             case DirectoryPart.NewestSnapshot when Newest(".snap") is { } snapshot:
                 LoseEnd(snapshot, bytes, Disk.Peek(snapshot).Length);
+                Durable.IsSnapshotTaken |= bytes == 0;
                 break;
             case DirectoryPart.LastRecords:
                 foreach (Found record in Records(copy, durable).TakeLast(Math.Max(1, bytes))) Garble(record, ref random);

@@ -61,7 +61,9 @@ public sealed class LinesWithoutEffectTests
     [InlineData("disk n2 hangs; propose n1; wait 9ms; *disk n2 advances in snapshots", "no job waits")]
     [InlineData("*reset c0", "c0 has no open connection")]
     [InlineData("*restart c0", "c0 has nothing to forget")]
-    [InlineData("c0 put x 1; *c0 put x 2; finish", "c0 was busy")]
+    [InlineData("c0 put x 1; *c0 put x 2; finish", "c0 did not get to all of it")]
+    [InlineData("*c0 works x1000; wait 50ms; finish", "c0 did not get to all of it")]
+    [InlineData("*c0 put x 1", "c0 did not get to all of it")]
     [InlineData("*never n2 leads; finish", "nothing happens")]
     public void A_line_without_effect_fails_with_the_reason_unless_it_is_optional_or_recorded(string lines, string reason)
     {
