@@ -61,6 +61,23 @@ public sealed class LostPartsTests
         for (int i = 0; i < 5; i++) Assert.Equal("p", (await leader.Client.GetAsync($"precious{i}"))?.ValueText);
     }
 
+    [Theory]
+    [InlineData(LogStorageKind.Wal)]
+    [InlineData(LogStorageKind.Faster)]
+    public async Task A_lone_node_whose_log_is_gone_is_refused_and_starts_when_it_is_back(LogStorageKind kind)
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Storage.Log = kind);
+        await cluster.Any.Client.PutAsync("a", "1");
+        await cluster.StopNodeAsync(1);
+        string aside = Directory.CreateDirectory(DataOf(cluster, 1) + "-aside").FullName;
+        MoveLog(DataOf(cluster, 1), aside);
+        StorageDamagedException refused = await Assert.ThrowsAsync<StorageDamagedException>(() => cluster.StartNodeAsync(1));
+        Assert.Contains("it has had a log, and none is there", refused.Message, StringComparison.Ordinal);
+        MoveLog(aside, DataOf(cluster, 1));
+        await cluster.StartNodeAsync(1);
+        Assert.Equal("1", (await (await cluster.LeaderAsync()).Client.GetAsync("a"))?.ValueText);
+    }
+
     /// <summary>Everything but the file that names the owner of each directory.</summary>
     private static void Exchange(EngineCluster cluster)
     {
