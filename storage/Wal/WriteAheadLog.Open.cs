@@ -107,6 +107,7 @@ public sealed partial class WriteAheadLog
     private LogRecovery Begin()
     {
         if (_hardStates.Newest.Term > 0 || _hardStates.Reach != default) throw LogDamage.Gone(_hardStates.Newest);
+        if (_options.LifeKnown > 0 && !_options.IsForReading) throw LogDamage.GoneWithCopy();
         _life = default(LogLife).Next(_options, isDamaged: false, hasFailed: false);
         _hardStates.Open(default, _life.AcknowledgesUnsynced ? LogStanding.WholeInMemory : LogStanding.Whole, default);
         _files.SyncDirectory();

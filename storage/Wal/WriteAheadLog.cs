@@ -125,8 +125,8 @@ public sealed partial class WriteAheadLog : ILogStorage
         {
             long bytes = Measure(batch);
 
-            // A cut without anything in its place makes room, like a drop.
-            bool isNote = batch is { TruncateFrom: not null, EntryCount: 0, Fills.Count: 0 };
+            // A cut without anything in its place makes room, like a drop; and a start on a full disk has to be able to say that it recovers.
+            bool isNote = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
             if (isNote ? !segment.HasRoomForNote(bytes) : !segment.HasRoomFor(bytes)) segment = Rotate(segment);
             LeaveStandingFor(batch);
             LogExtent extent = Encode(batch, segment, bytes);

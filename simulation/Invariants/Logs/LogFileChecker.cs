@@ -95,7 +95,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
 
         if (_lastWrite.Length != bytes) throw Wasteful($"writes {_lastWrite.Length} bytes at once for records of {bytes}");
         _records = _lastWrite;
-        bool mayUseNotes = write is { TruncateFrom: not null, EntryCount: 0, Fills.Count: 0 };
+        bool mayUseNotes = write is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
         long needed = _lastWrite.Offset + bytes + NoteBytes;
         if (!mayUseNotes && (disk.LengthOf(_lastWrite.File) < needed || (needed > plan.SegmentBytes && _lastWrite.Offset > HeaderBytes)))
             throw new ViolationException($"ROOM {node} writes up to {needed - NoteBytes} of {_lastWrite.File}, and keeps no room for notes there (D7)");

@@ -173,14 +173,15 @@ internal sealed class DirectoryPartsTrial : IDisposable
             throw Broken("is inspected as if that segment were gone");
         if (_segment is SegmentFate.Whole or SegmentFate.Spoilt) JudgeInspection();
         var options = new WriteAheadLogOptions { SegmentBytes = 4096, Owner = new((ulong)(_random.Next(2) * 7) + (_random.Chance(0.2) ? 1u : 0)) };
-        options = options with { IsForReading = _random.Chance(0.3) };
+        options = options with { IsForReading = _random.Chance(0.3), LifeKnown = (uint)_random.Next(2) };
+        bool isMissed = !hasSegment && options is { LifeKnown: > 0, IsForReading: false };
         int changes = 0;
         _disk.Faults = new DrawnDiskFaults(0) { Watcher = (_, _) => changes++ };
         using var log = new WriteAheadLog(_seen, options);
         LogRecovery found = default;
         Exception? error = ErrorOf(() => found = log.Open(_ => { }));
         bool isForeign = isOwned && !options.Owner.IsNone && options.Owner != Owner;
-        Type? due = isForeign ? typeof(ForeignStorageException) : IsRefused(options.IsForReading) ? typeof(StorageDamagedException) : null;
+        Type? due = isForeign ? typeof(ForeignStorageException) : isMissed || IsRefused(options.IsForReading) ? typeof(StorageDamagedException) : null;
         if (error?.GetType() != due || (error is not null && changes > (!isForeign && _segment == SegmentFate.BetweenNames ? 1 : 0)))
             throw Broken($"is opened as {options.Owner}, with {changes} changes and \"{error?.Message}\"; due is {due?.Name ?? "a start"}");
         if (error is not null) return;
@@ -241,7 +242,7 @@ internal sealed class DirectoryPartsTrial : IDisposable
         Exception? Restore(IDisk disk) => ErrorOf(() => BackupRestore.Restore(new MemoryStream(first), Verify(first).Id, disk, "it", new KeyValueStore()));
     }
 
-    /// <summary>A log that is whole by itself. The identity beside it may know of a later life, and the machine of a failed sync: then its backup warns.</summary>
+    /// <summary>The backup of a log that is whole by itself warns if the identity knows of a later life, or the machine of a failed sync.</summary>
     private void JudgeWordsBesideLog()
     {
         using var disk = new SimulatedDisk();

@@ -144,7 +144,7 @@ internal sealed partial class LogLifeTrial
     private void JudgePrice(PersistBatch batch, bool mayWriteCopy, bool hadLeftover)
     {
         JournalRecord before = _journal[_before.Count - 1], first = _journal[_before.Count];
-        bool isNote = batch is { TruncateFrom: not null, EntryCount: 0, Fills.Count: 0 };
+        bool isNote = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
         if (first.Role == JournalRole.Header)
         {
             // A cut is reckoned with a record of its own, also where an entry stands for it.

@@ -36,6 +36,10 @@ internal static class LogDamage
     public static StorageDamagedException Gone(HardState voted) =>
         new($"There is no segment of a log, and {HardStateFile.Name} says that there was one: {voted}. {Advice}");
 
+    /// <summary>A new log under the directory's old identity would count as a member that has promised nothing (Z8).</summary>
+    public static StorageDamagedException GoneWithCopy() =>
+        new($"There is no segment of a log, {HardStateFile.Name} says nothing of one, and the directory has had a log at an earlier start. {Advice}");
+
     /// <summary>Nothing else says how far the log went, nor that the node has not voted since.</summary>
     public static StorageDamagedException CopyGone() =>
         new($"There is a log, and {HardStateFile.Name}, which is always beside it, is missing or cut short: part of this directory is gone, and nothing says any more how "

@@ -11,7 +11,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Calls;
 
-/// <summary>What an opening has found is not forgotten, wherever it ends: the next one recovers for the same reason, with the same vote and log (D10).</summary>
+/// <summary>What an opening has found is not forgotten, wherever it ends: the next one recovers for the same reason, with the same log (D10).</summary>
 public sealed class InterruptedOpeningTests
 {
     private static readonly HardState Vote = new(1, new NodeId(2));

@@ -52,6 +52,15 @@ public sealed class OpeningTests : IDisposable
     }
 
     [Fact]
+    public void No_new_log_begins_beside_an_empty_copy_where_the_directory_has_had_one()
+    {
+        Disk.Create(HardStateFile.Name).Dispose();
+        _bench.Options = LogHarness.Tiny with { Life = 2, LifeKnown = 1 };
+        Assert.Throws<StorageDamagedException>(() => _bench.Open());
+        Assert.Empty(Disk.Peek(HardStateFile.Name));
+    }
+
+    [Fact]
     public void A_log_whose_only_vote_reads_as_zeros_is_refused_without_its_copy()
     {
         _bench.Open();

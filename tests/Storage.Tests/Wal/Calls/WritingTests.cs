@@ -52,6 +52,15 @@ public sealed class WritingTests : IDisposable
     }
 
     [Fact]
+    public void A_full_segment_on_a_full_disk_takes_the_word_that_a_recovery_begins()
+    {
+        _bench.Begin(32);
+        _bench.LeaveFree(0);
+        _bench.Commit(new PersistBatch { Recovery = RecoveryReason.Damaged });
+        Assert.Equal(RecoveryReason.Damaged, _bench.Open().Recovery);
+    }
+
+    [Fact]
     public void No_segment_is_closed_with_what_a_refused_write_has_left()
     {
         _bench.Begin(1);
