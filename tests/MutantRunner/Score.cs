@@ -5,6 +5,8 @@ internal sealed record Score(IReadOnlyList<(Mutant Mutant, Outcome Outcome)> Res
 {
     public int Found => Results.Count(result => result.Outcome.IsFound);
 
+    public int FoundBySeeds => Results.Count(result => result.Outcome.IsFound && result.Mutant.Test is null);
+
     public IEnumerable<(Mutant Mutant, Outcome Outcome)> Survivors => Results.Where(result => !result.Outcome.IsFound);
 
     /// <summary>Survivors without a reason in their file.</summary>

@@ -14,9 +14,11 @@ internal static class ScorePage
         CultureInfo culture = CultureInfo.InvariantCulture;
         page.Append("# Does the simulator find bugs that are known?\n\n");
         page.Append("Written by `make mutants`. Each mutant puts a known bug into the code, and the simulator runs its seeds from 1 on. \"Found by\" is the\n");
-        page.Append("[checker](../../docs/simulation.md#phases-and-verdicts) that noticed it; `TEST` is a test, for code that the simulator does not run.\n\n");
+        page.Append("[checker](../../docs/simulation.md#phases-and-verdicts) that noticed it. `TEST` is a test that the mutant names, and no seeds are\n");
+        page.Append("run for it: the simulator does not run that code, or seeds seldom or never come to that case.\n\n");
         page.Append(culture, $"**{score.Found} of {score.Results.Count} found ({score.Percent:F1} %), median {score.MedianSeeds} seeds**, ");
-        page.Append(culture, $"of at most {options.Seeds} each. The unchanged tree passes all of them. After seed {Blind.GroupSearch.ExactSeeds} mutants ");
+        page.Append(culture, $"of at most {options.Seeds} each: {score.FoundBySeeds} by a seed, {score.Found - score.FoundBySeeds} by a test.\n");
+        page.Append(culture, $"The unchanged tree passes all of them. After seed {Blind.GroupSearch.ExactSeeds} mutants ");
         page.Append("that alter most runs are tried\nin groups, so an earlier seed than the one named may find such a mutant.\n\n");
         page.Append("Checkers and draws were made with these in view: [the blind set](blind.md) is the fairer score.\n\n");
         (string, string, Outcome)[] rows =

@@ -94,6 +94,18 @@ public sealed partial class DocumentationTests
             "What the texts point at is there.");
     }
 
+    [Fact]
+    public void So_does_one_that_is_named_from_within_its_project()
+    {
+        Findings.MustBeExcepted(
+            from page in Repository.Files("*.md").Where(page => page.StartsWith("docs/", StringComparison.Ordinal))
+            from match in ShortPath().Matches(Repository.Read(page))
+            let path = match.Groups["path"].Value
+            where !Repository.Sources.Any(source => source.Path.EndsWith($"/{path}", StringComparison.Ordinal))
+            select new Finding(page, $"names {path}, which does not exist"),
+            "What the texts point at is there.");
+    }
+
     private static IEnumerable<(string Number, string Section)> Invariants() =>
         InvariantSection().Matches(Repository.Read(InvariantsPage)).Select(match => (match.Groups["number"].Value, match.Value));
 
@@ -112,6 +124,9 @@ public sealed partial class DocumentationTests
 
     [GeneratedRegex(@"`(?<path>(?:protocol|client|core|storage|runtime|network|hosting|server|simulation|bench|tests|docs)/[\w./-]+)`")]
     private static partial Regex BacktickedPath();
+
+    [GeneratedRegex(@"`(?<path>[A-Z]\w*/[\w./]+\.cs)`")]
+    private static partial Regex ShortPath();
 
     [GeneratedRegex(@"BUGS (?<number>[A-Z]+\d+)")]
     private static partial Regex CitedBug();

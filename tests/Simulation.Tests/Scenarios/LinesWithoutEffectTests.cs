@@ -45,7 +45,7 @@ public sealed class LinesWithoutEffectTests
     [InlineData("drop n1>n2; wait 50ms; *drop n1>n2; finish", "no frame met the rule")]
     [InlineData("*lose n1>n2 Heartbeat of term 2 #1; finish", "no such frame was sent")]
     [InlineData("*lose n1>n2 Heartbeat of term 1 #1; postpone n1>n2 Heartbeat of term 1 #1 by 1ms", "a later line names the same frame")]
-    [InlineData("*damage c0>n1 #1 at bit 1; c0 get x via n1", "a client's message")]
+    [InlineData("*damage c0>n1 #1 at bit 1; c0 get x via n1; wait 1ms", "a client's message")]
     [InlineData("*echo n2 1 from 1 back TimeoutNow", "no such frame was sent to n2")]
     [InlineData("*forge n1>n2 second-heartbeat", "n2 could not tell")]
     [InlineData("*crash n2 leading term 1 before effect 1", "n2 was not elected in term 1")]

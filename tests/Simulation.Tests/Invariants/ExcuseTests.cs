@@ -1,0 +1,118 @@
+using DEngine.Core.Log;
+using DEngine.Core.Members;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Excuses;
+using DEngine.Simulation.Oracle;
+using DEngine.Simulation.Scenarios.Language;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+/// <summary>Each excuse is given just inside its bound and refused just outside. No seed of a correct engine would notice a bound that is too wide.</summary>
+public sealed class ExcuseTests
+{
+    private const string Write = "c0 put x 1; until c0 ok; wait 100ms";
+    private const string Loses = "losing what was not synced for 1ms";
+
+    [Fact]
+    public void A_leader_may_lack_entries_only_after_an_accepted_loss_that_no_disk_makes_up_for_and_until_one_has_committed()
+    {
+        var stage = new Stage();
+        (AcceptedLossExcuse losses, RaftLog log) = (stage.World.Excuses.Losses, stage.Raft(1).Log);
+        Assert.False(losses.ExcusesLeader(log, log.Last));
+        losses.OnAccepted(log, isOrdered: false);
+        losses.OnElected(2);
+        Assert.False(losses.ExcusesLeader(log, LogPosition.Origin));
+        Assert.False(losses.ExcusesFork(2));
+        Assert.True(losses.ExcusesLeader(log, log.Last));
+        Assert.Equal((false, true, false), (losses.ExcusesFork(1), losses.ExcusesFork(2), losses.ExcusesCommit(Stage.N1, 1)));
+        losses.OnCommitted(new LogPosition(2, 2));
+        Assert.Equal((false, false), (losses.ExcusesLeader(log, log.Last), losses.ExcusesFork(2)));
+    }
+
+    [Theory]
+    [InlineData("", "disk n2 loses hard-state for 5ms", "")]
+    [InlineData("", "disk n2 loses hard-state for 5ms; disk n3 loses hard-state for 5ms", nameof(Excuse.NoQuorumOfDisks))]
+    [InlineData("", "crash n2; crash n3", "")]
+    [InlineData("", "wipe n2 for 5ms", "")]
+    [InlineData("", "wipe n2 for 5ms; wipe n3 for 5ms", nameof(Excuse.VotersWiped))]
+    [InlineData("witnesses 1", "crash n1", "")]
+    [InlineData("witnesses 1", "crash n2; propose n1; wait 100ms; crash n1; restart n2; wait 5s", nameof(Excuse.OnlyWitnessLeft))]
+    public void A_cluster_may_stand_still_only_when_too_few_nodes_have_what_it_takes(string settings, string faults, string excuse)
+    {
+        var stage = new Stage($"{Write}; {faults}; wait 100ms", settings);
+        foreach (int node in (int[])[1, 2, 3]) stage[node].LookAtDisk();
+        ExcuseBook book = stage.World.Excuses;
+        book.DeadEnds.Take(makesNoProgress: true);
+        Assert.Equal(excuse, string.Join(' ', book.Taken));
+    }
+
+    [Theory]
+    [InlineData("corrupt n2", false)]
+    [InlineData("corrupt n2; corrupt n3", true)]
+    public void A_right_node_may_stop_or_stay_undecided_only_against_a_majority_of_wrong_ones(string faults, bool isExcused)
+    {
+        var stage = new Stage($"{faults}; {Write}");
+        WrongStateExcuse wrong = stage.World.Excuses.WrongStates;
+        Assert.Equal((isExcused, isExcused), (wrong.ExcusesStop(stage[1]), wrong.ExcusesUndecided()));
+    }
+
+    [Theory]
+    [InlineData("", 1, "")]
+    [InlineData("election 150ms..300ms, disk-latency 100us..149ms", 1, "")]
+    [InlineData("election 150ms..300ms, disk-latency 100us..150ms", 12, nameof(Excuse.SlowDisk))]
+    [InlineData("election 150ms..300ms, disk-latency 100us..150ms", 13, "")]
+    [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..124ms", 1, "")]
+    [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..125ms", 12, nameof(Excuse.SlowLink))]
+    [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..125ms", 13, "")]
+    public void A_few_elections_at_peace_are_allowed_only_where_a_healthy_disk_or_link_may_take_a_timeout(string settings, long terms, string excuse)
+    {
+        var book = new ExcuseBook(new Stage().World, ScenarioParser.Read("slow", $"{settings}\nfinish").Plan);
+        Assert.Equal((excuse.Length > 0, excuse), (book.ExcusesElections(terms), string.Join(' ', book.Taken)));
+    }
+
+    [Theory]
+    [InlineData("isolate n2; propose n1; wait 20ms", false)]
+    [InlineData($"propose n1; wait 20ms; isolate n2; crash n2 {Loses}; wait 5ms", true)]
+    [InlineData($"propose n1; wait 20ms; drop n1>n2 AppendRequest; crash n2 {Loses}; wait 1s", false)]
+    public void A_leader_may_count_a_node_without_an_entry_only_if_that_has_had_it_and_has_not_told_of_its_loss(string lines, bool isExcused)
+    {
+        var stage = new Stage(lines, "mem-first yes, flush-entries 1000, flush-interval 60s");
+        var voter = new Member(Stage.N2, MembershipRole.Voter);
+        Assert.Equal(isExcused, stage.World.Excuses.ExcusesQuorum(Stage.N1, stage.Raft(1).Log.Last, counts => counts(voter)));
+    }
+
+    [Fact]
+    public void Only_a_record_in_doubt_may_be_taken_for_damage()
+    {
+        ExcuseBook book = new Stage().World.Excuses;
+        Assert.Equal((false, true), (book.ExcusesClaim(~PastHarm.Doubt), book.ExcusesClaim(PastHarm.Doubt)));
+    }
+
+    [Theory]
+    [InlineData(true, 7, true)]
+    [InlineData(true, 8, false)]
+    [InlineData(false, 7, false)]
+    public void Only_a_log_that_damage_has_emptied_may_miss_a_snapshot_and_of_no_more_than_it_had(bool isEmptied, long missed, bool isExcused) =>
+        Assert.Equal(isExcused, new TrialExcuses(new HashSet<Excuse>()).ExcusesMissedSnapshot(isEmptied, missed, highestWritten: 7));
+
+    [Theory]
+    [InlineData("wipe n2 for 5ms; wait 10ms", MembershipStage.Replaced, true, true)]
+    [InlineData("wipe n2 for 5ms; wait 10ms", MembershipStage.Replaced, false, false)]
+    [InlineData("wipe n2 for 5ms; wait 10ms", MembershipStage.PeerReplaced, true, false)]
+    [InlineData("", MembershipStage.Replaced, true, false)]
+    public void Only_a_node_of_no_cluster_may_blame_its_directory_if_one_has_changed(string faults, MembershipStage stage, bool isInitial, bool isExcused)
+    {
+        var told = new MembershipEvent(stage, new Membership([new Member(Stage.N1, MembershipRole.Voter)], isInitial), Index: 0);
+        Assert.Equal(isExcused, new Stage(faults).World.Excuses.ExcusesBlame(told));
+    }
+
+    [Theory]
+    [InlineData(1, 1, false)]
+    [InlineData(2, 2, true)]
+    [InlineData(2, 3, false)]
+    public void Only_a_restarted_node_may_keep_snapshots_too_many_and_two_at_most(int node, int surplus, bool isExcused)
+    {
+        var stage = new Stage("crash n2 for 5ms; wait 10ms");
+        Assert.Equal(isExcused, stage.World.Excuses.ExcusesSnapshots(stage[node], surplus));
+    }
+}
