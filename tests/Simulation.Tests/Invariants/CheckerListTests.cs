@@ -11,19 +11,22 @@ public sealed partial class CheckerListTests
     {
         string[] checkers =
         [
-            .. Sources("../../simulation", "Invariants", "Oracle", "Runs", "Trials")
+            .. Sources("../../simulation")
                 .Where(file => Fails().IsMatch(File.ReadAllText(file)) || file.EndsWith("Judge.cs", StringComparison.Ordinal))
-                .Select(file => Path.GetFileNameWithoutExtension(file)),
+                .Select(file => Path.GetFileName(file).Split('.')[0])
+                .Distinct(),
         ];
-        string tests = string.Concat(Sources("../Simulation.Tests", "Invariants", "Runs", "Trials").Select(File.ReadAllText).Where(text => Expects().IsMatch(text)));
+
+        // The stage names classes, and tests none of them.
+        IEnumerable<string> files = Sources("../Simulation.Tests").Where(file => Path.GetFileName(file) != $"{nameof(Stage)}.cs");
+        string tests = string.Concat(files.Select(File.ReadAllText).Where(text => Expects().IsMatch(text)));
         Assert.InRange(checkers.Length, 30, int.MaxValue);
         Assert.DoesNotContain(checkers, checker => !Regex.IsMatch(tests, $@"\b{checker}\b"));
     }
 
-    private static IEnumerable<string> Sources(string root, params string[] folders) =>
-        folders.SelectMany(folder => Directory.EnumerateFiles(ScenarioFiles.PathOf($"{root}/{folder}"), "*.cs", SearchOption.AllDirectories));
+    private static IEnumerable<string> Sources(string root) => Directory.EnumerateFiles(ScenarioFiles.PathOf(root), "*.cs", SearchOption.AllDirectories);
 
-    [GeneratedRegex(@"\bthrow\b.*(ViolationException|Dear|Slow)\(")]
+    [GeneratedRegex(@"\bthrow\b.*(ViolationException|Dear|Slow)\(|\bViolationException \w+\(")]
     private static partial Regex Fails();
 
     [GeneratedRegex(@"\bRed\(|Throws<ViolationException>")]

@@ -1,0 +1,58 @@
+using DEngine.Core.Recovery;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Messages;
+using DEngine.Simulation.Backups;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.Tests.Invariants;
+using DEngine.Simulation.World.Disks;
+using DEngine.Storage.Snapshots;
+using DEngine.Storage.Wal;
+using DEngine.Testing.Disk;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Backups;
+
+/// <summary>A directory is not what the simulator knows of it, so that a right backup of it looks like a wrong one.</summary>
+public sealed class BackupShelfTests
+{
+    private readonly Stage _stage = new();
+
+    private BackupShelf Shelf => _stage.World.Backups;
+
+    [Fact]
+    public void A_directory_with_entries_is_saved()
+    {
+        Take();
+        Assert.Equal(1, Shelf[0].Last.Index);
+        _stage[2].Disk.Erase();
+        Red("BAK", "and is not saved", Take);
+    }
+
+    [Fact]
+    public void A_backup_without_a_warning_has_all_that_was_acknowledged()
+    {
+        DirectoryImage older = _stage[2].Copy();
+        _stage.World.Perform(new ProposeStep(0, 1));
+        _stage.World.RunUntil(_stage.World.Queue.Now + Ms(50));
+        Take();
+        Assert.Equal(2, Shelf[0].Last.Index);
+        _stage[2].Put(older);
+        Red("BAK", "without a warning; the node has acknowledged", Take);
+    }
+
+    [Fact]
+    public void The_backup_of_a_node_that_has_lost_something_has_a_warning()
+    {
+        using SimulatedDisk copy = _stage[2].Disk.Copy();
+        copy.ProcessCrash();
+        using var log = new WriteAheadLog(copy, new WriteAheadLogOptions { Owner = _stage[2].Identity });
+        using var snapshots = new SnapshotFiles(copy);
+        NodeRecovery found = NodeRecovery.Read(log, snapshots, new KeyValueStore(), _stage.Plan.Node.Sessions);
+        _stage[2].Durable.OnRecovered(N2, found);
+        Take();
+        _stage[2].Durable.OnRecovered(N2, found with { Storage = found.Storage with { Recovery = RecoveryReason.Damaged } });
+        Red("BAK", "has not got back what it has lost", Take);
+    }
+
+    private void Take() => Shelf.Take(_stage[2], isOfDirectory: true);
+}

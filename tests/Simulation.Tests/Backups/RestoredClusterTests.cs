@@ -1,0 +1,87 @@
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Backups;
+using DEngine.Simulation.Tests.Invariants;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Backups;
+
+/// <summary>A step of a restore is left out, or the backup is not what it is said to be.</summary>
+public sealed class RestoredClusterTests
+{
+    private readonly Stage _stage = new("propose n1; c0 put x 1; until c0 ok; wait 50ms; backup n1");
+
+    private Backup Backup => _stage.World.Backups[0];
+
+    [Fact]
+    public void A_restored_node_starts_with_the_backup()
+    {
+        RestoredCluster cluster = Restore(Backup, nodes: 1);
+        Red("BAK", "n2 is restored, and does not start with the backup", () => cluster.StartRestored(1));
+    }
+
+    [Fact]
+    public void A_restored_node_has_the_digest_that_the_entries_give()
+    {
+        // The records are the same, so the model of the store does not notice it.
+        Entry[] entries = [.. Backup.Entries];
+        entries[1] = new Entry(entries[1].Position, entries[1].Kind, "another proposal"u8.ToArray());
+        Red("BAK", "has another state or other sessions than the entries give", () => Restore(Backup with { Entries = entries }, nodes: 1));
+    }
+
+    [Fact]
+    public void Restored_nodes_form_a_cluster()
+    {
+        Restore(Backup, nodes: 3).Form();
+        Red("BAK", "the restored nodes form no cluster", Restore(Backup, nodes: 1).Form);
+    }
+
+    [Fact]
+    public void A_node_of_the_old_cluster_takes_no_entries_of_the_new_one()
+    {
+        RestoredCluster right = Restore(Backup, nodes: 3), wrong = Restore(Backup, nodes: 3);
+        right.Form();
+        right.Meet(2, _stage[3].Copy());
+
+        // A directory of the new cluster does what one of the old cluster must not.
+        wrong.Form();
+        Red("BAK", "and takes entries of the new one", () => wrong.Meet(2, wrong.TakeDirectory(2)));
+    }
+
+    [Fact]
+    public void A_backup_verifies_and_ends_where_it_is_said_to()
+    {
+        static void Verify(Backup backup)
+        {
+            DeterministicRandom random = DeterministicRandom.For(1, 0);
+            BackupFileJudge.Verify(backup, ref random);
+        }
+
+        Verify(Backup);
+        Red("BAK", "does not verify", () => Verify(Backup with { Bytes = [.. Backup.Bytes, 0] }));
+        Red("BAK", "says that it ends at", () => Verify(Backup with { Entries = [.. Backup.Entries.SkipLast(1)] }));
+    }
+
+    [Fact]
+    public void What_another_checker_finds_in_a_restored_cluster_is_said_of_the_backup()
+    {
+        RestoreJudge judge = _stage.World.Restores;
+        Entry last = Backup.Entries[^1];
+        var other = new Entry(last.Position, last.Kind, (byte[])[.. last.Payload.Span[..^1], (byte)'2']);
+        Backup wrong = Backup with { Entries = [.. Backup.Entries.SkipLast(1), other] };
+        judge.Judge(Backup, meetsOld: false);
+        Red("BAK", "in a cluster that is restored from the backup of n1", () => judge.Judge(wrong, meetsOld: false));
+    }
+
+    private RestoredCluster Restore(Backup backup, int nodes)
+    {
+        var cluster = new RestoredCluster(_stage.Plan, backup, DeterministicRandom.For(1, 0));
+        for (int position = 0; position < nodes; position++)
+        {
+            cluster.Restore(position);
+            cluster.StartRestored(position);
+        }
+
+        return cluster;
+    }
+}

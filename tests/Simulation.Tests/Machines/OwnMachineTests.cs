@@ -1,0 +1,115 @@
+using System.Buffers;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Simulation.Machines;
+using DEngine.Simulation.Tests.Invariants;
+using DEngine.Simulation.Workload;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Machines;
+
+/// <summary>The checkers of an own state machine are told of replies, states and events that no correct node has.</summary>
+public sealed class OwnMachineTests
+{
+    private static readonly byte[] Command = [(byte)'a'];
+
+    private readonly Stage _stage = new();
+    private readonly MachineBooks _books;
+    private readonly ApplyContext _context;
+
+    public OwnMachineTests()
+    {
+        _books = new MachineBooks(Ledger.Own, _stage.World.Branches);
+        _context = new ApplyContext(1, 1, _stage.World.States.EntryAt(1).Stamp.Time);
+    }
+
+    [Fact]
+    public void Every_node_has_the_reply_and_the_state_of_the_reference()
+    {
+        var ledger = new Ledger();
+        var reply = new ArrayBufferWriter<byte>();
+        ledger.Apply(_context, Command, reply);
+        ledger.Publish(1);
+        byte[] kept = [1, .. reply.WrittenSpan];
+        _books.OnApplying(_context, Command);
+        _books.OnApplied(N1, _context, kept);
+        _books.OnPublished(N1, 1, ledger);
+        Red("OWN", "elsewhere it was", () => _books.OnApplied(N2, _context with { Time = TimeSpan.FromDays(1) }, kept));
+        Red("OWN", "the reply to entry 1 is longer than", () => _books.OnApplied(N2, _context, default));
+        Red("OWN", "n2 answers entry 1 with", () => _books.OnApplied(N2, _context, kept.AsMemory(..^1)));
+        Red("OWN", "the state of n2 at entry 1 differs", () => _books.OnPublished(N2, 1, new Ledger()));
+    }
+
+    [Fact]
+    public void A_command_is_told_the_time_of_its_entry()
+    {
+        _books.OnApplying(_context, Command);
+        _books.JudgeContexts();
+        var late = new MachineBooks(Ledger.Own, _stage.World.Branches);
+        late.OnApplying(_context with { Time = _context.Time + Ms(1) }, Command);
+        Red("OWN", "was applied with", late.JudgeContexts);
+    }
+
+    [Fact]
+    public void What_the_model_throws_is_a_violation()
+    {
+        var books = new MachineBooks(Ledger.Own with { CreateModel = () => _ => throw new InvalidOperationException("not so") }, _stage.World.Branches);
+        Red("MODEL entry 1, a,", "not so", () => books.OnApplying(_context, Command));
+    }
+
+    [Fact]
+    public void An_event_is_told_once_and_after_its_entry_is_published()
+    {
+        WatchedMachine machine = Watch();
+        var emitted = new StateMachineEvent(1, Command);
+        Apply(machine);
+        Red("OWN", "tells an event of entry 1 after one of 0, and has published 0", () => machine.OnEvent(emitted));
+        machine.Publish(1);
+        Red("OWN", "tells an event of entry 0 after one of 1", () => machine.OnEvent(emitted with { Index = 0 }));
+        machine.OnEvent(emitted);
+        Red("OWN", "has published, and owes -1 events", () => machine.Publish(2));
+    }
+
+    [Fact]
+    public void The_observer_hears_of_no_failure_that_the_reply_does_not_have()
+    {
+        WatchedMachine machine = Watch();
+        machine.OnFailed(1, new InvalidOperationException());
+        Red("OWN", "answers entry 1 otherwise than it tells its observer", () => Apply(machine));
+    }
+
+    [Fact]
+    public void The_observer_hears_once_of_a_restore()
+    {
+        WatchedMachine machine = Watch();
+        void Restore()
+        {
+            using IStateCapture capture = machine.Capture();
+            IStateRestore restore = machine.BeginRestore();
+            for (var piece = new ArrayBufferWriter<byte>(); capture.WriteNext(piece); piece.ResetWrittenCount()) restore.Read(piece.WrittenSpan);
+            machine.Restore(restore, 1);
+        }
+
+        Apply(machine);
+        machine.Publish(1);
+        Restore();
+        machine.OnRestored();
+        Red("OWN", "does not tell its observer once", Restore);
+    }
+
+    [Fact]
+    public void A_command_is_encoded_whole_and_without_its_defaults()
+    {
+        var movement = new Warehouse.Movement(Item: 1, Change: 2);
+        var warehouse = (Warehouse)Warehouse.Own.Create();
+        byte[] command = warehouse.Encode(movement);
+        WarehouseModel.JudgeEncoded(movement, command);
+        Red("MODEL", "is encoded as", () => WarehouseModel.JudgeEncoded(movement, command[..^1]));
+        Red("MODEL", "is encoded as", () => WarehouseModel.JudgeEncoded(movement, warehouse.Encode(movement with { Note = "more" })));
+    }
+
+    private WatchedMachine Watch() => new(N1, new KeyValueStore(), _books, isWitness: false);
+
+    private void Apply(WatchedMachine machine) =>
+        machine.Apply(_context, WorkloadCommand.Add("count"u8, [(byte)'x', WatchedMachine.Separator, .. Command]), new ArrayBufferWriter<byte>());
+}
