@@ -56,7 +56,7 @@ public sealed record WriteAheadLogOptions
 
     /// <summary>
     /// The newest life that the log must know of. One that does not is an older image of the directory's log, without its newest votes and entries: the opening
-    /// says so (<see cref="RecoveryReason.Superseded"/>). 0: not known.
+    /// says so (<see cref="RecoveryReason.Superseded"/>), and it refuses to begin a new log. 0: not known.
     /// </summary>
     public uint LifeKnown { get; init; }
 

@@ -32,21 +32,21 @@ public sealed class NodeRecoveryTests
     [InlineData("1:2 !1:4", "1:3 1:4", 0, "1:2 to 1:4, None, set aside 1:4")]
     [InlineData("!1:2 !1:4", "1:1 1:2 1:3 1:4 1:5", 0, "0:0 to 1:5, None, set aside 1:4, set aside 1:2")]
     [InlineData("!1:2 !1:4", "1:1 1:2 1:3", 0, "0:0 to 1:3, Damaged, write Damaged, sync, set aside 1:4, set aside 1:2")]
-    [InlineData("1:2 !1:4", "1:5 1:6", 5, "1:2 to 1:2, Damaged, write Damaged, restart behind 2, sync, set aside 1:4")]
-    [InlineData("2:3 !2:5", "1:1 1:2 1:3", 0, "2:3 to 2:3, Damaged, write Damaged, restart behind 3, sync, set aside 2:5")]
+    [InlineData("1:2 !1:4", "1:5 1:6", 5, "1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 2, sync, set aside 1:4")]
+    [InlineData("2:3 !2:5", "1:1 1:2 1:3", 0, "2:3 to 2:3, Damaged, write Damaged, sync, write Damaged, restart behind 3, sync, set aside 2:5")]
     public void A_damaged_snapshot_is_set_aside_when_what_is_lost_with_it_is_written_down(string snapshots, string log, long droppedBefore, string expected) =>
         Assert.Equal(expected, Start(snapshots, log, Sound with { DroppedBefore = droppedBefore }));
 
     [Theory]
     [InlineData("", RecoveryReason.None, "1:2 to 1:2, Damaged, write Damaged, sync")]
-    [InlineData("1:4", RecoveryReason.UnsyncedLost, "1:2 to 1:2, Damaged, write Damaged, restart behind 2, sync")]
+    [InlineData("1:4", RecoveryReason.UnsyncedLost, "1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 2, sync")]
     [InlineData("", RecoveryReason.Superseded, "1:2 to 1:2, Superseded, write Superseded, sync")]
     public void A_log_that_rests_on_a_missing_snapshot_is_damaged_and_an_older_image_stays_one(string log, RecoveryReason found, string expected) =>
         Assert.Equal(expected, Start("1:2", log, Sound with { DroppedBefore = 4, Recovery = found }));
 
     [Fact]
     public void A_log_that_begins_too_late_lacks_a_snapshot_though_no_note_says_so() =>
-        Assert.Equal("1:2 to 1:2, Damaged, write Damaged, restart behind 2, sync", Start("1:2", "1:4", Sound));
+        Assert.Equal("1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 2, sync", Start("1:2", "1:4", Sound));
 
     [Fact]
     public void A_damaged_log_that_begins_too_late_is_discarded() =>

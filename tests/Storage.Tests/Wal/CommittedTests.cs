@@ -99,7 +99,7 @@ public sealed class CommittedTests
     public void An_older_image_does_not_know_it()
     {
         var disk = new SimulatedDisk();
-        var options = new WriteAheadLogOptions { Life = 1, LifeKnown = 1 };
+        var options = new WriteAheadLogOptions { Life = 1 };
         using (var log = new WriteAheadLog(disk, options))
         {
             log.Open(_ => { });

@@ -28,7 +28,8 @@ public sealed class DropTests : IDisposable
     public void A_segment_stays_for_its_last_entry_and_no_longer(string then)
     {
         _bench.Begin(32);
-        _bench.Commit(then == "recovery" ? new PersistBatch { Recovery = RecoveryReason.Damaged } : new PersistBatch { HardState = new HardState(2, default) });
+        _bench.Commit(new PersistBatch { HardState = new HardState(2, default) });
+        if (then == "recovery") _bench.Commit(new PersistBatch { Recovery = RecoveryReason.Damaged });
         if (then == "opening") _bench.Open();
         _bench.Log.DropBefore(32);
         Assert.Equal("1 2", _bench.Segments);
