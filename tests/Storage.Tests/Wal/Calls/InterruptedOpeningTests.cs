@@ -1,6 +1,5 @@
 using DEngine.Core.Log;
 using DEngine.Core.Persistence;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Tests.Wal.Replay;
