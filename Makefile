@@ -4,7 +4,7 @@ CONFIGURATION := Release
 EXAMPLE := examples/three-nodes-standalone
 STAMP := dist/.built
 SEEDS ?= 1-1000
-SET ?= 6
+SET ?= 7
 BRANCH_SEEDS ?= 10000
 FLIPS ?= 1-5000
 ROUNDS ?= 20
@@ -79,7 +79,7 @@ corpus: build ## the seeds that the tests replay, chosen anew: tests/corpus/seed
 mutants: ## puts known bugs in, one at a time; tests/mutants/README.md says which a sweep finds; MUTANTS="--only C1 --seeds 500"
 	@dotnet run --project tests/MutantRunner -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(MUTANTS)
 
-blind: ## the same with mistakes that a script makes: tests/mutants/blind.md; a quarter of an hour; SET=6
+blind: ## the same with mistakes that a script makes: tests/mutants/blind.md; a quarter of an hour; SET=7
 	@$(MAKE) --no-print-directory mutants MUTANTS="--blind 400 --set $(SET)"
 
 census: ## every mistake that the script can make in some files, and which no test or seed notices; FILES=core/Orders
