@@ -48,8 +48,16 @@ internal sealed class DirectoryReports
         _olderImageBy = from;
     }
 
-    /// <summary>Whether another node than the first says so too. What a restart has brought along needs no second one.</summary>
-    public bool IsConfirmedBy(NodeId from) => !_olderImageBy.IsNone && _olderImageBy != from;
+    /// <summary>
+    /// True once, when another node than the first says so too: writing it down takes of the room for notes (D7). What a restart has brought along needs no
+    /// second one.
+    /// </summary>
+    public bool TryConfirm(NodeId from)
+    {
+        bool confirms = !_olderImageBy.IsNone && _olderImageBy != from;
+        if (confirms) _olderImageBy = NodeId.None;
+        return confirms;
+    }
 
     /// <summary>Whether people are still to be told of a standing.</summary>
     public bool IsNews(DirectoryStanding standing)

@@ -225,7 +225,7 @@ public sealed partial class RaftNode
     {
         if (Recovery == RecoveryReason.Superseded)
         {
-            if (_directoryReports.IsConfirmedBy(from)) Effects.Persist.Recovery = RecoveryReason.Superseded;
+            if (_directoryReports.TryConfirm(from)) Effects.Persist.Recovery = RecoveryReason.Superseded;
             return;
         }
 

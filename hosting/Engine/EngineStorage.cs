@@ -133,18 +133,8 @@ internal sealed class EngineStorage : IDisposable
         var owner = new DirectoryOwner(options.Cluster.ClusterId ?? EngineSettings.DefaultClusterId, new NodeId(options.Cluster.NodeId));
         try
         {
-            // Among other voters a node without a log is a stranger, and waits to be replaced. Alone it would form a new cluster, and serve an empty store.
-            bool hasLog = WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk);
             bool isOnlyVoter = options.Cluster.InitialCluster.All(member => (member.Id == owner.Node.Value) == (member.Role == MemberRole.Voter));
-            if (!hasLog && isOnlyVoter && DirectoryIdentity.LifeInLog(disk) > 0)
-            {
-                throw new StorageDamagedException(
-                    $"The file {DirectoryIdentity.FileName} says that it has had a log, and none is there. Nothing has been changed. Put back the files; or give up "
-                    + $"the data with 'dengine reset --data-dir {directory} --yes', and then start anew or from a backup ('dengine snapshot restore'). If its "
-                    + $"cluster has grown since, list the other voters in {FieldPaths.InitialCluster} before that start, and say 'dengine replace {owner.Node.Value}'.");
-            }
-
-            return DirectoryIdentity.Begin(disk, owner, hasLog, Draw, (uint)Draw());
+            return DirectoryIdentity.Begin(disk, owner, WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk), Draw, (uint)Draw(), isOnlyVoter);
         }
         catch (WrongDirectoryException wrong)
         {

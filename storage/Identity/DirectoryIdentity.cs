@@ -29,11 +29,16 @@ public static class DirectoryIdentity
     /// <param name="hasLog">Whether there is any part of a log in the directory.</param>
     /// <param name="draw">A random number for a new identity.</param>
     /// <param name="nonce">A random number for the life that begins.</param>
+    /// <param name="isOnlyVoter">
+    /// Among other voters a node that has lost its log is a stranger, and waits to be replaced. This one would form a new cluster, so it is refused.
+    /// </param>
     /// <exception cref="WrongDirectoryException">It belongs to another node or cluster. Nothing has been changed.</exception>
-    /// <exception cref="StorageDamagedException">There is a log, and the file is missing or unreadable. Nothing has been changed.</exception>
+    /// <exception cref="StorageDamagedException">
+    /// There is a log, and the file is missing or unreadable; or the only voter has had a log, and none is there. Nothing has been changed.
+    /// </exception>
     /// <exception cref="DiskFullException">No room for a new file; nothing is left of it.</exception>
     /// <exception cref="IOException">The device failed.</exception>
-    public static DirectoryLife Begin(IDisk disk, DirectoryOwner owner, bool hasLog, Func<ulong> draw, uint nonce)
+    public static DirectoryLife Begin(IDisk disk, DirectoryOwner owner, bool hasLog, Func<ulong> draw, uint nonce, bool isOnlyVoter = false)
     {
         ArgumentNullException.ThrowIfNull(disk);
         ArgumentNullException.ThrowIfNull(draw);
@@ -42,6 +47,7 @@ public static class DirectoryIdentity
         Found found = isThere ? Read(disk, isBetweenNames ? AgainName : FileName, hasLog) : default;
         if (found.Record is { } other && other.Owner != owner) throw Wrong(other.Owner, owner);
         if (hasLog && found.Record is null) throw Damaged(isThere);
+        if (!hasLog && isOnlyVoter && found.Record is { InLog: > 0 }) throw LogGone();
         if (isBetweenNames) disk.Rename(AgainName, FileName);
 
         IdentityRecord before = hasLog && found.Record is { } same
@@ -148,6 +154,11 @@ public static class DirectoryIdentity
 
     private static WrongDirectoryException Wrong(DirectoryOwner found, DirectoryOwner owner) =>
         new($"The directory belongs to {found}, and {owner} was to use it. Nothing has been changed.", found, owner);
+
+    private static StorageDamagedException LogGone() => new(
+        $"The file {FileName} says that it has had a log, and none is there. Nothing has been changed. Put back the files; or give up the data "
+        + "('dengine reset --data-dir DIR --yes'), and then start anew or from a backup ('dengine snapshot restore'). If its cluster has grown since, list the "
+        + "other voters in cluster.initial_cluster before that start, and say 'dengine replace N', N being the node's number.");
 
     private static StorageDamagedException Damaged(bool isThere) => new(
         $"The directory holds a log, and the file {FileName}, which says whose it is and which directory, {(isThere ? "cannot be read" : "is missing")}: the directory is "

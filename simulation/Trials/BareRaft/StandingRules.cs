@@ -68,7 +68,7 @@ internal sealed class StandingRules(RaftBench bench) : RaftRules(bench)
         else if (!Raft.Stamp.Continues(notice.Life))
         {
             if (!_isOlderImage) (Supersedes, _isOlderImage, _firstAccuser) = (true, true, From);
-            if (_firstAccuser is { } first && first != From) _stored = RecoveryReason.Superseded;
+            if (_firstAccuser is { } first && first != From) (_stored, _firstAccuser) = (RecoveryReason.Superseded, null);
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class StandingRules(RaftBench bench) : RaftRules(bench)
         DirectoryStanding standing = Standing;
         Same(Raft.Standing, standing, "IDN: a node takes its directory for what its log and its peers say");
         Same(Raft.IsOutside, !Members.IsMember(Raft.Id) && Raft.Leader.IsNone, "IDN: a node is outside while it is no member and has no leader");
-        if (Input is IdentityNotice) Same(Raft.Effects.Persist.Recovery, _stored, "IDN: a directory is given up for good by the word of two nodes");
+        if (Input is IdentityNotice) Same(Raft.Effects.Persist.Recovery, _stored, "IDN: a directory is given up for good by the word of two nodes, once");
         foreach (NodeEvent told in Raft.Effects.Events)
         {
             if (told is MembershipEvent members) _told = StandingIn(members.Stage) ?? _told;

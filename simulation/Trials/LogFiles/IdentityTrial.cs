@@ -93,12 +93,17 @@ internal sealed class IdentityTrial : IDisposable
         bool hasLog = _random.Chance(copies.Length > 0 ? 0.85 : 0.1), isOwn = _random.Chance(0.95);
         (ulong drawn, uint nonce) = (_random.NextUInt64() | 1, (uint)_random.Between(1, uint.MaxValue));
         DirectoryLife life = default;
-        Exception? error = Call(() => life = DirectoryIdentity.Begin(_seen, isOwn ? _owner : _owner with { Node = new NodeId(4) }, hasLog, () => drawn, nonce));
+        (DirectoryOwner owner, bool isOnlyVoter) = (isOwn ? _owner : _owner with { Node = new NodeId(4) }, _random.Chance(0.3));
+        Exception? error = Call(() => life = DirectoryIdentity.Begin(_seen, owner, hasLog, () => drawn, nonce, isOnlyVoter));
         bool isUnknown = hasLog && (copies.Length == 0 || IdentityOf(copies[0]) != IdentityOf(copies[^1]));
         if (isUnknown || (copies.Length > 0 && !isOwn))
         {
             if (_call.Changes > 0 || (isUnknown ? error is not StorageDamagedException : error is not WrongDirectoryException))
                 throw Broken($"is {(isUnknown ? "not known" : "another node's")}, and is not refused as it is");
+        }
+        else if (isOnlyVoter && !hasLog && copies.MaxBy(copy => U32(copy, StartsAt)) is { } newer && U32(newer, InLogAt) > 0)
+        {
+            if (_call.Changes > 0 || error is not StorageDamagedException) throw Broken("knows of a log that is gone, and its only voter is not refused");
         }
         else if (!isOwn)
         {
