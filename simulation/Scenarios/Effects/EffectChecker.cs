@@ -120,7 +120,7 @@ internal sealed class EffectChecker
                 Await(line, () => NodeOf(read).ReachedReads.Contains(read), "no pass came to that point");
                 break;
             case WrongEffectStep wrong when NodeOf(wrong).Node is { AppliedIndex: var applied } process:
-                Await(line, () => process.AppliedIndex > applied, "the process applied nothing after it");
+                Await(line, () => process.AppliedIndex > applied && _world.Divergence.WasWrong(NodeOf(wrong)), "the process applied no command after it");
                 break;
             default:
                 break;

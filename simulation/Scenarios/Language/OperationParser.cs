@@ -58,6 +58,8 @@ internal sealed class OperationParser(RunPlan plan)
         if (function == ClientFunction.Scan && key == "all") key = "";
         if (function == ClientFunction.Add && !WorkloadPlan.IsCounter(key))
             throw words.Wrong($"'{key}' is no counter; their names begin with '{WorkloadPlan.CounterPrefix}'");
+        if (function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append or ClientFunction.Delete && WorkloadPlan.IsCounter(key))
+            throw words.Wrong($"'{key}' is a counter, as it begins with '{WorkloadPlan.CounterPrefix}', and only 'add' changes those; take another name");
         string? expected = null;
         if (function == ClientFunction.Cas && !words.Skip("last")) expected = words.Next("what the key is expected to hold, or 'last',");
         string value = function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append ? words.Next("a value") : "";

@@ -56,6 +56,7 @@ public sealed class WrongLinesTests
     [InlineData("c1 get x", "'c1' is no client; clients are c0 to c0")]
     [InlineData("c0 increment x", "'increment' is nothing that a client does; get, lease-get, eventual-get, scan, ")]
     [InlineData("c0 put x 1\nc0 append y 1", "'1' is written a second time; give each write a value of its own, or use 'c0 works x10'")]
+    [InlineData("c0 put country 5", "'country' is a counter, as it begins with 'count', and only 'add' changes those")]
     [InlineData("send n1>n2 ClientGet", "ClientGet is no message between nodes; PreVoteRequest, ")]
     [InlineData("send n1>n2 Heartbeat term 1 granted", "'granted' is no field of Heartbeat; it has term, commit, round")]
     [InlineData("at 1s lose n1>c0 #1", "'at' has no effect here: this line holds for the whole run")]
