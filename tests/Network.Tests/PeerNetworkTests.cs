@@ -81,7 +81,7 @@ public sealed class PeerNetworkTests
         await using PeerNetwork network = Network(listener, observer, new TransportOptions { RedialMax = TimeSpan.FromMilliseconds(50) });
         for (int i = 0; i < 3; i++) (await AcceptAsync(listener, HandshakeStatus.WrongCluster)).Dispose();
         using Socket accepted = await AcceptAsync(listener, HandshakeStatus.Ok);
-        await Patience.UntilAsync(() => network.IsConnected(Peer));
+        await observer.UntilConnectedAsync();
         Assert.Equal(["refuses WrongCluster", "connected"], observer.Events);
     }
 
@@ -168,7 +168,7 @@ public sealed class PeerNetworkTests
 
         using Socket listener = TcpPort.Listen(address);
         using Socket accepted = await AcceptAsync(listener, HandshakeStatus.Ok);
-        await Patience.UntilAsync(() => network.IsConnected(Peer));
+        await observer.UntilConnectedAsync();
         Assert.Equal(["connected"], observer.Events);
     }
 
@@ -289,6 +289,9 @@ public sealed class PeerNetworkTests
         public ConcurrentQueue<NodeId> Greetings { get; } = new();
 
         public Action OnConnected { get; init; } = () => { };
+
+        /// <summary>A link counts as connected a moment before its observer is told, so a test of the events waits for the event.</summary>
+        public Task UntilConnectedAsync() => Patience.UntilAsync(() => Events.Contains("connected"));
 
         public void OnPeerConnected(NodeId peer, string address)
         {
