@@ -35,8 +35,8 @@ internal sealed class DirectoryLock : IDisposable
         }
         catch
         {
-            file?.Dispose();
-            _directory?.Dispose();
+            UnixLock.Close(file);
+            UnixLock.Close(_directory);
             throw;
         }
     }
@@ -60,8 +60,8 @@ internal sealed class DirectoryLock : IDisposable
 
     public void Dispose()
     {
-        _handle.Dispose();
-        _directory?.Dispose();
+        UnixLock.Close(_handle);
+        UnixLock.Close(_directory);
     }
 
     /// <summary>

@@ -6,9 +6,10 @@ namespace DEngine.Storage.Disk;
 /// <summary>flock, which .NET calls only when it likes to.</summary>
 internal static partial class UnixLock
 {
-    private const int Shared = 1; // LOCK_SH, the same number on Linux and macOS, like the next two
+    private const int Shared = 1; // LOCK_SH, the same number on Linux and macOS, like the next three
     private const int Exclusive = 2; // LOCK_EX
     private const int NonBlocking = 4; // LOCK_NB
+    private const int Unlock = 8; // LOCK_UN
     private const int Interrupted = 4; // EINTR
     private const int Missing = 2; // ENOENT
     private const int NotDirectory = 20; // ENOTDIR
@@ -17,7 +18,7 @@ internal static partial class UnixLock
     private const int CloseOnExecLinux = 0x80000; // O_CLOEXEC: a program that this process starts must not keep a lock
     private const int CloseOnExecMacOs = 0x1000000;
 
-    /// <summary>Asks for a lock on an open file and does not wait for it. It ends when the file is closed.</summary>
+    /// <summary>Asks for a lock on an open file and does not wait for it. It ends with <see cref="Close"/>, or with the process.</summary>
     public static LockAnswer TryTake(SafeFileHandle file, bool isShared)
     {
         while (FLock(file, (isShared ? Shared : Exclusive) | NonBlocking) != 0)
@@ -28,6 +29,16 @@ internal static partial class UnixLock
         }
 
         return LockAnswer.Taken;
+    }
+
+    /// <summary>
+    /// Gives a file's lock up, and closes it. Closing alone is not enough: a child that another thread is starting has a copy of the descriptor until it
+    /// runs its program, and the lock lasts as long as any copy.
+    /// </summary>
+    public static void Close(SafeFileHandle? file)
+    {
+        if (file is { IsClosed: false } && !OperatingSystem.IsWindows()) _ = FLock(file, Unlock);
+        file?.Dispose();
     }
 
     /// <summary>Why the last call failed, in the system's words.</summary>

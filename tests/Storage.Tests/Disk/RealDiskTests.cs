@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using DEngine.Core.Log;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Log;
@@ -81,6 +82,29 @@ public sealed class RealDiskTests
         Directory.Delete(data, recursive: true);
         Directory.Move(aside, data);
         Assert.Null(disk.FindFault());
+    }
+
+    /// <summary>A child has a copy of every descriptor until it has become its program, and a lock belongs to all copies.</summary>
+    [Fact]
+    public async Task A_directory_is_free_at_once_although_the_application_starts_programs()
+    {
+        if (OperatingSystem.IsWindows()) return;
+        using var directory = new TemporaryDirectory();
+        Task starting = Task.Factory.StartNew(StartPrograms, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Exception? refusal;
+        do refusal = Record.Exception(() => new RealDisk(directory.Path).Dispose());
+        while (refusal is null && !starting.IsCompleted);
+        await starting;
+        Assert.Null(refusal);
+
+        static void StartPrograms()
+        {
+            for (int i = 0; i < 200; i++)
+            {
+                using Process child = Process.Start("true");
+                child.WaitForExit();
+            }
+        }
     }
 
     /// <summary>An operator who reads "in use" may delete the file that the message names.</summary>
