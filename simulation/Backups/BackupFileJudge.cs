@@ -44,9 +44,27 @@ internal static class BackupFileJudge
 
         void Judge(byte[] damaged, string how, ref DeterministicRandom random)
         {
-            if (Read(damaged, ref random).IsWhole) throw new ViolationException($"BAK {backup} verifies {how}");
-            if (!IsRefused(damaged, id, createMachine())) throw new ViolationException($"BAK {backup} is restored {how}, or leaves files behind");
+            Backup wrong = backup with { Bytes = damaged };
+            JudgeUnverified(wrong, how, ref random);
+            JudgeUnrestored(wrong, how, id, createMachine());
         }
+    }
+
+    public static void JudgeUnverified(Backup damaged, string how, ref DeterministicRandom random)
+    {
+        if (Read(damaged.Bytes, ref random).IsWhole) throw new ViolationException($"BAK {damaged} verifies {how}");
+    }
+
+    public static void JudgeUnrestored(Backup damaged, string how, SnapshotId id, IStateMachine machine)
+    {
+        if (!IsRefused(damaged.Bytes, id, machine)) throw new ViolationException($"BAK {damaged} is restored {how}, or leaves files behind");
+    }
+
+    /// <summary>After a loss of power in a restore the directory has all of the backup, or nothing that a start would use.</summary>
+    public static void JudgeInterrupted(Backup backup, SimulatedDisk disk)
+    {
+        if (disk.Shown().Any(name => name.EndsWith(".snap", StringComparison.Ordinal) && !disk.Peek(name).AsSpan().SequenceEqual(backup.Bytes)))
+            throw new ViolationException($"BAK a loss of power in a restore of {backup} leaves a snapshot that is not the backup");
     }
 
     private static SnapshotVerifier Read(ReadOnlySpan<byte> bytes, ref DeterministicRandom random)

@@ -69,7 +69,7 @@ internal sealed class RestoredCluster
         disk.PowerLoss(ref _random, _random.Chance(0.5) ? PowerLossPolicy.LoseEverything : PowerLossPolicy.Shuffle);
     }
 
-    /// <summary>The power fails at some operation of a restore: the directory has all of the backup, or nothing that a start would use.</summary>
+    /// <summary>The power fails at some operation of a restore.</summary>
     public void Interrupt(int position)
     {
         using var disk = new SimulatedDisk(new FaultAt(_random.Next(RestoreOperations), new DiskFault(DiskFaultKind.CrashAfter)));
@@ -82,8 +82,7 @@ internal sealed class RestoredCluster
             disk.PowerLoss(ref _random, PowerLossPolicy.Shuffle);
         }
 
-        if (disk.Shown().Any(name => name.EndsWith(".snap", StringComparison.Ordinal) && !disk.Peek(name).AsSpan().SequenceEqual(_backup.Bytes)))
-            throw new ViolationException($"BAK a loss of power in a restore of {_backup} leaves a snapshot that is not the backup");
+        BackupFileJudge.JudgeInterrupted(_backup, disk);
         _world.Nodes[position].Disk.Become(disk);
     }
 

@@ -92,6 +92,13 @@ internal static class CheckCommand
             return ExitCodes.WrongUse;
         }
 
+        // A recorder that has written nothing must not pass for a system that is right.
+        if (history.Operations.Count == 0)
+        {
+            error.WriteLine($"{name}: there is no operation in it, so there is nothing to judge");
+            return ExitCodes.WrongUse;
+        }
+
         if (LinearizabilityChecker.FindForeign(history, model) is { } foreign)
         {
             error.WriteLine($"{name}: {foreign} is not an operation of the model {modelName}");

@@ -17,12 +17,13 @@ namespace DEngine.Simulation.Oracle;
 /// <param name="disk">The copy.</param>
 /// <param name="owed">A copy of what it must hold.</param>
 /// <param name="mendBytesMax">The log's option.</param>
-/// <param name="start">Reads the copy as a process does.</param>
-internal sealed class TrialStarts(NodeId node, SimulatedDisk disk, DurableShadow owed, int mendBytesMax, Func<NodeRecovery> start)
+/// <param name="startWith">Reads the copy as a process does; with the shortest segments that can be configured, if it is told so.</param>
+internal sealed class TrialStarts(NodeId node, SimulatedDisk disk, DurableShadow owed, int mendBytesMax, Func<bool, NodeRecovery> startWith)
 {
     private readonly List<string> _story = [];
     private PastHarm _past;
     private RecoveryReason _claimed;
+    private bool _hasShortSegments;
 
     /// <param name="isAtRest">The log has written down which snapshot it rests on.</param>
     /// <param name="random">Draws what befalls the copy.</param>
@@ -30,7 +31,7 @@ internal sealed class TrialStarts(NodeId node, SimulatedDisk disk, DurableShadow
     {
         try
         {
-            if (random.Chance(0.1) && LoseFile(ref random)) return;
+            DrawSegments(shortChance: 0.3, ref random);
             if (isAtRest && random.Chance(0.4)) LoseSnapshot();
             do
             {
@@ -43,7 +44,40 @@ internal sealed class TrialStarts(NodeId node, SimulatedDisk disk, DurableShadow
         }
         catch (ViolationException wrong)
         {
-            throw new ViolationException($"{wrong.Message}. On a copy of its directory, after: {string.Join("; ", _story)}");
+            throw WithStory(wrong);
+        }
+    }
+
+    /// <summary>
+    /// Without the copy of the vote, a segment that is needed, or a synced end of the log, a start is refused or knows that it lacks something; also after
+    /// one that has ended half-way.
+    /// </summary>
+    public void RunWithLostPart(ref DeterministicRandom random)
+    {
+        DiskTruth truth = Truth();
+        if (truth.Copy is not { } copy || truth.Log is not [_, .., var last] || copy.Reach <= last.Address >> 32 << 32) return;
+        if (owed.SaysRecovering || truth.Places.Any(place => place.WrongBits > 0)) return;
+        DrawSegments(shortChance: 0.7, ref random);
+        DiskPlace? end = truth.Log.FindLast(place => place.HoldsEntry && place.File == last.File && place.Address < copy.Reach);
+        string[] files = [.. truth.Log.Except(truth.Dropped).Concat(truth.Copies).Select(place => place.File).Distinct()];
+        string file = files[random.Next(files.Length)];
+        if (random.Chance(0.3)) end = null;
+        if (end is null) disk.Lose(file);
+        else disk.CutShort(end.File, end.Offset);
+        string lost = end is null ? file : $"{end.File} from {end.Offset} on";
+        _story.Add($"{lost} is lost");
+        if (random.Chance(0.8)) EndEarly(ref random);
+        try
+        {
+            if (Read().Storage.Recovery != RecoveryReason.Damaged) throw WithStory(Wrong($"does not miss {lost}"));
+        }
+        catch (StorageDamagedException) when (end is null)
+        {
+            // The other right answer.
+        }
+        catch (StorageDamagedException refusal)
+        {
+            throw WithStory(Wrong($"does not start, and its vote is in the copy: {refusal.Message}"));
         }
     }
 
@@ -73,27 +107,16 @@ internal sealed class TrialStarts(NodeId node, SimulatedDisk disk, DurableShadow
 
     private DiskTruth Truth() => new(disk, mendBytesMax);
 
-    /// <summary>Without the copy of the vote, or a segment that is needed, a start is refused or knows that it lacks something.</summary>
-    private bool LoseFile(ref DeterministicRandom random)
+    /// <summary>The notes of a start seldom find their segment full, unless an operator has made segments shorter.</summary>
+    private void DrawSegments(double shortChance, ref DeterministicRandom random)
     {
-        DiskTruth truth = Truth();
-        string[] files = [.. truth.Log.Except(truth.Dropped).Concat(truth.Copies).Select(place => place.File).Distinct()];
-        if (truth.Copy is not { } copy || truth.Log is not [_, .., var last] || copy.Reach <= last.Address >> 32 << 32) return false;
-        if (owed.SaysRecovering || truth.Places.Any(place => place.WrongBits > 0)) return false;
-        string file = files[random.Next(files.Length)];
-        _story.Add($"{file} is lost");
-        disk.Lose(file);
-        try
-        {
-            if (start().Storage.Recovery != RecoveryReason.Damaged) throw Wrong($"does not miss {file}");
-        }
-        catch (StorageDamagedException)
-        {
-            // The other right answer.
-        }
-
-        return true;
+        _hasShortSegments = random.Chance(shortChance);
+        if (_hasShortSegments) _story.Add("segments are made as short as they can be");
     }
+
+    private ViolationException WithStory(ViolationException wrong) => new($"{wrong.Message}. On a copy of its directory, after: {string.Join("; ", _story)}");
+
+    private NodeRecovery Read() => startWith(_hasShortSegments);
 
     private void LoseSnapshot()
     {
@@ -136,16 +159,22 @@ internal sealed class TrialStarts(NodeId node, SimulatedDisk disk, DurableShadow
     private void StartAndEnd(ref DeterministicRandom random)
     {
         _past = new StartJudge(node, Truth(), _past).Harm;
-        if (random.Chance(0.4))
+        EndEarly(ref random);
+    }
+
+    private void EndEarly(ref DeterministicRandom random)
+    {
+        if (random.Chance(0.55))
         {
-            _story.Add("a start that ends between two notes");
-            EndHalfWay(disk, new TornNotes(skipped: random.Chance(0.7) ? 0 : 1, kept: (int)random.Next(6)), start);
+            int? kept = random.Chance(0.35) ? null : (int)random.Next(6);
+            _story.Add(kept is null ? "a start that ends before its notes" : "a start that ends between two notes");
+            EndHalfWay(disk, new TornNotes(skipped: random.Chance(0.7) ? 0 : 1, kept), Read);
             return;
         }
 
         int count = (int)random.Between(6, 45);
         _story.Add($"a start that ends at its change {count}");
-        EndHalfWay(disk, count, start);
+        EndHalfWay(disk, count, Read);
     }
 
     /// <returns>Null: it is refused, and may be.</returns>
@@ -158,7 +187,7 @@ internal sealed class TrialStarts(NodeId node, SimulatedDisk disk, DurableShadow
         NodeRecovery found;
         try
         {
-            found = start();
+            found = Read();
         }
         catch (StorageDamagedException refusal)
         {

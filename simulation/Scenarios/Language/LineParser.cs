@@ -114,7 +114,9 @@ internal sealed class LineParser(Scenario scenario)
         }
 
         if (scenario.ExpectedVerdict is { } earlier) throw words.Wrong($"a run has one verdict, and '{earlier}' is expected already; leave one out");
-        scenario.ExpectedVerdict = string.Join(' ', words.Rest());
+        string verdict = words.Next("a verdict");
+        scenario.ExpectedVerdict = words.AtEnd ? verdict : $"{verdict} {words.Next("a tag")}";
+        words.End();
         return true;
     }
 

@@ -57,9 +57,14 @@ internal sealed partial class SimulatedNode
         copy.ProcessCrash();
         copy.CapacityBytes = long.MaxValue;
         bool isAtRest = !IsDropping && !Durable.IsWriting;
+        using SimulatedDisk second = copy.Copy();
         if (random.Chance(0.05)) TryMixedFiles(copy, ref random);
-        else new TrialStarts(Id, copy, Durable.Copy(), _plan.Disk.MendBytesMax, () => StartOn(copy, LogOptions())).Run(isAtRest, ref random);
+        else TrialOn(copy).Run(isAtRest, ref random);
+        TrialOn(second).RunWithLostPart(ref random);
     }
+
+    private TrialStarts TrialOn(SimulatedDisk copy) => new(Id, copy, Durable.Copy(), _plan.Disk.MendBytesMax, hasShortSegments =>
+        StartOn(copy, hasShortSegments ? LogOptions() with { SegmentBytes = WriteAheadLogOptions.SegmentBytesMin } : LogOptions()));
 
     /// <summary>The log is of another directory than the identity beside it, or of an earlier life of it (Z8).</summary>
     private void TryMixedFiles(SimulatedDisk copy, ref DeterministicRandom random)

@@ -1,7 +1,10 @@
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Backups;
+using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Tests.Invariants;
+using DEngine.Storage.Disk;
+using DEngine.Testing.Disk;
 using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Backups;
@@ -62,6 +65,28 @@ public sealed class RestoredClusterTests
         Red("BAK", "says that it ends at", () => Verify(Backup with { Entries = [.. Backup.Entries.SkipLast(1)] }));
     }
 
+    /// <summary>The whole backup stands for a damaged one that verifier and restore do not notice.</summary>
+    [Fact]
+    public void A_damaged_backup_neither_verifies_nor_is_restored()
+    {
+        DeterministicRandom random = DeterministicRandom.For(1, 0);
+        SnapshotId id = BackupFileJudge.Verify(Backup, ref random);
+        BackupFileJudge.JudgeDamaged(Backup, CreateStore, ref random);
+        Red("BAK", "verifies with damage", () => BackupFileJudge.JudgeUnverified(Backup, "with damage", ref random));
+        Red("BAK", "is restored with damage", () => BackupFileJudge.JudgeUnrestored(Backup, "with damage", id, CreateStore()));
+    }
+
+    [Fact]
+    public void An_interrupted_restore_leaves_the_whole_backup_or_no_snapshot()
+    {
+        using var disk = new SimulatedDisk();
+        using IDiskFile file = disk.Create("restored.snap");
+        file.Write(0, Backup.Bytes);
+        BackupFileJudge.JudgeInterrupted(Backup, disk);
+        file.Write(0, new byte[8]);
+        Red("BAK", "leaves a snapshot that is not the backup", () => BackupFileJudge.JudgeInterrupted(Backup, disk));
+    }
+
     [Fact]
     public void What_another_checker_finds_in_a_restored_cluster_is_said_of_the_backup()
     {
@@ -72,6 +97,8 @@ public sealed class RestoredClusterTests
         judge.Judge(Backup, meetsOld: false);
         Red("BAK", "in a cluster that is restored from the backup of n1", () => judge.Judge(wrong, meetsOld: false));
     }
+
+    private OnceOnlyStore CreateStore() => new(N1, _stage.Plan.TreeFill);
 
     private RestoredCluster Restore(Backup backup, int nodes)
     {

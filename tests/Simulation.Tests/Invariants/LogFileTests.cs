@@ -112,7 +112,7 @@ public sealed class LogFileTests : IDisposable
         {
             using SimulatedDisk copy = _disk.Copy();
             DeterministicRandom random = DeterministicRandom.For(1, 0);
-            new TrialStarts(N1, copy, owed.Copy(), Options.MendBytesMax, () => start(copy)).Run(isAtRest: true, ref random);
+            new TrialStarts(N1, copy, owed.Copy(), Options.MendBytesMax, _ => start(copy)).Run(isAtRest: true, ref random);
         }
     }
 

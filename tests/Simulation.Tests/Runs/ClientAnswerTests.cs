@@ -1,3 +1,4 @@
+using System.Reflection;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -51,6 +52,29 @@ public sealed class ClientAnswerTests
         Red("ANS", "and waits for something else", () => Client.OnNativeWrite(over, OperationOutcome.Applied, Reply));
         Red("ANS", "was told Malformed for a command that is well formed", () => Client.OnNativeWrite(current, OperationOutcome.Malformed, []));
         Client.OnNativeWrite(current, OperationOutcome.Overloaded, []);
+    }
+
+    /// <summary>A new session knows nothing of the write, and so stands for one that forgets a cancellation.</summary>
+    [Fact]
+    public void A_cancelled_write_is_given_back()
+    {
+        SimulatedClient right = WithOverdueWrite(out _);
+        right.OnWake();
+        Assert.False(right.IsBusy);
+
+        SimulatedClient wrong = WithOverdueWrite(out RunPlan plan);
+        typeof(SimulatedClient).GetField("_session", BindingFlags.Instance | BindingFlags.NonPublic)!
+            .SetValue(wrong, new SessionClient(plan.Node.OwnSession, wrong, 1));
+        Red("ANS", "has cancelled a write, and is told nothing", wrong.OnWake);
+
+        static SimulatedClient WithOverdueWrite(out RunPlan plan)
+        {
+            var stage = new Stage(settings: "hasty yes");
+            (SimulatedClient client, plan) = (stage.World.Clients[0], stage.Plan);
+            client.Begin(new OperationStep(0, 2, ClientFunction.Write, "x") { Value = "2" });
+            client.Latest!.GiveUpAt = stage.World.Queue.Now;
+            return client;
+        }
     }
 
     [Fact]

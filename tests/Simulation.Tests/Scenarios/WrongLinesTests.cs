@@ -76,6 +76,7 @@ public sealed class WrongLinesTests
 
     [Theory]
     [InlineData("expect stuck\nexpect violation", "a run has one verdict")]
+    [InlineData("expect violation LIN DUR", "'DUR'")]
     [InlineData("expect n1 is King", "'King' is no role; Follower, PreCandidate, Candidate, Leader are")]
     [InlineData("expect n1 rich", "'rich' is nothing that can be said of a node; leads, down, is, replaced, older-image, members, has lease, log, holds, term, commit, applied, last, durable, first, snapshot, refused and missing are")]
     [InlineData("expect n1 commit > 3", "'>' is no number; it is a whole number from 0 to ")]
