@@ -194,6 +194,9 @@ public sealed class EngineMetrics : IDisposable
         _droppedFrames = droppedFrames;
         _port = port;
         ClientConnectionsMax = connectionsMax;
+
+        // The event comes with the loop's first pass, which may be after the start has returned. An older image has none: it waits to be replaced.
+        Volatile.Write(ref _recovery, loop.Counters.Recovery is RecoveryReason.None or RecoveryReason.Superseded ? 0 : 1);
         Volatile.Write(ref _loop, loop);
     }
 

@@ -141,8 +141,9 @@ internal sealed class EngineStorage : IDisposable
             string advice = wrong.Found.Cluster != owner.Cluster
                 ? $"Set cluster.cluster_id back to \"{wrong.Found.Cluster}\", or name another {FieldPaths.DbRootDir}. What is in there begins a cluster of another name by way of a "
                     + "backup: 'dengine snapshot save', then 'dengine snapshot restore' into new directories"
-                : $"Give node {owner.Node.Value} its own directory back (cluster.node_id, {FieldPaths.DbRootDir}). If that is lost, empty this one ('dengine reset --data-dir {directory} "
-                    + $"--yes'), start the node, and say 'dengine replace {owner.Node.Value}' to the cluster";
+                : $"Give node {owner.Node.Value} its own directory back (cluster.node_id, {FieldPaths.DbRootDir}). If that is lost, and the other "
+                    + $"members have a leader, keep a copy of this one and empty it ('dengine reset --data-dir {directory} --yes'), start the node, and say "
+                    + $"'dengine replace {owner.Node.Value}' to the cluster";
             throw new WrongDirectoryException(
                 $"The data directory {directory} belongs to {wrong.Found}, and this is {owner}. Nothing has been changed. {advice}.", wrong.Found, owner, wrong);
         }

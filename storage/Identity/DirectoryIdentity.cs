@@ -162,8 +162,7 @@ public static class DirectoryIdentity
 
     private static StorageDamagedException Damaged(bool isThere) => new(
         $"The directory holds a log, and the file {FileName}, which says whose it is and which directory, {(isThere ? "cannot be read" : "is missing")}: the directory is "
-        + "damaged, or a part of another one. Nothing has been changed. Put back the file or the whole directory; or empty the directory "
-        + "('dengine reset --data-dir DIR --yes'), start the node, and say 'dengine replace N' to the cluster, N being the node's number.");
+        + $"damaged, or a part of another one. Nothing has been changed. Put back the file or the whole directory, if you can. {ResetAdvice.Text}");
 
     /// <param name="Record">Null: neither copy can be believed.</param>
     /// <param name="Copy">The copy that it comes from.</param>

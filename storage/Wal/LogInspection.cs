@@ -1,5 +1,6 @@
 using DEngine.Core.Log;
 using DEngine.Core.Persistence;
+using DEngine.Protocol.Messages;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Wal.Format;
 using DEngine.Storage.Wal.Recovery;
@@ -40,6 +41,9 @@ public sealed record LogInspection
 
     /// <summary>Places in which a bit has turned over, or the like, which the next start puts right.</summary>
     public required int Repairable { get; init; }
+
+    /// <summary>Why the node was recovering, by the log's last word on that. Such a log may lack acknowledged entries although all of it can be read.</summary>
+    public required RecoveryReason Recovery { get; init; }
 
     /// <summary>Reads a log; blocks. Any thread.</summary>
     /// <param name="disk">A node's data directory: <see cref="ReadOnlyDisk"/>.</param>
@@ -87,6 +91,7 @@ public sealed record LogInspection
             TornBytes = replay.TornBytes,
             Damage = damage,
             Repairable = replay.Repairs.Count + replay.Headers.Count,
+            Recovery = replay.Life.Recovery,
         };
     }
 

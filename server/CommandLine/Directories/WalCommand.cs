@@ -1,4 +1,5 @@
 using System.CommandLine;
+using DEngine.Protocol.Messages;
 using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Wal;
@@ -50,6 +51,7 @@ internal sealed class WalCommand(Terminal terminal)
         string entries = found.LastIndex < found.FirstIndex ? "no entries" : $"entries {found.FirstIndex} to {found.LastIndex}";
         string torn = found.TornBytes == 0 ? "" : $"; {found.TornBytes} torn bytes behind it, which were never acknowledged";
         string end = $"{(found.Damage.Length == 0 ? "ends" : "read up to")} at {found.End.Offset} of {found.End.File}";
-        return $"{entries}, {found.HardState}, {found.Records} records in {found.Segments.Count} segments; {end}{torn}";
+        string recovering = found.Recovery == RecoveryReason.None ? "" : $"; recovering ({found.Recovery}): acknowledged entries may be missing";
+        return $"{entries}, {found.HardState}, {found.Records} records in {found.Segments.Count} segments; {end}{torn}{recovering}";
     }
 }

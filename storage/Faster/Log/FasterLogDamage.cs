@@ -6,9 +6,7 @@ namespace DEngine.Storage.Faster.Log;
 internal static class FasterLogDamage
 {
     private const string Advice =
-        "This was durable once, so nothing has been changed and this node must not vote or acknowledge on what is left. Keep a copy of the directory for "
-        + "inspection and empty it ('dengine reset', with the node's configuration); start the node, and say 'dengine replace N' to the cluster, N being its number: it comes back "
-        + "as a new member, and its peers give it the entries.";
+        $"This was durable once, so this node must not vote or acknowledge on what is left. Its log has not been changed. {ResetAdvice.Text}";
 
     public static StorageDamagedException Commit(string file) =>
         new($"{file} cannot be read where the newest commit may have been, so it is not known up to where the log was durable, nor which node this one has "

@@ -9,9 +9,7 @@ namespace DEngine.Storage.Wal.Recovery;
 internal static class LogDamage
 {
     private const string Advice =
-        "This was durable once, so nothing has been changed and this node must not vote or acknowledge on what is left. Keep a copy of the directory. If the other members have "
-        + "a leader, they have the data too: empty the directory ('dengine reset', with the node's configuration), start the node, and say 'dengine replace N', N being its number. If "
-        + "they have none, empty nothing: save what can be read with 'dengine snapshot save FILE --data-dir DIRECTORY', and see docs/recovery.md.";
+        $"This was durable once, so this node must not vote or acknowledge on what is left. Its log has not been changed. {ResetAdvice.Text}";
 
     /// <summary>What cannot be read, in one line.</summary>
     public static string Describe(string file, long offset, long firstIndex, long lastIndex, string witness) =>
@@ -51,8 +49,8 @@ internal static class LogDamage
 
     /// <summary>Another directory's log.</summary>
     public static ForeignStorageException Foreign(string file, NodeIdentity found, NodeIdentity owner) =>
-        new($"{file} belongs to the data directory {found}; this one is {owner}. Nothing has been changed. Files of two directories have been mixed: put back "
-            + "what belongs together; or empty the directory ('dengine reset'), start the node, and say 'dengine replace N' to the cluster, N being its number.");
+        new($"{file} belongs to the data directory {found}; this one is {owner}. The log has not been changed. Files of two directories have been mixed: "
+            + $"put back what belongs together, if you can. {ResetAdvice.Text}");
 
     public static StorageDamagedException Misplaced(string file, long sequence) =>
         new($"{file} is not the file it should be: its header says that it is {SegmentName.Of(sequence)}. {Advice}");

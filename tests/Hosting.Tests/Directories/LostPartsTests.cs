@@ -20,6 +20,7 @@ public sealed class LostPartsTests
         {
             ForeignStorageException refused = await Assert.ThrowsAsync<ForeignStorageException>(() => cluster.StartNodeAsync(node));
             Assert.Contains("Files of two directories have been mixed", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("If they have none, or there is no other member, empty nothing", refused.Message, StringComparison.Ordinal);
         }
 
         Exchange(cluster);
@@ -52,8 +53,8 @@ public sealed class LostPartsTests
 
         // With a node that was away meanwhile it would be a majority that knows nothing of the writes.
         victim = await cluster.StartNodeAsync(2);
-        await cluster.StartNodeAsync(3);
         Assert.True(victim.Metrics.IsRecovering);
+        await cluster.StartNodeAsync(3);
         await Task.Delay(3000);
         Assert.DoesNotContain(cluster.Running, engine => engine.IsLeader);
         await cluster.StartNodeAsync(1);

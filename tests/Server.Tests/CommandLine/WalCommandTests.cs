@@ -3,6 +3,7 @@ using DEngine.Core.Persistence;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Wal;
@@ -42,6 +43,24 @@ public sealed class WalCommandTests : IDisposable
         Assert.Contains("3:5", late.Out, StringComparison.Ordinal);
         Session summary = await Session.Run("wal", "inspect", _directory.FullName, "--summary");
         Assert.StartsWith("entries 1 to 5", summary.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_summary_says_while_the_node_is_recovering()
+    {
+        using var disk = new RealDisk(_directory.FullName);
+        using WriteAheadLog log = Write(disk);
+        Assert.Contains("recovering (Damaged): acknowledged entries may be missing", await SummaryAsync(RecoveryReason.Damaged), StringComparison.Ordinal);
+        Assert.DoesNotContain("recovering", await SummaryAsync(RecoveryReason.None), StringComparison.Ordinal);
+
+        async Task<string> SummaryAsync(RecoveryReason reason)
+        {
+            log.Write(new PersistBatch { Recovery = reason });
+            log.Sync();
+            Session session = await Session.Run("wal", "inspect", _directory.FullName, "--summary");
+            Assert.Equal(0, session.ExitCode);
+            return session.Out;
+        }
     }
 
     [Fact]

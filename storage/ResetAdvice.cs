@@ -1,0 +1,10 @@
+namespace DEngine.Storage;
+
+/// <summary>What a refused start advises. The directory may have the only copy of the data, and a node that does not start cannot know.</summary>
+internal static class ResetAdvice
+{
+    public const string Text =
+        "Keep a copy of the directory. If the other members have a leader, they have the data too: empty the directory ('dengine reset', with the node's "
+        + "configuration), start the node, and say 'dengine replace N', N being its number. If they have none, or there is no other member, empty nothing: "
+        + "try to save what can be read with 'dengine snapshot save FILE --data-dir DIRECTORY', and see docs/recovery.md.";
+}
