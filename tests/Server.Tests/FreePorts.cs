@@ -8,14 +8,15 @@ internal static class FreePorts
     /// <summary>Below the range that outgoing connections take theirs from: while a node is down, no other process may get its port by chance.</summary>
     private const int First = 20_000, Count = 10_000;
 
-    /// <summary>Ports that no process listened on a moment ago, all different.</summary>
+    private static int _last = Random.Shared.Next(Count);
+
+    /// <summary>Ports that no process listened on a moment ago. None is given twice: it may be of another test's node that is down.</summary>
     public static int[] Take(int count)
     {
         List<int> ports = [];
-        int start = Random.Shared.Next(Count);
         for (int i = 0; i < Count && ports.Count < count; i++)
         {
-            int port = First + ((start + i) % Count);
+            int port = First + (Interlocked.Increment(ref _last) % Count);
             if (IsFree(port)) ports.Add(port);
         }
         return ports.Count == count ? [.. ports] : throw new IOException($"fewer than {count} of {Count} ports from {First} on are free");

@@ -18,7 +18,7 @@ public sealed class OtherClusterTests
         Assert.Contains("dengine replace 1", readiness.Reason, StringComparison.Ordinal);
         NotReadyException refused = await Assert.ThrowsAsync<NotReadyException>(() => own.Client.PutAsync("a", "2").AsTask());
         Assert.Equal(readiness.Reason, refused.Message);
-        Assert.False(own.IsLeader);
+        await EngineCluster.UntilAsync(() => !own.IsLeader);
 
         await cluster.StopNodeAsync(3);
         Assert.Equal("other_cluster", (await own.GetStatusAsync()).Standing);

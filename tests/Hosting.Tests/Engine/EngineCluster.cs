@@ -57,6 +57,15 @@ internal sealed class EngineCluster : IAsyncDisposable
         while (!isSo()) await Task.Delay(10, patience.Token);
     }
 
+    public static async Task UntilAsync(Func<Task<bool>> isSo)
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        while (!await isSo()) await Task.Delay(10, patience.Token);
+    }
+
+    /// <summary>For tests that count on one leader, and wait for no election timeout: a thread that stands still for a second changes nothing.</summary>
+    public static void Steady(DEngineOptions options) => options.Election = new ElectionOptions { ElectionTimeoutMinMs = 5000, ElectionTimeoutMaxMs = 10_000 };
+
     public Task UntilLoggedAsync(string text) =>
         UntilAsync(() => Loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory).Any(line => line.Contains(text, StringComparison.Ordinal)));
 

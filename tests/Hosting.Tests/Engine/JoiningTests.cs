@@ -72,7 +72,7 @@ public sealed class JoiningTests
     [InlineData(true)]
     public async Task A_member_comes_back_at_another_address_with_its_data_or_without(bool isWiped)
     {
-        await using var cluster = new EngineCluster(4);
+        await using var cluster = new EngineCluster(4, EngineCluster.Steady);
         for (int node = 1; node <= 3; node++) await StartAsync(cluster, node);
         await UntilMembersAsync(cluster.Engines[2]!, "1 active, 2 active, 3 active");
         await cluster.StopNodeAsync(3);

@@ -8,7 +8,7 @@ public sealed class LeadershipTests
     [Fact]
     public async Task A_leader_that_stops_hands_over_before_it_is_gone_and_the_next_write_succeeds()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
         for (int round = 0; round < 3; round++)
         {
             EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -31,7 +31,7 @@ public sealed class LeadershipTests
     [Fact]
     public async Task A_leader_that_stops_says_that_it_leads_no_more_before_another_node_does()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         EmbeddedEngine[] others = [.. cluster.Running.Where(engine => engine != leader)];
         var seen = new ConcurrentQueue<(LeaderInfo? Leader, bool IsLeader, bool IsAnother)>();
@@ -45,7 +45,7 @@ public sealed class LeadershipTests
     [Fact]
     public async Task A_leader_that_stops_does_not_hand_over_to_a_node_that_has_just_gone()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         await leader.Client.PutAsync("a", "1");
         int gone = (int)cluster.Running.First(engine => engine != leader).NodeId;
@@ -59,7 +59,7 @@ public sealed class LeadershipTests
     [Fact]
     public async Task Leadership_goes_where_it_is_sent_and_everyone_is_told()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         EmbeddedEngine target = cluster.Running.First(engine => engine != leader);
         var seen = new ConcurrentQueue<LeaderChange>();
@@ -81,7 +81,7 @@ public sealed class LeadershipTests
     [Fact]
     public async Task The_leader_knows_how_far_everyone_is_and_who_is_away()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         int away = (int)cluster.Running.First(engine => engine != leader).NodeId;
         await cluster.StopNodeAsync(away);
@@ -105,7 +105,7 @@ public sealed class LeadershipTests
     [Fact]
     public async Task A_leader_serves_lease_reads_without_a_round_and_gives_its_lease_up_with_its_leadership()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         await leader.Client.PutAsync("a", "1");
         for (int i = 2; i < 50; i++)

@@ -7,7 +7,7 @@ public sealed class NativeClientTests
     [Fact]
     public async Task The_native_client_does_what_the_embedded_one_does_on_any_node()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
         for (int node = 1; node <= 3; node++)
         {
             await using DEngineClient client = DEngineClient.Connect(cluster.EndpointOf(node));
@@ -78,8 +78,7 @@ public sealed class NativeClientTests
         for (int round = 0; round < 3; round++)
         {
             int node;
-            while (client.ConnectedNode is not { } connected || cluster.Engines[connected - 1] is null) await Task.Delay(5);
-            node = (int)client.ConnectedNode!.Value;
+            while ((node = (int)(client.ConnectedNode ?? 0)) == 0 || cluster.Engines[node - 1] is null) await Task.Delay(5);
             int before = Volatile.Read(ref acknowledged);
             await cluster.StopNodeAsync(node);
             while (Volatile.Read(ref acknowledged) < before + 20 && !counting.IsCompleted) await Task.Delay(5);

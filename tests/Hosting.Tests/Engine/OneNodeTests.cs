@@ -66,7 +66,7 @@ public sealed class OneNodeTests
     [Fact]
     public async Task Status_metrics_and_role_lines_tell_the_same_story()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, EngineCluster.Steady);
         await cluster.Any.Client.PutAsync("a", "1");
         await cluster.Any.Client.GetAsync("a", ReadConsistency.Eventual);
         await cluster.Any.Client.GetAsync("a", ReadConsistency.Linearizable);

@@ -44,9 +44,13 @@ public sealed class ReadinessTests
     [Fact]
     public async Task A_node_that_has_not_caught_up_with_its_leader_is_not_ready()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 20);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, options =>
+        {
+            EngineCluster.Steady(options);
+            options.Snapshot.MaxLogEntriesBeforeSnapshot = 20;
+        });
         EmbeddedEngine follower = cluster.Running.First(engine => !engine.IsLeader);
-        Assert.Equal(follower.Leader, (await follower.GetReadinessAsync()).Leader);
+        await EngineCluster.UntilAsync(async () => (await follower.GetReadinessAsync()).Leader is { } known && known == follower.Leader);
 
         // The line about a snapshot is written on the loop's thread.
         using var reached = new ManualResetEventSlim();

@@ -45,7 +45,7 @@ public sealed class RecoveryTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, MemoryFirst);
         await PutAsync(cluster);
         int follower = (int)cluster.Running.First(engine => !engine.IsLeader).NodeId;
-        await UntilAsync(() => cluster.Engines[follower - 1]!.Metrics.AppliedIndex >= Keys);
+        await UntilAsync(() => cluster.Engines[follower - 1]!.Metrics is { AppliedIndex: >= Keys, DurableIndex: >= Keys });
         Dictionary<string, byte[]> killed = FilesOf(cluster, follower);
         await cluster.StopNodeAsync(follower);
         Assert.True(CutTail(killed), "the tail was not synced, so it can be lost");
@@ -54,9 +54,8 @@ public sealed class RecoveryTests
         cluster.MachineRun = 2;
         EmbeddedEngine back = await cluster.StartNodeAsync(follower);
         await UntilAsync(() => !back.Metrics.IsRecovering && back.Metrics.AppliedIndex >= Keys);
-        string[] lines = [.. cluster.Loggers.LinesOf("DEngine.Engine")];
-        Assert.Contains(lines, line => line.Contains("with entries that were acknowledged and not synced yet", StringComparison.Ordinal));
-        Assert.Contains(lines, line => line.Contains("votes and counts again", StringComparison.Ordinal));
+        await cluster.UntilLoggedAsync("with entries that were acknowledged and not synced yet");
+        await cluster.UntilLoggedAsync("votes and counts again");
         Assert.Equal(0, back.Metrics.LossesAccepted);
         Assert.Equal(Keys, (await back.Client.ScanAsync("", limit: Keys + 1)).Entries.Count);
         Assert.Empty(cluster.Fatal);

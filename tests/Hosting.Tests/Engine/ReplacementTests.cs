@@ -8,7 +8,7 @@ public sealed class ReplacementTests
     [Fact]
     public async Task A_node_whose_directory_was_wiped_counts_for_nothing_until_it_is_replaced()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
         await cluster.Any.Client.PutAsync("a", "1");
         EmbeddedEngine leader = cluster.Running.First(engine => engine.IsLeader);
         uint wiped = cluster.Running.First(engine => !engine.IsLeader).NodeId;
@@ -20,14 +20,14 @@ public sealed class ReplacementTests
         string root = cluster.OptionsOf((int)wiped).Cluster.DbRootDir;
         Directory.Delete(Path.Combine(root, wiped.ToString(CultureInfo.InvariantCulture)), recursive: true);
         EmbeddedEngine back = await cluster.StartNodeAsync((int)wiped);
-        await UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("by another data directory", StringComparison.Ordinal)));
+        await cluster.UntilLoggedAsync("by another data directory");
         Assert.Equal(0, back.Metrics.AppliedIndex);
 
         leader = cluster.Running.First(engine => engine.IsLeader);
-        Assert.Equal("replaced", await StatusOfAsync(leader, wiped));
+        await EngineCluster.UntilAsync(async () => await StatusOfAsync(leader, wiped) == "replaced");
         await leader.ReplaceMemberAsync(wiped);
         Assert.Equal("active", await StatusOfAsync(leader, wiped));
-        await UntilAsync(() => back.Metrics.AppliedIndex > 0 && back.Metrics.AppliedIndex >= leader.Metrics.AppliedIndex);
+        await EngineCluster.UntilAsync(() => back.Metrics.AppliedIndex > 0 && back.Metrics.AppliedIndex >= leader.Metrics.AppliedIndex);
 
         // Its vote counts again: without the third of them it is needed.
         uint third = cluster.Running.First(engine => engine != leader && engine != back).NodeId;
@@ -38,10 +38,4 @@ public sealed class ReplacementTests
 
     private static async Task<string> StatusOfAsync(EmbeddedEngine leader, uint node) =>
         (await leader.GetStatusAsync()).Members.Single(member => member.Id == node).Status;
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        while (!condition()) await Task.Delay(10, patience.Token);
-    }
 }

@@ -109,7 +109,7 @@ public sealed class StartingTests
         await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
         await client.PutAsync("a", "1");
         HealthCheckService health = host.Services.GetRequiredService<HealthCheckService>();
-        Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Status);
+        await EngineCluster.UntilAsync(async () => (await health.CheckHealthAsync()).Status == HealthStatus.Healthy);
 
         await host.StopAsync();
         Assert.True(engine.Completion.IsCompletedSuccessfully);

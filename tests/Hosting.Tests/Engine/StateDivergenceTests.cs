@@ -59,7 +59,7 @@ public sealed class StateDivergenceTests
     [Fact]
     public async Task Nodes_that_agree_say_up_to_where()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
         for (int i = 0; i < 10; i++) await cluster.Any.Client.PutAsync($"k{i}", "1");
         EmbeddedEngine leader = await cluster.LeaderAsync();
         using var patience = new CancellationTokenSource(EngineCluster.Patience);

@@ -40,7 +40,8 @@ public sealed class UnforeseenTests
     [Fact]
     public async Task A_handler_that_disposes_of_its_engine_stops_it()
     {
-        await using var cluster = new EngineCluster(1);
+        // The first election needs both nodes, so it comes after the handler.
+        await using var cluster = new EngineCluster(2);
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(cluster.OptionsOf(1));
         var disposed = new TaskCompletionSource();
         engine.LeaderChanged += (_, _) =>
@@ -48,6 +49,7 @@ public sealed class UnforeseenTests
             engine.Dispose();
             disposed.TrySetResult();
         };
+        await cluster.StartNodeAsync(2);
         await engine.Completion.WaitAsync(EngineCluster.Patience);
         await disposed.Task.WaitAsync(EngineCluster.Patience);
     }

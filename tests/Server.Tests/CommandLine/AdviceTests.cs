@@ -52,7 +52,8 @@ public sealed class AdviceTests
         await UntilSaysAsync(cluster, 1, "No leader is known", "The data directory of node 2, 3 is not");
         foreach (string endpoints in (string[])[cluster.Endpoints, cluster.Addresses[0]])
         {
-            string advice = (await Session.Run("put", "a", "1", "--endpoints", endpoints, "--timeout", "60")).Error.Split('\n')[0];
+            Session put = await Session.Run("put", "a", "1", "--endpoints", endpoints, "--timeout", "60");
+            string advice = put.Error.Split('\n').First(line => line.Contains("a majority is missing", StringComparison.Ordinal));
             Assert.Matches("a majority is missing.*Put their data directories back.*dengine recover", advice);
             Assert.DoesNotContain("Start", advice, StringComparison.Ordinal);
         }

@@ -17,7 +17,7 @@ public sealed class ClusterCommandTests(ServedNode node) : IClassFixture<ServedN
     [Fact]
     public async Task A_missing_key_is_exit_code_1()
     {
-        Session get = await Run("get", "missing");
+        Session get = await Run("get", "missing", "--wait");
         Assert.Equal((1, "", "dengine: there is no such key" + Environment.NewLine), (get.ExitCode, get.Out, get.Error));
         Assert.Equal(1, (await Run("delete", "missing")).ExitCode);
         Assert.Equal(1, (await Run("delete", "missing", "--json")).ExitCode);
@@ -62,7 +62,7 @@ public sealed class ClusterCommandTests(ServedNode node) : IClassFixture<ServedN
         // The system takes connections for a process that is stopped, and keeps what comes.
         using TcpListener frozen = new(IPAddress.Loopback, 0);
         frozen.Start();
-        Session put = await Session.Run("put", "k", "v", "--endpoints", $"127.0.0.1:{((IPEndPoint)frozen.LocalEndpoint).Port},{node.Port}");
+        Session put = await Session.Run("put", "k", "v", "--wait", "--endpoints", $"127.0.0.1:{((IPEndPoint)frozen.LocalEndpoint).Port},{node.Port}");
         Assert.Equal((0, ""), (put.ExitCode, put.Error));
     }
 

@@ -18,6 +18,9 @@ public sealed class TruthTests
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 3);
         await cluster.Run("transfer", leaderIsLeft ? "3" : "1");
+
+        // Nodes 1 and 2 alone may have acknowledged the write.
+        Assert.Equal("1\n", (await Session.Run("get", "first", "--consistency", "linearizable", "--wait", "--endpoints", cluster.Addresses[2])).Out);
         await cluster[1].SignalAsync(signal);
         await cluster[2].SignalAsync(signal);
         if (signal == "KILL") await Task.WhenAll(cluster[1].WaitForExitAsync(), cluster[2].WaitForExitAsync());
@@ -44,7 +47,12 @@ public sealed class TruthTests
             new(new() { Endpoints = [cluster.Addresses[0]], DiscoversMembers = false, RequestTimeout = TimeSpan.FromSeconds(2) });
         await client.PutAsync("a", "1");
         await cluster[2].KillAsync();
-        await cluster.UntilLoggedAsync(1, "closed by the other side");
+        using HttpClient http = new();
+        await RealCluster.UntilAsync(async () =>
+        {
+            using HttpResponseMessage ready = await http.GetAsync(new Uri($"http://{cluster.Addresses[0]}/readyz"));
+            return (await ready.Content.ReadAsStringAsync()).Contains("no connection to node 2", StringComparison.Ordinal);
+        });
         await Assert.ThrowsAsync<NoLeaderException>(() => client.PutAsync("a", "2").AsTask());
     }
 

@@ -1,7 +1,10 @@
 using System.Text.Json;
+using DEngine.Server.Tests.Limits;
 
 namespace DEngine.Server.Tests.Http;
 
+/// <summary>Alone, for one test counts the bytes that the whole process allocates.</summary>
+[Collection(nameof(Flood))]
 public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode>
 {
     [Fact]

@@ -64,6 +64,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
         await using DEngineClient client = new(new DEngineClientOptions { Endpoints = [_cluster.Addresses[0]], RequestTimeout = TimeSpan.FromSeconds(2) });
         NoLeaderException told = await Assert.ThrowsAsync<NoLeaderException>(() => client.PutAsync("a", "1").AsTask());
         Assert.Contains("as many connections as it may", told.Message, StringComparison.Ordinal);
+        await _cluster.UntilLoggedAsync(1, "108 connections are open already");
         Assert.Single(_cluster.LogOf(1).Split('\n'), line => line.Contains("108 connections are open already", StringComparison.Ordinal));
     }
 

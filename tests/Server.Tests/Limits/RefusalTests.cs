@@ -113,13 +113,14 @@ public sealed class RefusalTests
         await cluster.UntilLoggedAsync(1, "listens on");
         using HttpClient http = new() { BaseAddress = new Uri($"http://{cluster.Addresses[0]}") };
         using StringContent body = new("""{"key":"a","value":"1"}""");
-
-        // Two whole requests on another connection later, the put has arrived.
-        (await http.GetAsync(new Uri("/metrics", UriKind.Relative))).EnsureSuccessStatusCode();
+        await UntilProposalsAsync(0);
         Task<HttpResponseMessage> put = http.PostAsync(new Uri("/put", UriKind.Relative), body);
-        for (int i = 0; i < 2; i++) await Task.WhenAll(http.GetAsync(new Uri("/readyz", UriKind.Relative)), Task.Delay(200));
+        await UntilProposalsAsync(1);
         await cluster[1].TerminateAsync();
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await put).StatusCode);
+
+        Task UntilProposalsAsync(int count) => RealCluster.UntilAsync(async () =>
+            (await http.GetStringAsync(new Uri("/metrics", UriKind.Relative))).Contains($"dengine_proposals_total{{node_id=\"1\"}} {count}\n", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -48,12 +48,12 @@ public sealed class MembershipTests(ITestOutputHelper output)
             await cluster[2].KillAsync();
             if (restart == 5) Directory.Delete(cluster.DataOf(2), recursive: true);
             cluster.Start(2);
-            await UntilSaidAsync(cluster[2], "has been removed");
+            await cluster[2].UntilSaidAsync("has been removed");
             Assert.Equal(Voters(1), await MembersAsync(cluster, 1));
         }
 
         await OrderAsync(cluster, "join", "2", "--address", cluster.Addresses[1]);
-        await UntilSaidAsync(cluster[2], "PROMOTED TO VOTER");
+        await cluster[2].UntilSaidAsync("PROMOTED TO VOTER");
         Assert.Equal(Voters(1, 2), await MembersAsync(cluster, 1));
     }
 
@@ -75,7 +75,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
             Directory.Delete(cluster.DataOf(node), recursive: true);
             cluster.Start(node);
-            await UntilSaidAsync(cluster[node], $"dengine replace {node}");
+            await cluster[node].UntilSaidAsync($"dengine replace {node}");
             Assert.Equal(all, (await MembersAsync(cluster, other)).Replace($"{node} replaced", $"{node} active", StringComparison.Ordinal));
             await OrderAsync(cluster, "replace", $"{node}");
             Assert.Equal(all, await MembersAsync(cluster, node));
@@ -149,13 +149,6 @@ public sealed class MembershipTests(ITestOutputHelper output)
         do answer = await cluster.Run(order);
         while (answer.ExitCode == ExitCode.Unreachable && DateTime.UtcNow < deadline);
         Assert.True(answer.ExitCode == 0, $"{string.Join(' ', order)}: {answer.Error}");
-    }
-
-    /// <summary>The log file has the lines of earlier runs too; the output of a process has not.</summary>
-    private static async Task UntilSaidAsync(RealNode node, string text)
-    {
-        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; !node.Said.Contains(text, StringComparison.Ordinal); await Task.Delay(20))
-            Assert.True(DateTime.UtcNow < deadline, $"the node does not say \"{text}\": {node.Said}");
     }
 
     /// <summary>As a node has them once it is up to date.</summary>

@@ -28,7 +28,7 @@ public sealed class AcceptedLossTests
         Session refused = await Session.Run("accept-loss", "--yes", "--endpoints", cluster.Addresses[0]);
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("node 3 has not been heard from", refused.Error, StringComparison.Ordinal);
-        Session accepted = await Session.Run("accept-loss", "--yes", "--give-up", "3", "--endpoints", cluster.Addresses[0]);
+        Session accepted = await Session.Run("accept-loss", "--yes", "--give-up", "3", "--wait", "--endpoints", cluster.Addresses[0]);
         Assert.Equal((0, ""), (accepted.ExitCode, accepted.Error));
         await cluster.LeaderAsync();
         await cluster.PutAsync("after", "2");

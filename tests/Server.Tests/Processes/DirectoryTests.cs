@@ -96,9 +96,13 @@ public sealed class DirectoryTests
         cluster.Start(1);
         await cluster.PutAsync("k", "v");
         string data = cluster.DataOf(1);
+
+        // The node must not look between the steps.
+        await cluster[1].SignalAsync("STOP");
         Directory.Move(data, data + "-aside");
         if (isDeleted) Directory.Delete(data + "-aside", recursive: true);
         if (isReplaced) CopyDirectory(data + "-aside", data);
+        await cluster[1].SignalAsync("CONT");
         Assert.Equal(70, await cluster[1].WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(20)));
         string line = LineWith(cluster[1], "this node has to stop");
         Assert.Contains($"{data} {(isReplaced ? "has been replaced by another one" : "is gone")}", line, StringComparison.Ordinal);

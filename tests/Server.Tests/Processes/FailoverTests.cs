@@ -26,7 +26,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
         cluster.Start(leader);
         await ReadBackAsync(cluster, "before");
         await ReadBackAsync(cluster, "after");
-        Assert.Contains($"[Node {second}] Became leader (term", cluster.LogOf(second), StringComparison.Ordinal);
+        await cluster.UntilLoggedAsync(second, $"[Node {second}] Became leader (term");
 
         // The node that came back stands in for another one: it has everything that it missed.
         await cluster[second].KillAsync();

@@ -257,6 +257,11 @@ public sealed class ForeignDirectoryTests : IDisposable
         const string reason = "has formed a cluster by itself";
         await UntilAsync(() => cluster.HasLogged(1, reason));
         using var http = new HttpClient { BaseAddress = new Uri($"http://{cluster.Addresses[0]}") };
+        await RealCluster.UntilAsync(async () =>
+        {
+            using HttpResponseMessage ready = await http.GetAsync("/readyz");
+            return (await ready.Content.ReadAsStringAsync()).Contains(reason, StringComparison.Ordinal);
+        });
         using var body = new StringContent("""{"key":"x","value":"lost"}""");
         foreach (HttpResponseMessage answer in (HttpResponseMessage[])[
             await http.GetAsync("/readyz"), await http.GetAsync("/replica"), await http.PostAsync("/put", body), await http.GetAsync("/get?key=x"),
@@ -292,7 +297,7 @@ public sealed class ForeignDirectoryTests : IDisposable
 
         cluster.Start(1);
         await cluster.LeaderAsync();
-        Assert.Contains("initial_cluster lists nodes that are not members: 2.", cluster.LogOf(1), StringComparison.Ordinal);
+        await cluster.UntilLoggedAsync(1, "initial_cluster lists nodes that are not members: 2.");
     }
 
     private static async Task<RealCluster> StartedAsync(string settings)

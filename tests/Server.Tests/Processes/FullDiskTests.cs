@@ -38,7 +38,7 @@ public sealed class FullDiskTests : IDisposable
         JsonElement error = JsonDocument.Parse(refused.Body).RootElement;
         Assert.Equal("storage_full", error.GetProperty("error").GetString());
         Assert.Contains("Make room", error.GetProperty("message").GetString(), StringComparison.Ordinal);
-        Assert.Contains("The disk is full", cluster.LogOf(1), StringComparison.Ordinal);
+        await cluster.UntilLoggedAsync(1, "The disk is full");
         foreach (string path in (string[])["get?consistency=linearizable&key=k7", "healthz", "cluster"])
         {
             using HttpResponseMessage answer = await _http.GetAsync(new Uri($"http://{cluster.Addresses[0]}/{path}"));
@@ -57,7 +57,7 @@ public sealed class FullDiskTests : IDisposable
         for (int i = 0; i < 60; i++) Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, i, acknowledged)).Status);
         await UntilAsync(async () => await NumberAsync(cluster, 1, "snapshot_index") > before);
         foreach (int key in acknowledged) Assert.Equal(HttpStatusCode.OK, await StatusAsync(cluster, $"get?key=k{key}"));
-        Assert.True(cluster.HasLogged(1, "There is room for the log again"), cluster.LogOf(1));
+        await cluster.UntilLoggedAsync(1, "There is room for the log again");
     }
 
     [SmallDiskFact]

@@ -43,6 +43,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
         await Task.WhenAll(attacks).WaitAsync(RealCluster.Patience);
         for (int node = 1; node <= 3; node++)
         {
+            await cluster[node].UntilSaidAsync("Closed a connection from 127.0.0.1");
             string[] lines = LinesWith(cluster[node].Said, "Closed a connection from 127.0.0.1");
             Assert.Single(lines);
             output.WriteLine(cluster[node].Said);
@@ -101,6 +102,9 @@ public sealed class GarbageTests(ITestOutputHelper output)
             """);
         using (RealNode stranger = new(config))
         {
+            await stranger.UntilSaidAsync("refuses this node");
+            await cluster[1].UntilSaidAsync("Closed a connection from 127.0.0.1");
+
             // It dials again after a second at the latest, so these are several attempts.
             for (int i = 0; i < 40; i++)
             {

@@ -20,6 +20,9 @@ public sealed class GrowthTests(ITestOutputHelper output)
 
         await JoinAsync(cluster, 2, 3);
         Assert.Equal("1 active, 2 active, 3 active", await MembersAsync(cluster, 1));
+
+        // Members show as active before the change is committed, and until then node 1 is needed. This waits for it.
+        Assert.Equal(0, (await cluster.Run("promote", "2", "3")).ExitCode);
         await cluster[1].KillAsync();
         await client.PutAsync("without", "node 1");
         cluster.Start(1);
@@ -65,7 +68,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         foreach (int node in nodes)
         {
             await cluster.UntilLoggedAsync(node, $"🎊 NODE {node} PROMOTED TO VOTER!");
-            Assert.Contains($"[Node {node}] Learner → Follower (term ", cluster.LogOf(node), StringComparison.Ordinal);
+            await cluster.UntilLoggedAsync(node, $"[Node {node}] Learner → Follower (term ");
         }
     }
 
