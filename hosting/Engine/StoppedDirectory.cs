@@ -67,6 +67,7 @@ internal static class StoppedDirectory
         var backup = new DirectoryBackup(disk, MachineRun.Id)
         {
             OtherLog = FasterLogStorage.IsIn(disk) ? life => new FasterLogStorage(disk, new FasterLogOptions { LifeKnown = life }) : null,
+            OwnerOfOtherLog = FasterLogStorage.OwnerOf(disk),
             HasMachineNote = new MachineNote(MachineNote.Memory, WriteAheadLog.OwnerOf(disk)).IsThere,
         };
         string missing = backup.Write(store, receive);

@@ -3,6 +3,7 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Identity;
@@ -22,6 +23,9 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
 {
     /// <summary>Opens the log if it is no write-ahead log, given the life that it must know of; null: it is one.</summary>
     public Func<uint, ILogStorage>? OtherLog { get; init; }
+
+    /// <summary>The directory that such a log says it belongs to; none: it does not say.</summary>
+    public NodeIdentity OwnerOfOtherLog { get; init; }
 
     /// <summary>The machine has the directory's <see cref="IMachineNote"/>. That stays for the node's next start.</summary>
     public bool HasMachineNote { get; init; }
@@ -44,14 +48,18 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         hardStates.Read();
         bool isEndUnknown = OtherLog is null && !hardStates.IsThere;
         if (HasMachineNote) new LossNote(copy, machine: null).Write();
-        uint life = DirectoryIdentity.LifeInLog(copy);
+        IdentityRecord directory = DirectoryIdentity.Peek(copy);
+        NodeIdentity owner = OtherLog is null ? WriteAheadLog.OwnerOf(copy) : OwnerOfOtherLog;
+        bool isMixed = !owner.IsNone && !directory.Identity.IsNone && owner != directory.Identity;
+        uint life = directory.InLog;
         using ILogStorage log = OtherLog?.Invoke(life)
-            ?? new WriteAheadLog(copy, Log with { Owner = WriteAheadLog.OwnerOf(copy), IsForReading = true, BootId = bootId, LifeKnown = life });
+            ?? new WriteAheadLog(copy, Log with { Owner = owner, IsForReading = true, BootId = bootId, LifeKnown = life });
         using SnapshotFiles snapshots = new(copy);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);
         using SnapshotCapture capture = ApplyAll(found, machine).Capture(level: found.Members?.Level ?? default);
         var writer = new BackupWriter(capture);
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
+        if (isMixed) return $"Files of two directories have been mixed: what was saved is of {owner}, and this one is {directory.Identity}";
         return found.Storage.Recovery switch
         {
             RecoveryReason.None => isEndUnknown ? "The log is missing, or the file hard-state, which says where it must end" : "",

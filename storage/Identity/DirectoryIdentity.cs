@@ -88,9 +88,9 @@ public static class DirectoryIdentity
             Overwrite(disk, record with { InLog = record.Incarnation.Starts, ProtectsMs = protectsMs }, found.Copy);
     }
 
-    /// <summary>The life that the log beside the file must know of; 0: not known. Changes nothing.</summary>
-    internal static uint LifeInLog(IDisk disk) =>
-        disk.List().FirstOrDefault(IsNameOf) is { } name ? Read(disk, name, hasLog: true).Record.GetValueOrDefault().InLog : 0;
+    /// <summary>Whose the log beside the file must be, and the life that it must know of; default: not known. Changes nothing.</summary>
+    internal static IdentityRecord Peek(IDisk disk) =>
+        disk.List().FirstOrDefault(IsNameOf) is { } name ? Read(disk, name, hasLog: true).Record.GetValueOrDefault() : default;
 
     /// <summary>The newer copy. Two of different directories: a start without a log was interrupted, and a log beside them is of neither for certain.</summary>
     private static Found Read(IDisk disk, string name, bool hasLog)
@@ -156,8 +156,9 @@ public static class DirectoryIdentity
         new($"The directory belongs to {found}, and {owner} was to use it. Nothing has been changed.", found, owner);
 
     private static StorageDamagedException LogGone() => new(
-        $"The file {FileName} says that it has had a log, and none is there. Nothing has been changed. Put back the files; or give up the data "
-        + "('dengine reset --data-dir DIR --yes'), and then start anew or from a backup ('dengine snapshot restore'). If its cluster has grown since, list the "
+        $"The file {FileName} says that it has had a log, and none is there. Nothing has been changed. Put back the files. If they are gone, keep a copy "
+        + "of the directory, and try 'dengine snapshot save FILE --data-dir DIR': it saves the newest snapshot, if there is one. Only then empty the directory "
+        + "('dengine reset --data-dir DIR --yes'), and start anew or from a backup ('dengine snapshot restore'). If its cluster has grown since, list the "
         + "other voters in cluster.initial_cluster before that start, and say 'dengine replace N', N being the node's number.");
 
     private static StorageDamagedException Damaged(bool isThere) => new(

@@ -51,7 +51,12 @@ internal sealed class WalCommand(Terminal terminal)
         string entries = found.LastIndex < found.FirstIndex ? "no entries" : $"entries {found.FirstIndex} to {found.LastIndex}";
         string torn = found.TornBytes == 0 ? "" : $"; {found.TornBytes} torn bytes behind it, which were never acknowledged";
         string end = $"{(found.Damage.Length == 0 ? "ends" : "read up to")} at {found.End.Offset} of {found.End.File}";
-        string recovering = found.Recovery == RecoveryReason.None ? "" : $"; recovering ({found.Recovery}): acknowledged entries may be missing";
+        string recovering = found.Recovery switch
+        {
+            RecoveryReason.None => "",
+            RecoveryReason.Superseded => "; an older image of its directory: the node does not count until it is replaced",
+            _ => $"; recovering ({found.Recovery}): acknowledged entries may be missing",
+        };
         return $"{entries}, {found.HardState}, {found.Records} records in {found.Segments.Count} segments; {end}{torn}{recovering}";
     }
 }

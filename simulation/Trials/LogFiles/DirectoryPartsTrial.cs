@@ -242,18 +242,20 @@ internal sealed class DirectoryPartsTrial : IDisposable
         Exception? Restore(IDisk disk) => ErrorOf(() => BackupRestore.Restore(new MemoryStream(first), Verify(first).Id, disk, "it", new KeyValueStore()));
     }
 
-    /// <summary>The backup of a log that is whole by itself warns if the identity knows of a later life, or the machine of a failed sync.</summary>
+    /// <summary>The backup of a log that is whole by itself warns if the identity is another's or knows of a later life, or the machine of a failed sync.</summary>
     private void JudgeWordsBesideLog()
     {
         using var disk = new SimulatedDisk();
         (bool isOlder, bool hasNote) = (_random.Chance(0.3), _random.Chance(0.3));
-        for (int life = 1; life <= (isOlder ? 2 : 1); life++)
+        (NodeIdentity ofLog, bool hasIdentity) = (_random.Chance(0.2) ? default : new(_random.Chance(0.3) ? 9 : Owner.Value), _random.Chance(0.9));
+        for (int life = 1; hasIdentity && life <= (isOlder ? 2 : 1); life++)
         {
             DirectoryIdentity.Begin(disk, new DirectoryOwner("trial", new NodeId(1)), hasLog: life > 1, () => Owner.Value, nonce: 1);
             DirectoryIdentity.OnLogOpened(disk);
         }
 
-        using (var log = new WriteAheadLog(disk, new WriteAheadLogOptions { SegmentBytes = 4096, Life = 1, AcknowledgesUnsynced = true, BootId = 1 }))
+        var options = new WriteAheadLogOptions { SegmentBytes = 4096, Owner = ofLog, Life = 1, AcknowledgesUnsynced = true, BootId = 1 };
+        using (var log = new WriteAheadLog(disk, options))
         {
             log.Open(_ => { });
             var batch = new PersistBatch();
@@ -262,7 +264,9 @@ internal sealed class DirectoryPartsTrial : IDisposable
         }
 
         Save(new DirectoryBackup(disk, bootId: 1) { HasMachineNote = hasNote }, out string warning);
-        string due = isOlder ? "The log is an older copy" : hasNote ? "The node ran with MemFirst" : "";
+        string due = hasIdentity && !ofLog.IsNone && ofLog != Owner ? "Files of two directories"
+            : hasIdentity && isOlder ? "The log is an older copy"
+            : hasNote ? "The node ran with MemFirst" : "";
         if (!warning.StartsWith(due, StringComparison.Ordinal) || (due.Length == 0 && warning.Length > 0))
             throw new ViolationException($"WAL the backup of a directory warns \"{warning}\"; due is \"{due}\"");
     }

@@ -1,5 +1,6 @@
 using DEngine.Core.Log;
 using DEngine.Core.Persistence;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -64,6 +65,16 @@ public sealed partial class FasterLogStorage : ILogStorage
     {
         ArgumentNullException.ThrowIfNull(disk);
         return CommitFile.IsIn(disk) || DeviceFile.List(disk, Prefix).Count > 0;
+    }
+
+    /// <summary>Which data directory the log on a disk belongs to; none: there is no such log, or it does not say. Changes nothing.</summary>
+    /// <exception cref="StorageDamagedException">Its commit cannot be read.</exception>
+    public static NodeIdentity OwnerOf(IDisk disk)
+    {
+        ArgumentNullException.ThrowIfNull(disk);
+        if (!CommitFile.IsIn(disk)) return default;
+        using CommitFile commits = CommitFile.Open(disk);
+        return commits.Newest.Owner;
     }
 
     /// <inheritdoc/>

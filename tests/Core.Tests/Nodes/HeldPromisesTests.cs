@@ -1,4 +1,5 @@
 using DEngine.Core.Nodes;
+using DEngine.Core.Output;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -42,6 +43,24 @@ public sealed class HeldPromisesTests
         _follower.OnPersisted(1, default);
         _follower.Pump(default);
         Assert.Equal([Accepted(match: 1, round: 1)], _world.Sent);
+    }
+
+    /// <summary>Else a follower would keep one for every write that it has ever acknowledged.</summary>
+    [Fact]
+    public void An_outbox_that_has_been_sent_is_used_again()
+    {
+        var held = new HeldPromises();
+        Assert.Same(HoldAndSend(ticket: 1), HoldAndSend(ticket: 2));
+
+        Outbox HoldAndSend(long ticket)
+        {
+            var promises = new Outbox();
+            promises.Send(Leader, new AppendAccepted(1, new LogPosition(1, ticket), ticket));
+            held.Add(ticket, promises);
+            Outbox due = held.Due(ticket)!;
+            held.OnSent();
+            return due;
+        }
     }
 
     private static byte[] Accepted(long match, long round) =>

@@ -1,5 +1,6 @@
 using DEngine.Configuration;
 using DEngine.Core.Persistence;
+using DEngine.Engine;
 using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Directories;
@@ -21,9 +22,11 @@ public sealed class LostPartsTests
             ForeignStorageException refused = await Assert.ThrowsAsync<ForeignStorageException>(() => cluster.StartNodeAsync(node));
             Assert.Contains("Files of two directories have been mixed", refused.Message, StringComparison.Ordinal);
             Assert.Contains("If they have none, or there is no other member, empty nothing", refused.Message, StringComparison.Ordinal);
+            Assert.StartsWith("Files of two directories have been mixed", WarningOfBackup(cluster, node), StringComparison.Ordinal);
         }
 
         Exchange(cluster);
+        Assert.Equal("", WarningOfBackup(cluster, 1));
         foreach (int node in (int[])[1, 2]) await cluster.StartNodeAsync(node);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         Assert.Equal("1", (await leader.Client.GetAsync("a"))?.ValueText);
@@ -73,11 +76,13 @@ public sealed class LostPartsTests
         string aside = Directory.CreateDirectory(DataOf(cluster, 1) + "-aside").FullName;
         MoveLog(DataOf(cluster, 1), aside);
         StorageDamagedException refused = await Assert.ThrowsAsync<StorageDamagedException>(() => cluster.StartNodeAsync(1));
-        Assert.Contains("it has had a log, and none is there", refused.Message, StringComparison.Ordinal);
+        Assert.Matches("it has had a log, and none is there.*dengine snapshot save.*dengine reset", refused.Message);
         MoveLog(aside, DataOf(cluster, 1));
         await cluster.StartNodeAsync(1);
         Assert.Equal("1", (await (await cluster.LeaderAsync()).Client.GetAsync("a"))?.ValueText);
     }
+
+    private static string WarningOfBackup(EngineCluster cluster, int node) => StoppedDirectory.Read(DataOf(cluster, node), DataOf(cluster, node), _ => { });
 
     /// <summary>Everything but the file that names the owner of each directory.</summary>
     private static void Exchange(EngineCluster cluster)

@@ -111,7 +111,7 @@ public sealed class FasterStorageTests
 
         StorageDamagedException damaged = await Assert.ThrowsAsync<StorageDamagedException>(() => cluster.StartNodeAsync(1));
         Assert.Contains("address", damaged.Message, StringComparison.Ordinal);
-        Assert.Contains("as a new member", damaged.Message, StringComparison.Ordinal);
+        Assert.Contains("dengine replace N", damaged.Message, StringComparison.Ordinal);
     }
 
     private static void OnFaster(DEngineOptions options) =>

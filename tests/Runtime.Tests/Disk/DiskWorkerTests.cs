@@ -126,6 +126,21 @@ public sealed class DiskWorkerTests : IDisposable
         Assert.Equal(["write 1", "stop"], log.Calls);
     }
 
+    /// <summary>A stop leaves a disk that hangs behind.</summary>
+    [Fact]
+    public async Task The_thread_of_the_disk_keeps_no_process_alive()
+    {
+        using var log = new ScriptedLog();
+        var isBackground = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var worker = new DiskWorker<RealThreads>(
+            log, new LogWorkOptions(), "disk under test", _ => isBackground.TrySetResult(Thread.CurrentThread.IsBackground), _full.Enqueue, _failures.Enqueue);
+        worker.Start();
+        worker.Submit(Entries(1, 1));
+        bool found = await isBackground.Task.WaitAsync(Patience.Long);
+        worker.Stop();
+        Assert.True(found);
+    }
+
     private DiskWorker<RealThreads> Start(ScriptedLog log, FlushLimits limits)
     {
         var worker = new DiskWorker<RealThreads>(log, new LogWorkOptions { Flush = limits }, "disk under test", _durable.Enqueue, _full.Enqueue, _failures.Enqueue);

@@ -51,6 +51,7 @@ public sealed class WalCommandTests : IDisposable
         using var disk = new RealDisk(_directory.FullName);
         using WriteAheadLog log = Write(disk);
         Assert.Contains("recovering (Damaged): acknowledged entries may be missing", await SummaryAsync(RecoveryReason.Damaged), StringComparison.Ordinal);
+        Assert.Contains("an older image", await SummaryAsync(RecoveryReason.Superseded), StringComparison.Ordinal);
         Assert.DoesNotContain("recovering", await SummaryAsync(RecoveryReason.None), StringComparison.Ordinal);
 
         async Task<string> SummaryAsync(RecoveryReason reason)

@@ -117,6 +117,28 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
+    public void A_trial_notices_a_start_that_does_not_miss_the_end_or_gives_up_for_it()
+    {
+        Write();
+        NodeRecovery whole = Start();
+        var owed = new DurableShadow(_ => []);
+        owed.OnRecovered(N1, whole);
+        Try(Start);
+        Red("ROT", "does not miss", () => Try(_ => whole));
+        Red("ROT", "does not start, and its vote is in the copy", () => Try(_ => throw new StorageDamagedException("given up")));
+
+        void Try(Func<SimulatedDisk, NodeRecovery> start)
+        {
+            for (ulong seed = 1; seed <= 10; seed++)
+            {
+                using SimulatedDisk copy = _disk.Copy();
+                DeterministicRandom random = DeterministicRandom.For(seed, 0);
+                new TrialStarts(N1, copy, owed.Copy(), Options.MendBytesMax, _ => start(copy)).RunWithLostPart(ref random);
+            }
+        }
+    }
+
+    [Fact]
     public void A_start_leaves_other_files_alone()
     {
         StrayFiles.Put(_disk);

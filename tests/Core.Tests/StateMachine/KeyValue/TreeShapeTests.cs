@@ -22,6 +22,14 @@ public sealed class TreeShapeTests
         Assert.Equal([5, 4, 6, 3], Leaves);
     }
 
+    /// <summary>A node with a stamp that is still to come would be written in place when readers have it.</summary>
+    [Fact]
+    public void The_halves_of_a_node_have_the_stamp_of_the_writer()
+    {
+        PutTens(21);
+        Assert.All(((BranchNode)_tree.Root).Children.ToArray(), leaf => Assert.Equal(_tree.Root.Stamp, leaf.Stamp));
+    }
+
     [Theory]
     [InlineData(new byte[] { 10, 20, 90, 80 }, new[] { 5, 6, 3 })]
     [InlineData(new byte[] { 10, 90, 80 }, new[] { 3, 3, 6, 3 })]
