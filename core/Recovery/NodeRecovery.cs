@@ -69,10 +69,13 @@ public sealed record NodeRecovery
     /// <param name="snapshots">Not opened yet.</param>
     /// <param name="stateMachine">What the node is to be started with.</param>
     /// <param name="sessions">What the node is to be started with.</param>
-    /// <exception cref="StorageDamagedException">Something that was durable once cannot be read, and the node cannot know what it has promised.</exception>
+    /// <param name="isOnlyVoter">No other node can give back what is cut, so a start without the snapshot on which the log rests is refused.</param>
+    /// <exception cref="StorageDamagedException">
+    /// Something that was durable once cannot be read, and the node cannot know what it has promised; or the only voter misses its snapshot.
+    /// </exception>
     /// <exception cref="InvalidDataException">The snapshot is of another version, or of a cluster with other session options.</exception>
     /// <exception cref="IOException">The device failed.</exception>
-    public static NodeRecovery Read(ILogStorage log, ISnapshotStorage snapshots, IStateMachine stateMachine, SessionOptions sessions)
+    public static NodeRecovery Read(ILogStorage log, ISnapshotStorage snapshots, IStateMachine stateMachine, SessionOptions sessions, bool isOnlyVoter = false)
     {
         var damaged = new List<SnapshotId>();
         string damage = "";
@@ -104,6 +107,7 @@ public sealed record NodeRecovery
         long restsOn = Math.Max(found.DroppedBefore, entries.Count > 0 && found.Recovery != RecoveryReason.Damaged ? entries[0].Index : 0) - 1;
         bool isMissing = damaged.Count == 0 && snapshot.Last.Index < restsOn;
         if (isMissing) damage = $"The snapshot of entries up to {restsOn}, on which the log rests, is missing";
+        if (isMissing && isOnlyVoter) throw Refusal(damage, restore);
         var assembly = new LogAssembly(snapshot.Last, isIncomplete: found.Recovery == RecoveryReason.Damaged || damaged.Count > 0 || isMissing);
         foreach (Entry entry in entries) assembly.Add(entry);
         RaftLog joined = assembly.Complete(out bool isDiscarded);
@@ -140,6 +144,16 @@ public sealed record NodeRecovery
         return new NodeRecovery { HardState = hardState, Log = joined, Snapshot = snapshot, Restore = restore, Storage = storage };
 
         SnapshotRestore Begin() => new(new SessionTable(sessions), stateMachine.BeginRestore());
+    }
+
+    /// <summary>The file may only have been moved, and a start that went on would cut the log for good (D10).</summary>
+    private static StorageDamagedException Refusal(string missing, SnapshotRestore? older)
+    {
+        older?.Dispose();
+        return new StorageDamagedException(
+            $"{missing}, and this node is the only voter. No entry has been changed: put the file snapshot-*.snap back, and start again. If its cluster has "
+            + "grown since, list the other voters in cluster.initial_cluster instead: it gets the data from them. If the file is gone for good, see "
+            + "\"If a node refuses to start\" in docs/recovery.md.");
     }
 
     /// <summary>

@@ -120,7 +120,8 @@ internal static partial class EngineLog
     public static partial void Forming(ILogger logger, uint node, string members);
 
     [LoggerMessage(29, LogLevel.Error, "[Node {Node}] A majority of the voters lacks what it has acknowledged, so there is no leader. After a loss of power the cluster goes on by itself "
-        + "when every voter has reported: start them all. After damage, or where a voter is gone for good, it waits for an operator to say `dengine accept-loss`; acknowledged writes may be lost then")]
+        + "when every voter has reported: start them all. After damage, or where a voter is gone for good, it waits for an operator to say `dengine accept-loss`; acknowledged writes may be lost then, "
+        + "so copy the data directories first")]
     public static partial void MajorityLost(ILogger logger, uint node);
 
     [LoggerMessage(30, LogLevel.Error, "[Node {Node}] Every voter has reported, and a majority had lost power at once: the longest log, up to entry {Required}, goes on. "

@@ -93,7 +93,8 @@ internal sealed class EngineStorage : IDisposable
             : OnDisk(options, directory, services.MachineRun, machines);
         try
         {
-            NodeRecovery found = NodeRecovery.Read(storage.Log, storage.Snapshots, storage.StateMachine, EngineSettings.ToNode(options).Sessions);
+            NodeRecovery found = NodeRecovery.Read(
+                storage.Log, storage.Snapshots, storage.StateMachine, EngineSettings.ToNode(options).Sessions, IsOnlyVoter(options.Cluster));
             storage.Recovery = storage.Life.IsRepaired ? found with { Storage = found.Storage with { Repairs = found.Storage.Repairs + 1 } } : found;
             return storage;
         }
@@ -133,8 +134,8 @@ internal sealed class EngineStorage : IDisposable
         var owner = new DirectoryOwner(options.Cluster.ClusterId ?? EngineSettings.DefaultClusterId, new NodeId(options.Cluster.NodeId));
         try
         {
-            bool isOnlyVoter = options.Cluster.InitialCluster.All(member => (member.Id == owner.Node.Value) == (member.Role == MemberRole.Voter));
-            return DirectoryIdentity.Begin(disk, owner, WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk), Draw, (uint)Draw(), isOnlyVoter);
+            bool hasLog = WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk);
+            return DirectoryIdentity.Begin(disk, owner, hasLog, Draw, (uint)Draw(), IsOnlyVoter(options.Cluster));
         }
         catch (WrongDirectoryException wrong)
         {
@@ -152,6 +153,10 @@ internal sealed class EngineStorage : IDisposable
             throw new StorageDamagedException($"The data directory {directory} cannot be used. {damaged.Message}");
         }
     }
+
+    /// <summary>By the configuration: the members that the directory knows may be in the part that is missing.</summary>
+    private static bool IsOnlyVoter(ClusterOptions cluster) =>
+        cluster.InitialCluster.All(member => (member.Id == cluster.NodeId) == (member.Role == MemberRole.Voter));
 
     private static ulong Draw() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 

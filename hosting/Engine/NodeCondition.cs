@@ -71,7 +71,7 @@ internal sealed class NodeCondition(
     private string? WhyNobodyCanLead => metrics.IsMajorityLost && IsRecovering && leader() is null
         ? "A majority of the voters lacks part of what it has acknowledged, and no node can lead yet. Start every node that is down: each gives the others what it can read. "
             + "If one cannot come back, or if all run and it stays like this, `dengine accept-loss --endpoints HOST:PORT --yes`, said to a majority one by one, has them go on with "
-            + "what there is; acknowledged writes may be lost then." + Missing
+            + "what there is; acknowledged writes may be lost then, so copy the data directories first." + Missing
         : null;
 
     private string? OfDisk => metrics.IsStorageFull ? "The disk of this node is full. Make room in its data directory; it needs no restart." : null;

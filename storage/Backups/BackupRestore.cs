@@ -12,6 +12,10 @@ internal static class BackupRestore
 {
     public const string OfWitness = "This is of a witness, which keeps no data. Use the directory or a backup of another node.";
 
+    private const string OfNode =
+        "This is a node's own snapshot, which names the directories of the old cluster. Make a backup of it first: put it into an empty directory, under its "
+        + "name, and say 'dengine snapshot save FILE --data-dir DIRECTORY'.";
+
     private const string Changed = "The backup has changed while it was read.";
 
     /// <summary>As a node takes a leader's snapshot in: every byte is checked on its way, and the name comes when all of it is durable. Blocks.</summary>
@@ -50,6 +54,6 @@ internal static class BackupRestore
         SnapshotCheck check;
         do check = files.FinishReceive(restore);
         while (check == SnapshotCheck.GoesOn);
-        return restore.LacksData ? OfWitness : check == SnapshotCheck.Wrong ? restore.Problem ?? Changed : null;
+        return restore.LacksData ? OfWitness : check == SnapshotCheck.Wrong ? restore.Problem ?? Changed : restore.Membership is null ? null : OfNode;
     }
 }

@@ -77,6 +77,8 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         while (applier.AppliedIndex < found.Log.LastIndex) _ = applier.Apply(found.Log[applier.AppliedIndex + 1], out _);
         applier.Publish();
         if (applier.LacksData) throw new IOException(BackupRestore.OfWitness);
-        return applier.AppliedIndex > 0 ? applier : throw new IOException("There is no entry in the directory, and nothing to save.");
+        return applier.AppliedIndex > 0 ? applier : throw new IOException(found.Storage.Damage.Length == 0
+            ? "There is no entry in the directory, and nothing to save."
+            : $"Nothing can be saved, for the first entries cannot be read: {found.Storage.Damage}. Keep the directory.");
     }
 }

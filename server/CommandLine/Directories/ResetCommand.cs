@@ -38,7 +38,8 @@ internal sealed class ResetCommand(Terminal terminal)
 
             List<string> left = Empty(directory);
             string remains = left.Count == 0 ? "" : $" Left there, for it is not the node's: {string.Join(", ", left)}.";
-            terminal.Out.WriteLine($"{directory} is empty.{remains} Start the node, then say 'dengine replace {Path.GetFileName(Path.TrimEndingDirectorySeparator(directory))}': it counts for nothing until then");
+            terminal.Out.WriteLine($"{directory} is empty.{remains} Start the node, then say 'dengine replace {Path.GetFileName(Path.TrimEndingDirectorySeparator(directory))}': it counts for nothing until then. "
+                + "But a node that is the only voter in its cluster.initial_cluster begins a new, empty cluster: if there are other voters, list them first");
             return ExitCode.Done;
         }
         catch (CommandFailedException refused)

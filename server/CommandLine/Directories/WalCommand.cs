@@ -38,7 +38,8 @@ internal sealed class WalCommand(Terminal terminal)
         }
         catch (FileNotFoundException nothing)
         {
-            return terminal.Fail(ExitCode.WrongUse, $"{directory}: {nothing.Message} A node's directory is db_root_dir and its id, such as db/1.");
+            return terminal.Fail(ExitCode.WrongUse, $"{directory}: {nothing.Message} A node's directory is db_root_dir and its id, such as db/1. "
+                + "A log on FASTER cannot be inspected.");
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -50,7 +51,7 @@ internal sealed class WalCommand(Terminal terminal)
     {
         string entries = found.LastIndex < found.FirstIndex ? "no entries" : $"entries {found.FirstIndex} to {found.LastIndex}";
         string torn = found.TornBytes == 0 ? "" : $"; {found.TornBytes} torn bytes behind it, which were never acknowledged";
-        string end = $"{(found.Damage.Length == 0 ? "ends" : "read up to")} at {found.End.Offset} of {found.End.File}";
+        string end = $"{(found.Damage.Length == 0 ? "ends at" : "read up to")} {found.End.Offset} of {found.End.File}";
         string recovering = found.Recovery switch
         {
             RecoveryReason.None => "",

@@ -242,7 +242,7 @@ internal sealed class DirectoryPartsTrial : IDisposable
         Exception? Restore(IDisk disk) => ErrorOf(() => BackupRestore.Restore(new MemoryStream(first), Verify(first).Id, disk, "it", new KeyValueStore()));
     }
 
-    /// <summary>The backup of a log that is whole by itself warns if the identity is another's or knows of a later life, or the machine of a failed sync.</summary>
+    /// <summary>The backup of a whole log warns if the identity is another's or knows of a later life, or the machine of a failed sync.</summary>
     private void JudgeWordsBesideLog()
     {
         using var disk = new SimulatedDisk();

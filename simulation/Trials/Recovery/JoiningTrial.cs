@@ -41,7 +41,7 @@ internal static class JoiningTrial
 
             // A log begins behind an index only if that is committed: no snapshot has another entry there.
             if (snapshots.Any(snapshot => snapshot.Path.Length == dropped && !LogTree.Has(path, snapshot.Id.Last))) continue;
-            Start(DrawFinding(dice, tree, path, dropped), path, path[dropped..], snapshots, seen);
+            Start(DrawFinding(dice, tree, path, dropped), path, path[dropped..], snapshots, isOnlyVoter: dice.Chance(0.2), seen);
         }
     }
 
@@ -55,7 +55,7 @@ internal static class JoiningTrial
             DroppedBefore: dice.OneOf(0, dropped + 1, dropped + 1, dropped + 2), Committed: dice.Between(0, path.Length));
     }
 
-    private static void Start(LogRecovery found, Entry[] path, Entry[] entries, Snapshot[] snapshots, Func<NodeRecovery, NodeRecovery> seen)
+    private static void Start(LogRecovery found, Entry[] path, Entry[] entries, Snapshot[] snapshots, bool isOnlyVoter, Func<NodeRecovery, NodeRecovery> seen)
     {
         bool Joins(Snapshot other) => entries.Length == 0 || (entries[0].Index <= other.Path.Length + 1 && LogTree.Has(path, other.Id.Last));
         Snapshot[] damaged = [.. snapshots.TakeWhile(snapshot => snapshot.IsDamaged)];
@@ -64,6 +64,13 @@ internal static class JoiningTrial
         // Where a damaged log begins says nothing.
         long restsOn = Math.Max(found.DroppedBefore, found.Recovery == RecoveryReason.Damaged ? 0 : entries.FirstOrDefault().Index) - 1;
         bool isMissing = damaged.Length == 0 && used.Path.Length < restsOn;
+        using var storage = new FoundStorage(found, entries, snapshots);
+        if (isMissing && isOnlyVoter)
+        {
+            StartInVain(storage, restsOn);
+            return;
+        }
+
         List<string> changes = [];
         if (!Joins(used) && damaged.Length == 0 && !isMissing && found.Recovery == RecoveryReason.None)
         {
@@ -85,8 +92,7 @@ internal static class JoiningTrial
         if (isCut) changes.AddRange(FoundStorage.Written(isLost ? reason : null, 1, used.Path.Length), "sync");
         changes.AddRange(damaged.Select(snapshot => $"set aside {snapshot.Id.Last}"));
 
-        using var storage = new FoundStorage(found, entries, snapshots);
-        NodeRecovery start = seen(NodeRecovery.Read(storage, storage, storage, Sessions));
+        NodeRecovery start = seen(NodeRecovery.Read(storage, storage, storage, Sessions, isOnlyVoter));
         SameList("what a start changes", changes, storage.Changes);
         Same("the snapshot of a start, and whether it has a state", (used.Id, !used.Id.IsNone), (start.Snapshot, start.Restore is not null));
         SameList("the states that a start keeps", used.Id.IsNone ? [] : [used.Id], storage.Restored);
@@ -101,5 +107,23 @@ internal static class JoiningTrial
         string[] told = said.Damage.Length == 0 ? [] : said.Damage.Split("; ");
         if (isMissing) Holds(told is [var first, ..] && first.Contains($"up to {restsOn},", StringComparison.Ordinal), "a missing snapshot is named");
         SameList("the damage that is told", problems, told.Skip(isMissing ? 1 : 0));
+    }
+
+    /// <summary>The only voter leaves its log as it is, for the snapshot may be put back.</summary>
+    private static void StartInVain(FoundStorage storage, long restsOn)
+    {
+        string refusal = "";
+        try
+        {
+            NodeRecovery.Read(storage, storage, storage, Sessions, isOnlyVoter: true);
+        }
+        catch (StorageDamagedException refused)
+        {
+            refusal = refused.Message;
+        }
+
+        Holds(refusal.Contains($"up to {restsOn},", StringComparison.Ordinal), "the only voter does not start without its snapshot, and names it");
+        SameList("what a refused start changes", [], storage.Changes);
+        SameList("the states that a refused start keeps", [], storage.Restored);
     }
 }

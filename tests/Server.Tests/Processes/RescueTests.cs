@@ -1,3 +1,4 @@
+using System.Text.Json;
 using DEngine.Server.CommandLine;
 using DEngine.Server.Tests.CommandLine;
 
@@ -79,6 +80,54 @@ public sealed class RescueTests
 
         await cluster[1].TerminateAsync();
         Assert.Equal("yes", (await cluster.Run("get", "kept")).Out.Trim());
+    }
+
+    [Theory]
+    [InlineData("wal")]
+    [InlineData("faster")]
+    public async Task A_lone_node_whose_snapshot_is_away_keeps_its_log_until_the_file_is_back(string log)
+    {
+        using RealCluster cluster = await StartWithSnapshotAsync(log);
+        string[] snapshots = Directory.GetFiles(cluster.DataOf(1), "*.snap");
+        string aside = cluster.MakeDataOf(8);
+        foreach (string snapshot in snapshots) File.Move(snapshot, Path.Combine(aside, Path.GetFileName(snapshot)));
+        cluster.Start(1);
+        Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
+        Assert.Contains("put the file snapshot-*.snap back", cluster[1].Said, StringComparison.Ordinal);
+
+        foreach (string snapshot in snapshots) File.Move(Path.Combine(aside, Path.GetFileName(snapshot)), snapshot);
+        cluster.Start(1);
+        Assert.Equal("29\n", (await cluster.Run("get", "count")).Out);
+    }
+
+    [Fact]
+    public async Task A_snapshot_of_a_node_is_restored_by_way_of_a_backup()
+    {
+        using RealCluster cluster = await StartWithSnapshotAsync("wal");
+        string own = Directory.GetFiles(cluster.DataOf(1), "*.snap").Max()!;
+        string aside = Path.Combine(cluster.MakeDataOf(8), Path.GetFileName(own));
+        File.Move(own, aside);
+        Directory.Delete(cluster.DataOf(1), recursive: true);
+        Session refused = await Session.Run("snapshot", "restore", aside, "--config", cluster.Configure(1));
+        Assert.NotEqual(0, refused.ExitCode);
+        Assert.Contains("This is a node's own snapshot", refused.Error, StringComparison.Ordinal);
+
+        await Session.Run("snapshot", "save", cluster.DataOf(9), "--data-dir", cluster.DataOf(8));
+        Assert.Equal(0, (await Session.Run("snapshot", "restore", cluster.DataOf(9), "--config", cluster.Configure(1))).ExitCode);
+        cluster.Start(1);
+        Assert.Equal("1\n", (await cluster.Run("get", "first")).Out);
+    }
+
+    /// <summary>A lone node that has stopped. Its log rests on a snapshot, and its last write is 29.</summary>
+    private static async Task<RealCluster> StartWithSnapshotAsync(string log)
+    {
+        RealCluster cluster = await RealCluster.StartAsync(
+            nodes: 1, $"[storage]\nlog = '{log}'\n[raft.snapshot]\nmax_log_entries_before_snapshot = 20\nretained_log_entries = 5");
+        for (int i = 0; i < 30; i++) await cluster.PutAsync("count", $"{i}");
+        await RealCluster.UntilAsync(async () =>
+            JsonDocument.Parse((await cluster.Run("cluster", "--json")).Out).RootElement.GetProperty("first_index").GetInt64() > 1);
+        await cluster[1].TerminateAsync();
+        return cluster;
     }
 
     private static string LogOf(RealCluster cluster) => Directory.GetFiles(cluster.DataOf(1), "wal-*.log").Single();

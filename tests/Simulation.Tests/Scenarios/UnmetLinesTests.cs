@@ -55,6 +55,7 @@ public sealed class UnmetLinesTests
         (int code, string output) = Run("scenario", path);
         Assert.Equal(0, code);
         Assert.StartsWith($"{path}: as expected (trace ", output, StringComparison.Ordinal);
+        Assert.Equal(2, Run("scenario", "").Code);
         (code, string traced) = Run("scenario", "--trace", path);
         Assert.Equal(0, code);
         Assert.Contains("n1 is Leader of term 4", traced, StringComparison.Ordinal);
