@@ -69,7 +69,7 @@ public sealed record NodeRecovery
     /// <param name="snapshots">Not opened yet.</param>
     /// <param name="stateMachine">What the node is to be started with.</param>
     /// <param name="sessions">What the node is to be started with.</param>
-    /// <param name="isOnlyVoter">No other node can give back what is cut, so a start without the snapshot on which the log rests is refused.</param>
+    /// <param name="isOnlyVoter">No other node can give back what is cut, so a start that would cut its log for a lost snapshot is refused.</param>
     /// <exception cref="StorageDamagedException">
     /// Something that was durable once cannot be read, and the node cannot know what it has promised; or the only voter misses its snapshot.
     /// </exception>
@@ -107,7 +107,6 @@ public sealed record NodeRecovery
         long restsOn = Math.Max(found.DroppedBefore, entries.Count > 0 && found.Recovery != RecoveryReason.Damaged ? entries[0].Index : 0) - 1;
         bool isMissing = damaged.Count == 0 && snapshot.Last.Index < restsOn;
         if (isMissing) damage = $"The snapshot of entries up to {restsOn}, on which the log rests, is missing";
-        if (isMissing && isOnlyVoter) throw Refusal(damage, restore);
         var assembly = new LogAssembly(snapshot.Last, isIncomplete: found.Recovery == RecoveryReason.Damaged || damaged.Count > 0 || isMissing);
         foreach (Entry entry in entries) assembly.Add(entry);
         RaftLog joined = assembly.Complete(out bool isDiscarded);
@@ -121,6 +120,7 @@ public sealed record NodeRecovery
 
         // Where the log goes on from an older snapshot, or from the very beginning, to beyond a damaged one, nothing is lost with that.
         bool isLost = isMissing || (damaged.Count > 0 && joined.LastIndex < damaged[0].Last.Index);
+        if (isOnlyVoter && isLost && isDiscarded) throw Refusal(damage, restore);
         RecoveryReason reason = isLost && found.Recovery != RecoveryReason.Superseded ? RecoveryReason.Damaged : found.Recovery;
         LogRecovery storage = found with
         {
@@ -146,14 +146,14 @@ public sealed record NodeRecovery
         SnapshotRestore Begin() => new(new SessionTable(sessions), stateMachine.BeginRestore());
     }
 
-    /// <summary>The file may only have been moved, and a start that went on would cut the log for good (D10).</summary>
-    private static StorageDamagedException Refusal(string missing, SnapshotRestore? older)
+    /// <summary>There may be a sound copy of the file, and a start that went on would cut the log for good (D10).</summary>
+    private static StorageDamagedException Refusal(string damage, SnapshotRestore? older)
     {
         older?.Dispose();
         return new StorageDamagedException(
-            $"{missing}, and this node is the only voter. No entry has been changed: put the file snapshot-*.snap back, and start again. If its cluster has "
-            + "grown since, list the other voters in cluster.initial_cluster instead: it gets the data from them. If the file is gone for good, see "
-            + "\"If a node refuses to start\" in docs/recovery.md.");
+            $"{damage}. This node is the only voter, and its log is of no use without that snapshot. No entry has been changed: put a sound copy of the file "
+            + "snapshot-*.snap back, and start again. If its cluster has grown since, list the other voters in cluster.initial_cluster instead: it gets the "
+            + "data from them. If there is no copy, see \"If a node refuses to start\" in docs/recovery.md.");
     }
 
     /// <summary>

@@ -59,8 +59,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         using SnapshotCapture capture = ApplyAll(found, machine).Capture(level: found.Members?.Level ?? default);
         var writer = new BackupWriter(capture);
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
-        if (isMixed) return $"Files of two directories have been mixed: what was saved is of {owner}, and this one is {directory.Identity}";
-        return found.Storage.Recovery switch
+        string missing = found.Storage.Recovery switch
         {
             RecoveryReason.None => isEndUnknown ? "The log is missing, or the file hard-state, which says where it must end" : "",
             _ when found.Storage.Damage.Length > 0 => found.Storage.Damage,
@@ -68,6 +67,8 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
             RecoveryReason.Superseded => "The log is an older copy: the node has run since it was made",
             _ => "The node had found that it lacks entries which it has acknowledged, and has not got them back",
         };
+        string mixed = $"Files of two directories have been mixed: the log is of {owner}, and this one is {directory.Identity}. What was saved may be of either, or of both.";
+        return isMixed ? $"{mixed} {missing}".TrimEnd() : missing;
     }
 
     private Applier ApplyAll(NodeRecovery found, IStateMachine machine)

@@ -64,13 +64,6 @@ internal static class JoiningTrial
         // Where a damaged log begins says nothing.
         long restsOn = Math.Max(found.DroppedBefore, found.Recovery == RecoveryReason.Damaged ? 0 : entries.FirstOrDefault().Index) - 1;
         bool isMissing = damaged.Length == 0 && used.Path.Length < restsOn;
-        using var storage = new FoundStorage(found, entries, snapshots);
-        if (isMissing && isOnlyVoter)
-        {
-            StartInVain(storage, restsOn);
-            return;
-        }
-
         List<string> changes = [];
         if (!Joins(used) && damaged.Length == 0 && !isMissing && found.Recovery == RecoveryReason.None)
         {
@@ -87,6 +80,13 @@ internal static class JoiningTrial
         bool isCut = !Joins(used);
         Entry[] log = isCut || entries.Length == 0 ? used.Path : path;
         bool isLost = isMissing || damaged.Any(snapshot => snapshot.Path.Length > log.Length);
+        using var storage = new FoundStorage(found, entries, snapshots);
+        if (isOnlyVoter && isLost && isCut)
+        {
+            StartInVain(storage, isMissing ? $"up to {restsOn}," : FoundStorage.DamageOf(damaged[0].Id));
+            return;
+        }
+
         RecoveryReason reason = isLost && found.Recovery != RecoveryReason.Superseded ? RecoveryReason.Damaged : found.Recovery;
         if (isLost) changes.AddRange(FoundStorage.Written(reason, null, 0), "sync");
         if (isCut) changes.AddRange(FoundStorage.Written(isLost ? reason : null, 1, used.Path.Length), "sync");
@@ -110,7 +110,7 @@ internal static class JoiningTrial
     }
 
     /// <summary>The only voter leaves its log as it is, for the snapshot may be put back.</summary>
-    private static void StartInVain(FoundStorage storage, long restsOn)
+    private static void StartInVain(FoundStorage storage, string lost)
     {
         string refusal = "";
         try
@@ -122,7 +122,7 @@ internal static class JoiningTrial
             refusal = refused.Message;
         }
 
-        Holds(refusal.Contains($"up to {restsOn},", StringComparison.Ordinal), "the only voter does not start without its snapshot, and names it");
+        Holds(refusal.Contains(lost, StringComparison.Ordinal), "the only voter does not cut its log for a lost snapshot, and names that");
         SameList("what a refused start changes", [], storage.Changes);
         SameList("the states that a refused start keeps", [], storage.Restored);
     }

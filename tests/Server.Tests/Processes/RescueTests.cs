@@ -91,13 +91,21 @@ public sealed class RescueTests
         string[] snapshots = Directory.GetFiles(cluster.DataOf(1), "*.snap");
         string aside = cluster.MakeDataOf(8);
         foreach (string snapshot in snapshots) File.Move(snapshot, Path.Combine(aside, Path.GetFileName(snapshot)));
-        cluster.Start(1);
-        Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
-        Assert.Contains("put the file snapshot-*.snap back", cluster[1].Said, StringComparison.Ordinal);
+        await StartInVainAsync();
 
-        foreach (string snapshot in snapshots) File.Move(Path.Combine(aside, Path.GetFileName(snapshot)), snapshot);
+        // The first attempt to put it back ends half-way.
+        foreach (string snapshot in snapshots) File.WriteAllBytes(snapshot, File.ReadAllBytes(Path.Combine(aside, Path.GetFileName(snapshot)))[..100]);
+        await StartInVainAsync();
+        foreach (string snapshot in snapshots) File.Move(Path.Combine(aside, Path.GetFileName(snapshot)), snapshot, overwrite: true);
         cluster.Start(1);
         Assert.Equal("29\n", (await cluster.Run("get", "count")).Out);
+
+        async Task StartInVainAsync()
+        {
+            cluster.Start(1);
+            Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
+            Assert.Contains("put a sound copy of the file", cluster[1].Said, StringComparison.Ordinal);
+        }
     }
 
     [Fact]

@@ -26,7 +26,8 @@ public sealed class TreeShapeTests
     [Fact]
     public void The_halves_of_a_node_have_the_stamp_of_the_writer()
     {
-        PutTens(21);
+        // Descending, so that no later key is written into the right halves.
+        for (byte key = 20; key > 0; key--) _tree.Put([key], [], 1, out _);
         Assert.All(((BranchNode)_tree.Root).Children.ToArray(), leaf => Assert.Equal(_tree.Root.Stamp, leaf.Stamp));
     }
 
