@@ -58,6 +58,14 @@ public sealed class ClientMemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_long_request_is_counted_whole_before_it_has_arrived()
+    {
+        MessageEncoder.Write(_frames, new ClientGet(1, ReadConsistency.Eventual), new(new byte[MiB]));
+        await _pair.Left.SendAsync(_frames.WrittenMemory[..(MiB / 2)]);
+        await Patience.UntilAsync(() => _memory.Held >= MiB);
+    }
+
+    [Fact]
     public async Task Short_reads_that_wait_are_counted_apart_from_long_requests()
     {
         for (ulong id = 0; id < 2000; id++) MessageEncoder.Write(_frames, new ClientGet(id, ReadConsistency.Eventual), new("k"u8));
