@@ -18,7 +18,7 @@ PROFILE_SECONDS ?= 10
 MINUTES ?= 30
 
 # Everything that an executable is made of; a change of any of it builds anew.
-SOURCES := $(shell find protocol core storage client runtime network hosting server simulation \
+SOURCES := $(shell find core storage transport simulation \
 	-type d \( -name bin -o -name obj \) -prune -o -type f \( -name '*.cs' -o -name '*.csproj' -o -path '*/Page/*' \) -print 2>/dev/null) \
 	Directory.Build.props Directory.Build.targets Directory.Packages.props global.json
 
@@ -31,7 +31,7 @@ export DOTNET_NOLOGO := 1
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
 
-PROGRAMS := server/DEngine.Server.csproj simulation/CommandLine/dengine-sim.csproj
+PROGRAMS := transport/Server/DEngine.Server.csproj simulation/CommandLine/dengine-sim.csproj
 
 # The analyzers are left to `make test` and CI: here they would only make the first start slower.
 PUBLISH := dotnet publish -c $(CONFIGURATION) -o dist --nologo -v quiet -p:RunAnalyzers=false \
@@ -56,13 +56,13 @@ packages: ## the NuGet packages, with their symbols: artifacts/packages
 		-p:RunAnalyzers=false -p:ContinuousIntegrationBuild=true
 
 test: ## every test; the last line is the total
-	@build/test.sh
+	@.ci/test.sh
 
 tidy: ## the tests of style, references, texts and public surface alone
-	@build/test.sh tests/Tidy/DEngine.Tidy.csproj
+	@.ci/test.sh tests/Tidy/DEngine.Tidy.csproj
 
 api: ## rewrites docs/api from what is compiled
-	@DENGINE_REWRITE=1 build/test.sh tests/Tidy/DEngine.Tidy.csproj
+	@DENGINE_REWRITE=1 .ci/test.sh tests/Tidy/DEngine.Tidy.csproj
 
 format: ## puts the sources into the house's format
 	dotnet format DEngine.sln

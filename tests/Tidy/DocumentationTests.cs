@@ -122,7 +122,7 @@ public sealed partial class DocumentationTests
     [GeneratedRegex(@"\*\*Enforced in\*\*.*?(?=^- \*\*|\z)", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex EnforcedIn();
 
-    [GeneratedRegex(@"`(?<path>(?:protocol|client|core|storage|runtime|network|hosting|server|simulation|bench|tests|docs)/[\w./-]+)`")]
+    [GeneratedRegex(@"`(?<path>(?:core|storage|transport|simulation|bench|tests|docs)/[\w./-]+)`")]
     private static partial Regex BacktickedPath();
 
     [GeneratedRegex(@"`(?<path>[A-Z]\w*/[\w./]+\.cs)`")]

@@ -35,7 +35,7 @@ public sealed partial class RoomTests
             where declared.Groups["name"].Value != expected
             select new Finding(file.Path, $"is in {declared.Groups["name"].Value}, not in {expected}"),
             "A using says which folder a type is in.",
-            new Excepted("hosting/DependencyInjection/DEngineServiceCollectionExtensions.cs", "applications have this namespace in reach already"));
+            new Excepted("transport/Hosting/DependencyInjection/DEngineServiceCollectionExtensions.cs", "applications have this namespace in reach already"));
     }
 
     [Fact]

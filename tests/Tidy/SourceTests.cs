@@ -101,10 +101,10 @@ public sealed partial class SourceTests
             where !types.Exists(type => type.Name == name) || types.Count > TypesInFileMax
             select new Finding(file.Path, $"declares {string.Join(", ", types.Select(type => type.Name))}"),
             $"A file is named after its type and holds at most {TypesInFileMax} that belong together.",
-            new Excepted("protocol/Messages/ClientMessages.cs", "a family of small records, read together"),
+            new Excepted("core/Protocol/Messages/ClientMessages.cs", "a family of small records, read together"),
             new Excepted("core/Nodes/Ports.cs", "the four ports of a node on one page"),
-            new Excepted("protocol/Wire/Greeting/HandshakeHellos.cs", "the two halves of one handshake"),
-            new Excepted("hosting/Configuration/Schema/FieldTypes.cs", "a family of small types, read together"),
+            new Excepted("core/Protocol/Wire/Greeting/HandshakeHellos.cs", "the two halves of one handshake"),
+            new Excepted("transport/Hosting/Configuration/Schema/FieldTypes.cs", "a family of small types, read together"),
             new Excepted("simulation/Scenarios/Steps/DirectoryStep.cs", "a family of small records, read together"),
             new Excepted("tests/Core.Tests/Wire/Recording.cs", "what one kind of test needs"),
             new Excepted("tests/Storage.Tests/Faults.cs", "what one kind of test needs"));

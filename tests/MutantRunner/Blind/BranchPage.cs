@@ -10,7 +10,7 @@ internal static class BranchPage
     private const int SeedsForProgress = 500;
 
     /// <summary>Threads, which no seed runs.</summary>
-    private const string RoomWithoutSeeds = "runtime";
+    private const string RoomWithoutSeeds = "transport/Runtime";
 
     /// <returns>Each branch that no seed executes has its reason, and no other has one.</returns>
     public static bool Write(string root, TrialOptions options, string? copyDirectory)

@@ -31,7 +31,7 @@ internal static partial class Census
         string[] names = engine.ListTests();
 
         // An exception on one of the runtime's threads ends the worker, and each start of one costs seconds.
-        tests ??= results.Any(change => change.Path.StartsWith("runtime/", StringComparison.Ordinal)) ? null : WithoutThreads();
+        tests ??= results.Any(change => change.Path.StartsWith("transport/Runtime/", StringComparison.Ordinal)) ? null : WithoutThreads();
         Job[] jobs =
         [
             .. Enumerable.Range(0, names.Length).Where(test => tests?.IsMatch(names[test]) ?? true).Select(test => new Job(0, test)),

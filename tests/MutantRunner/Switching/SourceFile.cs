@@ -9,7 +9,7 @@ namespace DEngine.Mutants.Switching;
 /// <param name="Text">Its content.</param>
 internal sealed record SourceFile(string Path, string Text)
 {
-    private static readonly string[] Rooms = ["core", "storage", "runtime"];
+    private static readonly string[] Rooms = ["core", "storage", "transport/Runtime"];
 
     /// <summary>Beside what builds leave: projects of their own, and the real disk.</summary>
     private static readonly string[] LeftOut = ["/bin/", "/obj/", "storage/Faster/", "storage/Testing/", "storage/Disk/"];

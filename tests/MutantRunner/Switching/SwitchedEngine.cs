@@ -21,7 +21,7 @@ internal sealed class SwitchedEngine : IDisposable
         Console.WriteLine("Building a copy of the tree ...");
         _copy = new WorkingCopy(root, copyDirectory);
         Files = SourceFile.Load(_copy.Root);
-        string[] projects = withTests ? [.. Suite.Parts.Select(part => $"tests/{part.Project}")] : ["simulation/CommandLine", "runtime"];
+        string[] projects = withTests ? [.. Suite.Parts.Select(part => $"tests/{part.Project}")] : ["simulation/CommandLine", "transport/Runtime"];
         foreach (string project in projects) _copy.Build(project);
         string[] directories = [_copy.TrialsDirectory, .. projects.Select(project => Path.Combine(_copy.Root, project, "bin/Release/net10.0"))];
         _workers = [.. Enumerable.Range(0, jobs).Select(_ => new WorkerProcess(directories))];

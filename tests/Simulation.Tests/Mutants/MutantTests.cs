@@ -14,8 +14,8 @@ public sealed class MutantTests
     public void A_mutant_applies_and_leaves_the_simulator_alone(string id)
     {
         Mutant mutant = MutantBank.Load(Root).Single(each => each.Id == id);
-        string[] simulated = ["protocol/", "core/", "storage/"];
-        string[] tested = [.. simulated, "client/", "runtime/", "network/", "hosting/", "server/"];
+        string[] simulated = ["core/Protocol/", "core/", "storage/"];
+        string[] tested = [.. simulated, "transport/Client/", "transport/Runtime/", "transport/Network/", "transport/Hosting/", "transport/Server/"];
         string[] allowed = mutant.Test is null ? simulated : tested;
         if (mutant.Test is { } test) Assert.True(File.Exists(Path.Combine(Root, test.Project, $"DEngine.{Path.GetFileName(test.Project)}.csproj")), test.Project);
         foreach ((string path, string mutated) in MutantBank.Mutate(mutant, Root))
@@ -71,9 +71,9 @@ public sealed class MutantTests
     [Fact]
     public void A_mutant_of_what_the_simulator_does_not_run_names_a_test()
     {
-        Mutant mutant = MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: tests/Hosting.Tests A_sentence\n@@ hosting/A.cs\n-old\n");
+        Mutant mutant = MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: tests/Hosting.Tests A_sentence\n@@ transport/Hosting/A.cs\n-old\n");
         Assert.Equal(new MutantTest("tests/Hosting.Tests", "A_sentence"), mutant.Test);
-        Assert.Throws<MutantException>(() => MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: all\n@@ hosting/A.cs\n-old\n"));
+        Assert.Throws<MutantException>(() => MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: all\n@@ transport/Hosting/A.cs\n-old\n"));
     }
 
     [Theory]

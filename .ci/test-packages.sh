@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Packs the solution and uses the packages as others do: from outside of this tree, the programs of the packages' READMEs are built against them and run.
-#     build/test-packages.sh [VERSION ...]     versions of Microsoft.Extensions.Hosting to be had beside DEngine
+#     .ci/test-packages.sh [VERSION ...]     versions of Microsoft.Extensions.Hosting to be had beside DEngine
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
@@ -63,7 +63,7 @@ says() {
 }
 
 # First the client, while the cache has nothing else: what is there then is what came with it.
-program client client/README.md Microsoft.NET.Sdk "DEngine.Client=$version"
+program client transport/Client/README.md Microsoft.NET.Sdk "DEngine.Client=$version"
 came=$(cd "$NUGET_PACKAGES" && echo *)
 [ "$came" = "dengine.client dengine.protocol" ] || fail "DEngine.Client brings more than itself: $came"
 
