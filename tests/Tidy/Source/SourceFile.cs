@@ -17,7 +17,6 @@ internal sealed class SourceFile
     {
         Path = path;
         Content = text;
-        Lines = text.TrimEnd('\n').Split('\n');
         _parts = new Lazy<Part[]>(() => SourceScanner.Sort(text));
     }
 
@@ -25,8 +24,6 @@ internal sealed class SourceFile
     public string Path { get; }
 
     public string Content { get; }
-
-    public string[] Lines { get; }
 
     public bool IsTest => Path.StartsWith("tests/", StringComparison.Ordinal);
 
@@ -38,23 +35,6 @@ internal sealed class SourceFile
 
     /// <summary>Counts from 1.</summary>
     public int LineOf(int offset) => Content.AsSpan(0, offset).Count('\n') + 1;
-
-    /// <summary>Length of each line, what stands inside literals not counted: a message is not broken up for its length.</summary>
-    public IEnumerable<(int Line, int Length)> LineLengths()
-    {
-        int offset = 0;
-        for (int i = 0; i < Lines.Length; i++)
-        {
-            int length = 0;
-            for (int at = 0; at < Lines[i].Length; at++)
-            {
-                if (_parts.Value[offset + at] != Part.Text) length++;
-            }
-
-            yield return (i + 1, length);
-            offset += Lines[i].Length + 1;
-        }
-    }
 
     private string Keep(Func<Part, bool> isKept)
     {
