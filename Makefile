@@ -4,8 +4,6 @@ CONFIGURATION := Release
 EXAMPLE := examples/three-nodes-standalone
 STAMP := dist/.built
 SEEDS ?= 1-1000
-SET ?= 7
-BRANCH_SEEDS ?= 10000
 FLIPS ?= 1-5000
 ROUNDS ?= 20
 KILL_ALL ?= 4
@@ -26,7 +24,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test tidy api format bench bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants blind census branches rounds limits soak clean help
+.PHONY: build packages test tidy api format bench bench-etcd bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
@@ -79,15 +77,6 @@ corpus: build ## the seeds that the tests replay, chosen anew: tests/corpus/seed
 mutants: ## puts known bugs in, one at a time; tests/mutants/README.md says which a sweep finds; MUTANTS="--only C1 --seeds 500"
 	@dotnet run --project tests/MutantRunner -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(MUTANTS)
 
-blind: ## the same with mistakes that a script makes: tests/mutants/blind.md; a quarter of an hour; SET=7
-	@$(MAKE) --no-print-directory mutants MUTANTS="--blind 400 --set $(SET)"
-
-census: ## every mistake that the script can make in some files, and which no test or seed notices; FILES=core/Orders
-	@$(MAKE) --no-print-directory mutants MUTANTS="--census $(or $(FILES),core) --seeds 100"
-
-branches: ## a sweep with a probe in each branch; tests/mutants/branches.md lists what it never executes; BRANCH_SEEDS=10000
-	@$(MAKE) --no-print-directory mutants MUTANTS="--branches --seeds $(BRANCH_SEEDS)"
-
 rounds: ## real nodes are killed and stopped under load, judged; ROUNDS=20 OPERATIONS=1000 VICTIMS=2 KILL_ALL=4 FAULTS= MODES= SEED= HISTORY=
 	@mkdir -p $(dir $(HISTORY))
 	@DENGINE_ROUNDS=$(ROUNDS) DENGINE_KILL_ALL=$(KILL_ALL) DENGINE_VICTIMS=$(VICTIMS) DENGINE_SEED=$(SEED) DENGINE_HISTORY=$(HISTORY) \
@@ -103,6 +92,9 @@ soak: ## 1,000 operations a second and a kill -9 each minute: nothing lost or st
 bench: build ## load on three servers and on three embedded engines; then puts by persistence strategy; five minutes
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- cluster dist/dengine
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- strategies
+
+bench-etcd: build ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots; under five minutes
+	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- etcd dist/dengine artifacts/bench $(ETCD_BENCH)
 
 bench-snapshot: build ## writers while 1 GiB is saved and installed; 10 GB of memory, 10 of disk; SNAPSHOT="--keys 400000 --seconds 10"
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- snapshot dist/dengine $(SNAPSHOT)
