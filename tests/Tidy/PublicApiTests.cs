@@ -3,20 +3,22 @@ using DEngine.Tidy.Assemblies;
 
 namespace DEngine.Tidy;
 
-/// <summary>The public surface of each package is a text file under docs/api, so that a change of it shows in review.</summary>
+/// <summary>
+/// The public surface of each package is listed under docs/api, so that a change shows in review. The build holds released signatures against
+/// docs/api/released (Directory.Build.targets); the tests here cover what its analyzer does not see.
+/// </summary>
 public sealed class PublicApiTests
 {
+    private static readonly string[] Names =
+    [
+        "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster",
+        "DEngine.Testing", "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.Simulation",
+    ];
+
+    public static TheoryData<string> Libraries => [.. Names];
+
     [Theory]
-    [InlineData("DEngine.Protocol")]
-    [InlineData("DEngine.Client")]
-    [InlineData("DEngine.Core")]
-    [InlineData("DEngine.Storage")]
-    [InlineData("DEngine.Storage.Faster")]
-    [InlineData("DEngine.Testing")]
-    [InlineData("DEngine.Runtime")]
-    [InlineData("DEngine.Network")]
-    [InlineData("DEngine.Hosting")]
-    [InlineData("DEngine.Simulation")]
+    [MemberData(nameof(Libraries))]
     public void The_public_surface_is_as_written_down(string assembly)
     {
         string path = $"docs/api/{assembly}.txt";
@@ -30,4 +32,29 @@ public sealed class PublicApiTests
             written == now,
             $"{path} differs from what was compiled. If the change is meant: make api, and commit the file.\n{string.Join('\n', changes)}");
     }
+
+    [Theory]
+    [MemberData(nameof(Libraries))]
+    public void A_released_type_keeps_its_shape_and_demands_nothing_new(string assembly)
+    {
+        string path = $"docs/api/released/{assembly}/Shapes.txt";
+        Type[] types = Assembly.Load(assembly).GetExportedTypes();
+        string[] demands = [.. types.SelectMany(TypeShape.Demands)];
+        string[] now = [.. types.SelectMany(TypeShape.Offers).Union(demands).Order(StringComparer.Ordinal)];
+        bool isRecording = Environment.GetEnvironmentVariable("DENGINE_RECORD_RELEASE") == "1";
+        string[] released = isRecording && !Repository.Exists(path) ? [] : Repository.Read(path).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        HashSet<string> releasedTypes = [.. released.Select(TypeShape.NameIn)];
+
+        Findings.MustBeExcepted(
+            [
+                .. released.Except(now).Select(line => new Finding("no longer true", line)),
+                .. demands.Except(released).Where(line => releasedTypes.Contains(TypeShape.NameIn(line))).Select(line => new Finding("new", line)),
+            ],
+            $"A program written against a release must still compile ({path}). Undo the change; give a new member of an interface a default body.");
+        if (isRecording) Repository.Write(path, string.Join('\n', now) + '\n');
+    }
+
+    /// <summary>The analyzer would take a line "*REMOVED*..." there as leave to break a signature.</summary>
+    [Fact]
+    public void No_released_signature_is_waived() => Assert.Empty(Repository.Read("docs/api/released/PublicAPI.Unshipped.txt"));
 }

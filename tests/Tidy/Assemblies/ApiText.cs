@@ -8,7 +8,7 @@ namespace DEngine.Tidy.Assemblies;
 /// <summary>The public surface of an assembly as text: a line for each type and member, sorted, in words close to C#.</summary>
 internal static class ApiText
 {
-    private const BindingFlags Declared =
+    public const BindingFlags Declared =
         BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
 
     public static string Of(Assembly assembly)
@@ -43,7 +43,7 @@ internal static class ApiText
             .Order(StringComparer.Ordinal);
     }
 
-    private static string KindOf(Type type)
+    public static string KindOf(Type type)
     {
         if (type.IsEnum) return "enum";
         if (type.IsInterface) return "interface";
@@ -109,7 +109,7 @@ internal static class ApiText
     private static bool IsVisible(FieldInfo field) =>
         field.IsPublic || ((field.IsFamily || field.IsFamilyOrAssembly) && !field.DeclaringType!.IsSealed);
 
-    private static string Signature(MethodInfo method)
+    public static string Signature(MethodInfo method)
     {
         string modifiers = method.IsStatic ? "static " : "";
         if (!method.DeclaringType!.IsInterface && method.IsAbstract) modifiers += "abstract ";

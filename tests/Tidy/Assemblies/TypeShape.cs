@@ -1,0 +1,52 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
+namespace DEngine.Tidy.Assemblies;
+
+/// <summary>What a program relies on in a public type, beyond the signatures that the build checks. Each line begins with the type's name and a colon.</summary>
+internal static class TypeShape
+{
+    public static string NameIn(string line) => line[..line.IndexOf(':', StringComparison.Ordinal)];
+
+    /// <summary>A program breaks when one of these goes: the kind of type, what it converts to, and its constraints.</summary>
+    public static IEnumerable<string> Offers(Type type)
+    {
+        var facts = new List<string> { $"is {ApiText.KindOf(type)}{Constraints(type.GetGenericArguments())}" };
+        if (type.IsEnum)
+        {
+            facts.Add($"is stored as {TypeText.Name(type.GetEnumUnderlyingType())}");
+        }
+        else
+        {
+            for (Type? parent = type.BaseType; parent is not null && parent != typeof(object) && parent != typeof(ValueType); parent = parent.BaseType)
+                facts.Add($"extends {TypeText.Name(parent)}");
+            facts.AddRange(type.GetInterfaces().Except(type.BaseType?.GetInterfaces() ?? []).Where(i => i.IsVisible).Select(i => $"implements {TypeText.Name(i)}"));
+        }
+
+        facts.AddRange(
+            from method in type.GetMethods(ApiText.Declared)
+            where method.IsGenericMethod && (method.IsPublic || method.IsFamily)
+            select $"has {ApiText.Signature(method)}{Constraints(method.GetGenericArguments())}");
+        return Lines(type, facts);
+    }
+
+    /// <summary>A program breaks when one of these is new: members that it must implement or set, inherited ones included.</summary>
+    public static IEnumerable<string> Demands(Type type)
+    {
+        const BindingFlags All = ApiText.Declared & ~BindingFlags.DeclaredOnly;
+        Type[] sources = type.IsInterface ? [type, .. type.GetInterfaces()] : [type];
+        return Lines(type, [
+            .. sources.SelectMany(source => source.GetMethods(All)).Where(method => method.IsAbstract).Select(method => $"demands {ApiText.Signature(method)}"),
+            .. type.GetMembers(All).Where(member => member is not Type && member.IsDefined(typeof(RequiredMemberAttribute))).Select(member => $"requires {member.Name}"),
+        ]);
+    }
+
+    private static IEnumerable<string> Lines(Type type, IEnumerable<string> facts) => facts.Select(fact => $"{TypeText.FullName(type)}: {fact}");
+
+    private static string Constraints(Type[] parameters) => string.Concat(
+        from parameter in parameters
+        let flags = parameter.GenericParameterAttributes
+        let all = parameter.GetGenericParameterConstraints().Select(TypeText.Name).Concat(flags == GenericParameterAttributes.None ? [] : [flags.ToString()])
+        where all.Any()
+        select $" where {parameter.Name} is {string.Join(", ", all)}");
+}
