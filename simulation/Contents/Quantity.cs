@@ -74,11 +74,6 @@ internal enum Quantity : byte
     /// <summary>The most operations of its disk that one start has taken.</summary>
     StartOperations,
 
-    /// <summary>Copies of a directory that were damaged and started on.</summary>
-    Trials,
-
-    /// <summary>Rounds in which parts of the engine were tried alone.</summary>
-    PartTrials,
     OnlineBackups,
     DirectoryBackups,
 

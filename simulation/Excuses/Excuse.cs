@@ -30,9 +30,6 @@ internal enum Excuse : byte
     /// <summary>A torn write is one bit away from a whole record, and is taken for damage.</summary>
     TornLikeDamage = 9,
 
-    /// <summary>A log that damage has emptied misses a snapshot that it never had, and its node recovers once more.</summary>
-    SnapshotNeverHad = 10,
-
     /// <summary>A node of no cluster yet calls itself replaced or removed, by the word of a node on another directory.</summary>
     BlamedByOtherCluster = 11,
 

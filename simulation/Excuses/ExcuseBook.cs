@@ -25,8 +25,6 @@ internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
 
     public DeadEndExcuses DeadEnds { get; } = new(world);
 
-    public TrialExcuses Trials => new(_taken);
-
     /// <summary>Notes the excuse if it applies.</summary>
     public bool Take(Excuse excuse, bool applies)
     {

@@ -98,6 +98,6 @@ public sealed class MachineSimulation
     {
         RunPlan plan = RunPlan.Draw(seed);
         WorkloadPlan load = plan.Workload.With(ClientFunction.Add, 2 * plan.Workload.TotalWeight) with { CounterCount = 1 };
-        return plan with { Machine = _own, PartTrials = 0, Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };
+        return plan with { Machine = _own, Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };
     }
 }

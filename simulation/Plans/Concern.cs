@@ -165,17 +165,11 @@ internal enum Concern
     /// <summary>How a faulty writer changes pieces of a snapshot.</summary>
     Encoding = 460,
 
-    /// <summary>How many copies of directories a run tries starts on.</summary>
-    Trials = 1800,
-
-    /// <summary>Whether a copy is taken, and what befalls it; by node and ordinal.</summary>
-    Trial,
+    /// <summary>In which runs a log that lags behind a snapshot finds no room.</summary>
+    Outrun = 1800,
 
     /// <summary>Whether the successor of a leader goes down just before that is stopped; by ordinal.</summary>
     Successor = 470,
-
-    /// <summary>What befalls a part of the engine that is tried alone; by trial and round.</summary>
-    PartTrials = 2000,
 
     /// <summary>In which runs clients restart, and faults strike where they do or give up.</summary>
     ClientFaults = 2200,

@@ -54,9 +54,6 @@ public sealed record DiskPlan
     /// <summary>The most that is read of a segment at a time.</summary>
     internal int ReadAheadBytes { get; init; } = new WriteAheadLogOptions().ReadAheadBytes;
 
-    /// <summary>Copies of directories that are damaged and started on; three times as many of those that have been damaged themselves.</summary>
-    internal int TrialsMax { get; init; }
-
     internal static DiskPlan Draw(ref DeterministicRandom random, long scale) => new()
     {
         LatencyMin = TimeSpan.FromMicroseconds(20),

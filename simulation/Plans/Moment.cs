@@ -68,7 +68,7 @@ public enum Moment : byte
     /// <summary>A leader's snapshot is durable, and a log that contradicts it has not been cut yet.</summary>
     Received,
 
-    /// <summary>A node's own snapshot covers entries that its log has yet to write. Drawn apart from the others, see <see cref="TrialDraw"/>.</summary>
+    /// <summary>A node's own snapshot covers entries that its log has yet to write. Drawn apart from the others, see <see cref="OutrunDraw"/>.</summary>
     Outrun,
 
     /// <summary>A client that has asked this node gives up without knowing the outcome. Drawn apart from the others, see <see cref="ClientRegimes"/>.</summary>

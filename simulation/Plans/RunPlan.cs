@@ -57,9 +57,6 @@ public sealed record RunPlan
     /// <summary>Runs beside the store, and each addition carries a command for it; null: there is none.</summary>
     internal OwnMachine? Machine { get; init; }
 
-    /// <summary>Rounds of <see cref="Trials.SeedTrials"/> when the faults have ended.</summary>
-    internal int PartTrials { get; init; }
-
     /// <summary>Of the tree of each store.</summary>
     internal NodeFill TreeFill { get; init; } = NodeFill.Default;
 

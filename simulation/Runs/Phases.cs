@@ -9,7 +9,6 @@ using DEngine.Simulation.Contents;
 using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Trials;
 using DEngine.Simulation.Workload;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
@@ -29,12 +28,6 @@ internal static class Phases
     /// <summary>Ends the safety phase and carries the others out.</summary>
     public static Ending Finish(SimulatedWorld world, RunPlan plan)
     {
-        for (int round = 0; round < plan.PartTrials; round++)
-        {
-            SeedTrials.Run(plan.Seed, round, world.Excuses.Trials);
-            world.Contents.Add(Quantity.PartTrials);
-        }
-
         world.Settle();
         string stuck = Recover(world, plan);
         if (stuck.Length == 0) return world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, DescribeLoss(world)) : Ending.Passed;

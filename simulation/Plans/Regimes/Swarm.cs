@@ -30,7 +30,7 @@ internal static class Swarm
         plan = EchoDraw.Draw(OvertakingDraw.Draw(plan, scale));
         plan = PartsDraw.Draw(RotDraw.Draw(MembershipDraw.Draw(WrongEffectDraw.Draw(PersistenceDraw.Draw(ScrubDraw.Draw(plan), scale)))));
         plan = ForgeDraw.Draw(DirectoriesDraw.Draw(NativeClientPlan.Draw(RoomDraw.Draw(StopDraw.Draw(plan), scale))));
-        plan = ClientRegimes.Draw(TrialDraw.Draw(plan));
+        plan = ClientRegimes.Draw(OutrunDraw.Draw(plan));
         return ThresholdDraw.Draw(DeploymentDraw.Draw(LossRegimes.Draw(CombinedRegimes.Draw(plan))));
     }
 

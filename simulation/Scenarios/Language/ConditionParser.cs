@@ -43,8 +43,11 @@ internal sealed class ConditionParser(RunPlan plan)
         return new AllCondition($"all{parts[0].Text[2..]}", parts);
     }
 
-    private static ContentsCondition ReadOfRun(Words words)
+    private static Condition ReadOfRun(Words words)
     {
+        // Released scenario files may count what retired settings did. A condition without parts always holds.
+        string name = words.Peek;
+        if (words.Skip("Trials") || words.Skip("PartTrials")) return new AllCondition($"run has {name} {ReadBound(words)}", []);
         Quantity quantity = StepParser.ReadName<Quantity>(words);
         Bound bound = ReadBound(words);
         return new ContentsCondition($"run has {quantity} {bound}", quantity, bound);

@@ -71,8 +71,6 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         PowerOfTwo("rounds", p => p.Node.Raft.RoundsRemembered, (p, n) => WithRaft(p, p.Node.Raft with { RoundsRemembered = n }), 1, 1024),
         Count("retained-snapshots", p => p.Disk.SnapshotsRetained, (p, n) => p with { Disk = p.Disk with { SnapshotsRetained = n } }, 1, 100),
         Count("recycled-segments", p => p.Disk.RecycledSegmentsMax, (p, n) => p with { Disk = p.Disk with { RecycledSegmentsMax = n } }, 0, 64),
-        Count("trials", p => p.Disk.TrialsMax, (p, n) => p with { Disk = p.Disk with { TrialsMax = n } }, 0, 1000),
-        Count("part-trials", p => p.PartTrials, (p, n) => p with { PartTrials = n }, 0, 1_000_000),
         Count("read-ahead", p => p.Disk.ReadAheadBytes, (p, n) => p with { Disk = p.Disk with { ReadAheadBytes = n } }, 32, 1 << 26),
         Period("retry", p => p.Node.OwnSession.RetryInterval,
             (p, t) => WithNode(p, p.Node with { OwnSession = p.Node.OwnSession with { RetryInterval = t } })),
@@ -125,7 +123,14 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Time("longest-fault", p => p.Faults.DurationMax, (p, t) => p with { Faults = p.Faults with { DurationMax = t } }),
     ];
 
-    public static PlanSetting? Find(string name) => All.FirstOrDefault(setting => setting.Name == name);
+    /// <summary>Settings that released scenario files may have. They are read, and change nothing.</summary>
+    public static IReadOnlyList<PlanSetting> Retired { get; } =
+    [
+        Count("trials", _ => 0, (p, _) => p, 0, 1000),
+        Count("part-trials", _ => 0, (p, _) => p, 0, 1_000_000),
+    ];
+
+    public static PlanSetting? Find(string name) => All.Concat(Retired).FirstOrDefault(setting => setting.Name == name);
 
     /// <summary>A snapshot begins where so much is free: the log's reserve, and its own first portion.</summary>
     private static RunPlan WithReserve(RunPlan plan, long reserve, long portion) =>

@@ -190,7 +190,6 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         {
             Home.Checker.DiskOf(Position).OnDurable(ticket);
             _conduct!.OnDurable(ticket);
-            DrawTrial();
             if (!HasLeftLoop) Running.OnPersisted(ticket, Now);
         }
 

@@ -89,13 +89,6 @@ public sealed class ExcuseTests
     }
 
     [Theory]
-    [InlineData(true, 7, true)]
-    [InlineData(true, 8, false)]
-    [InlineData(false, 7, false)]
-    public void Only_a_log_that_damage_has_emptied_may_miss_a_snapshot_and_of_no_more_than_it_had(bool isEmptied, long missed, bool isExcused) =>
-        Assert.Equal(isExcused, new TrialExcuses(new HashSet<Excuse>()).ExcusesMissedSnapshot(isEmptied, missed, highestWritten: 7));
-
-    [Theory]
     [InlineData("wipe n2 for 5ms; wait 10ms", MembershipStage.Replaced, true, true)]
     [InlineData("wipe n2 for 5ms; wait 10ms", MembershipStage.Replaced, false, false)]
     [InlineData("wipe n2 for 5ms; wait 10ms", MembershipStage.PeerReplaced, true, false)]

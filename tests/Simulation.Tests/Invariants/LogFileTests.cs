@@ -5,7 +5,6 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Logs;
 using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
@@ -96,55 +95,6 @@ public sealed class LogFileTests : IDisposable
         Red("ROT", "1 repairs", () => judge.OnStarted(found with { Storage = found.Storage with { Repairs = 1 } }, Truth));
         Red("ROT", "8 torn bytes", () => judge.OnStarted(found with { Storage = found.Storage with { TornBytes = 8 } }, Truth));
         Red("ROT", "for committed", () => judge.OnStarted(found with { Storage = found.Storage with { Committed = 1 } }, Truth));
-    }
-
-    [Fact]
-    public void A_trial_notices_a_start_that_forgets()
-    {
-        Write();
-        NodeRecovery found = Start();
-        var owed = new DurableShadow(_ => []);
-        owed.OnRecovered(N1, found);
-        Try(Start);
-        Assert.Throws<ViolationException>(() => Try(_ => found with { HardState = default }));
-
-        void Try(Func<SimulatedDisk, NodeRecovery> start)
-        {
-            using SimulatedDisk copy = _disk.Copy();
-            DeterministicRandom random = DeterministicRandom.For(1, 0);
-            new TrialStarts(N1, copy, owed.Copy(), Options.MendBytesMax, _ => start(copy)).Run(isAtRest: true, ref random);
-        }
-    }
-
-    [Fact]
-    public void A_trial_notices_a_start_that_does_not_miss_the_end_or_gives_up_for_it()
-    {
-        Write();
-        NodeRecovery whole = Start();
-        var owed = new DurableShadow(_ => []);
-        owed.OnRecovered(N1, whole);
-        Try(Start);
-        Red("ROT", "does not miss", () => Try(_ => whole));
-        Red("ROT", "does not start, and its vote is in the copy", () => Try(_ => throw new StorageDamagedException("given up")));
-
-        void Try(Func<SimulatedDisk, NodeRecovery> start)
-        {
-            for (ulong seed = 1; seed <= 10; seed++)
-            {
-                using SimulatedDisk copy = _disk.Copy();
-                DeterministicRandom random = DeterministicRandom.For(seed, 0);
-                new TrialStarts(N1, copy, owed.Copy(), Options.MendBytesMax, _ => start(copy)).RunWithLostPart(ref random);
-            }
-        }
-    }
-
-    [Fact]
-    public void A_start_leaves_other_files_alone()
-    {
-        StrayFiles.Put(_disk);
-        Start();
-        StrayFiles.TakeBack(N1, _disk);
-        Red("ROT", "none of its files", () => StrayFiles.TakeBack(N1, _disk));
     }
 
     private static NodeRecovery Start(SimulatedDisk disk)

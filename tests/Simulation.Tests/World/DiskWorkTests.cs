@@ -7,7 +7,6 @@ using DEngine.Simulation.Backups;
 using DEngine.Simulation.Invariants.Logs;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Tests.Invariants;
-using DEngine.Simulation.Trials.LogWriting;
 using DEngine.Simulation.World.Disks;
 using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
@@ -82,16 +81,6 @@ public sealed class DiskWorkTests : IDisposable
         WriteUnnoticed(isVote ? new PersistBatch { HardState = new HardState(1, N1) } : BatchOf(EntryAt(1, 1, EntryKind.Membership)));
         _worker.Submit(BatchOf(EntryAt(1, isVote ? 1 : 2)));
         Red("DUR", "may acknowledge ticket 1, and not everything that was written is synced", () => _worker.FinishStep());
-    }
-
-    [Fact]
-    public void A_log_syncs_its_directory_only_when_a_name_has_changed()
-    {
-        using var disk = new SimulatedDisk();
-        using var watched = new WatchedLogDisk(disk, new LogJournal(), new WriteAheadLogOptions());
-        watched.Create("file").Dispose();
-        watched.SyncDirectory();
-        Red("WAL", "syncs a directory in which no name has changed", watched.SyncDirectory);
     }
 
     [Fact]

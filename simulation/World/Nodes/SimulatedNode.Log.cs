@@ -1,0 +1,28 @@
+using DEngine.Core.Recovery;
+using DEngine.Protocol.Messages;
+using DEngine.Simulation.Invariants.Logs;
+using DEngine.Simulation.Oracle;
+using DEngine.Simulation.World.Disks;
+using DEngine.Storage.Identity;
+using DEngine.Storage.Wal;
+
+namespace DEngine.Simulation.World.Nodes;
+
+/// <summary>The checkers that watch the log while the process runs.</summary>
+internal sealed partial class SimulatedNode
+{
+    /// <summary>The options for a log on a copy of the directory, which must not touch the machine's note of a failed sync.</summary>
+    public WriteAheadLogOptions LogOptionsForCopy() => LogOptions() with { MachineNote = null };
+
+    private WatchedLog Watch(WriteAheadLog log, NodeRecovery recovery, DirectoryLife life)
+    {
+        bool isRecovering = recovery.Storage.Recovery != RecoveryReason.None;
+        VoteCopyChecker? copy = VoteCopy.Read(Disk) is { } said && !Faults.HasRefused
+            ? new VoteCopyChecker(Id, said with { Owner = life.Directory.Value, Life = life.Incarnation.Starts }, isRecovering, _plan.Disk.Flush is not null)
+            : null;
+        Faults.Files = new LogFileChecker(Id, Disk, _plan.Disk, copy);
+        var groups = new GroupCommitChecker(Id, _plan.Disk, _worker.CountWaiting);
+        var order = new WriteOrderChecker(Id, _worker.CountWaiting);
+        return new WatchedLog(log, Disk, order, Syncs, Faults.Files, groups, write => _world.Limits.OnWritten(Id, write, log));
+    }
+}

@@ -1,0 +1,126 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Core.Recovery;
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Tests.Shared;
+using Snapshot = DEngine.Core.Tests.PropertyTests.Recovery.FoundStorage.Snapshot;
+using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
+
+namespace DEngine.Core.Tests.PropertyTests.Recovery;
+
+/// <summary>
+/// A start finds a log and snapshots that are damaged, missing, or of different branches. It must go on with the right ones, say what it lacks, and write that
+/// down before it removes the evidence (K4, D10, D11).
+/// </summary>
+internal static class JoiningProperty
+{
+    private static readonly SessionOptions Sessions = new();
+    private static readonly Snapshot None = new([], IsDamaged: false);
+
+    public static void Run(DeterministicRandom random)
+    {
+        var dice = new TestDice(random);
+        var tree = new LogTree(dice, namesMembers: true);
+        for (int attempt = 0; attempt < 24; attempt++)
+        {
+            Entry[] path = tree.DrawPath();
+            Snapshot[] snapshots =
+            [
+                .. Enumerable.Range(0, dice.Between(0, 3))
+                    .Select(_ => new Snapshot(dice.Chance(0.5) ? path[..dice.Between(0, path.Length)] : tree.DrawPath(), IsDamaged: dice.Chance(0.15)))
+                    .Where(snapshot => snapshot.Path.Length > 0).DistinctBy(snapshot => snapshot.Path.Length)
+                    .OrderByDescending(snapshot => snapshot.Path.Length),
+            ];
+            int dropped = dice.Chance(0.4) ? 0 : dice.Between(0, path.Length);
+
+            // A log begins behind an index only if that is committed: no snapshot has another entry there.
+            if (snapshots.Any(snapshot => snapshot.Path.Length == dropped && !LogTree.Has(path, snapshot.Id.Last))) continue;
+            Start(DrawFinding(dice, tree, path, dropped), path, path[dropped..], snapshots, isOnlyVoter: dice.Chance(0.2));
+        }
+    }
+
+    private static LogRecovery DrawFinding(TestDice dice, LogTree tree, Entry[] path, int dropped)
+    {
+        var reason = (RecoveryReason)dice.OneOf(0, 0, 0, 0, 0, 1, 2, 2, 2, 3);
+        Entry[][]? pieces = reason == RecoveryReason.Damaged && dice.Chance(0.8) ? [tree.DrawPiece(tree.DrawPath(lengthMin: 1))] : null;
+        return new LogRecovery(
+            new HardState(dice.Between(LogTree.LastOf(path).Term, LogTree.Terms), LoneNode.Self), LogTree.LastOf(path), IsNew: false, TornBytes: 0, reason,
+            Damage: reason == RecoveryReason.Damaged ? "the log is damaged" : "", Pieces: pieces, MayBeFilled: pieces is not null && dice.Chance(0.8),
+            DroppedBefore: dice.OneOf(0, dropped + 1, dropped + 1, dropped + 2), Committed: dice.Between(0, path.Length));
+    }
+
+    private static void Start(LogRecovery found, Entry[] path, Entry[] entries, Snapshot[] snapshots, bool isOnlyVoter)
+    {
+        bool Joins(Snapshot other) => entries.Length == 0 || (entries[0].Index <= other.Path.Length + 1 && LogTree.Has(path, other.Id.Last));
+        Snapshot[] damaged = [.. snapshots.TakeWhile(snapshot => snapshot.IsDamaged)];
+        Snapshot used = snapshots.ElementAtOrDefault(damaged.Length) ?? None;
+
+        // Where a damaged log begins says nothing.
+        long restsOn = Math.Max(found.DroppedBefore, found.Recovery == RecoveryReason.Damaged ? 0 : entries.FirstOrDefault().Index) - 1;
+        bool isMissing = damaged.Length == 0 && used.Path.Length < restsOn;
+        List<string> changes = [];
+        if (!Joins(used) && damaged.Length == 0 && !isMissing && found.Recovery == RecoveryReason.None)
+        {
+            // The snapshot was never acknowledged, and the log may have been: unless the snapshot may simply have overtaken it.
+            Snapshot older = snapshots.ElementAtOrDefault(1) ?? None;
+            bool differs = path.Length >= used.Path.Length || LogTree.LastOf(path).Term > used.Id.Last.Term;
+            if (differs && !older.IsDamaged && Joins(older) && older.Path.Length >= restsOn)
+            {
+                changes.Add($"remove {used.Id.Last}");
+                used = older;
+            }
+        }
+
+        bool isCut = !Joins(used);
+        Entry[] log = isCut || entries.Length == 0 ? used.Path : path;
+        bool isLost = isMissing || damaged.Any(snapshot => snapshot.Path.Length > log.Length);
+        using var storage = new FoundStorage(found, entries, snapshots);
+        if (isOnlyVoter && isLost && isCut)
+        {
+            StartInVain(storage, isMissing ? $"up to {restsOn}," : FoundStorage.DamageOf(damaged[0].Id));
+            return;
+        }
+
+        RecoveryReason reason = isLost && found.Recovery != RecoveryReason.Superseded ? RecoveryReason.Damaged : found.Recovery;
+        if (isLost) changes.AddRange(FoundStorage.Written(reason, null, 0), "sync");
+        if (isCut) changes.AddRange(FoundStorage.Written(isLost ? reason : null, 1, used.Path.Length), "sync");
+        changes.AddRange(damaged.Select(snapshot => $"set aside {snapshot.Id.Last}"));
+
+        NodeRecovery start = NodeRecovery.Read(storage, storage, storage, Sessions, isOnlyVoter);
+        SameList("what a start changes", changes, storage.Changes);
+        Same("the snapshot of a start, and whether it has a state", (used.Id, !used.Id.IsNone), (start.Snapshot, start.Restore is not null));
+        SameList("the states that a start keeps", used.Id.IsNone ? [] : [used.Id], storage.Restored);
+        LogTree.Compare(log, start.Log);
+        Same("the members", LogTree.MembersOf(log), start.Members);
+        Same("term and vote", found.HardState.Term < used.Id.Last.Term ? new HardState(used.Id.Last.Term, NodeId.None) : found.HardState, start.HardState);
+        LogRecovery said = start.Storage;
+        Same("why a start recovers, and what is committed", (reason, isLost ? 0 : Math.Min(found.Committed, log.Length)), (said.Recovery, said.Committed));
+        Same("the pieces that others may ask for", (found.Pieces?.Count ?? 0) + (isCut ? 1 : 0), said.Pieces?.Count ?? 0);
+        Same("whether a gap may be filled", !isLost && !isCut && found.Behind?[0].Index > start.Log.FirstIndex, said.MayBeFilled);
+        IEnumerable<string> problems = damaged.Select(snapshot => FoundStorage.DamageOf(snapshot.Id)).Append(found.Damage).Where(text => text.Length > 0);
+        string[] told = said.Damage.Length == 0 ? [] : said.Damage.Split("; ");
+        if (isMissing) Holds(told is [var first, ..] && first.Contains($"up to {restsOn},", StringComparison.Ordinal), "a missing snapshot is named");
+        SameList("the damage that is told", problems, told.Skip(isMissing ? 1 : 0));
+    }
+
+    /// <summary>The only voter leaves its log as it is, for the snapshot may be put back.</summary>
+    private static void StartInVain(FoundStorage storage, string lost)
+    {
+        string refusal = "";
+        try
+        {
+            NodeRecovery.Read(storage, storage, storage, Sessions, isOnlyVoter: true);
+        }
+        catch (StorageDamagedException refused)
+        {
+            refusal = refused.Message;
+        }
+
+        Holds(refusal.Contains(lost, StringComparison.Ordinal), "the only voter does not cut its log for a lost snapshot, and names that");
+        SameList("what a refused start changes", [], storage.Changes);
+        SameList("the states that a refused start keeps", [], storage.Restored);
+    }
+}

@@ -1,0 +1,102 @@
+using DEngine.Core.Log;
+using DEngine.Core.Members;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Tests.Shared;
+
+namespace DEngine.Core.Tests.PropertyTests.Recovery;
+
+/// <summary>
+/// The logs of the leaders of a few terms. Each begins with a part of an earlier one, so they obey log matching (L2), and nothing else: after an accepted loss
+/// a leader may lack anything. A path is a log from its first entry on.
+/// </summary>
+internal sealed class LogTree
+{
+    public const int Terms = 4;
+
+    private readonly TestDice _dice;
+    private readonly List<Entry[]> _logs = [];
+
+    /// <param name="dice">Shared with the test.</param>
+    /// <param name="namesMembers">Some entries name the members: three voters, and a learner that no other entry names.</param>
+    public LogTree(TestDice dice, bool namesMembers = false)
+    {
+        _dice = dice;
+        for (int term = 1; term <= Terms; term++)
+        {
+            Entry[] earlier = term == 1 ? [] : Of(dice.Chance(0.6) ? term - 1 : dice.Between(1, term - 1));
+            List<Entry> log = [.. dice.Chance(0.4) ? earlier : earlier[..dice.Between(0, earlier.Length)]];
+            for (int count = dice.Between(1, 5); count > 0; count--)
+            {
+                var position = new LogPosition(term, log.Count + 1);
+                log.Add(namesMembers && dice.Chance(0.15) ? MembersAt(position) : new Entry(position, EntryKind.Command, new byte[dice.Between(1, 2)]));
+            }
+
+            _logs.Add([.. log]);
+        }
+    }
+
+    /// <summary>The position at an index of a path; the origin at 0.</summary>
+    public static LogPosition At(Entry[] path, long index) => index == 0 ? LogPosition.Origin : path[index - 1].Position;
+
+    public static LogPosition LastOf(Entry[] path) => At(path, path.Length);
+
+    public static bool Has(Entry[] path, LogPosition position) => position.Index <= path.Length && At(path, position.Index) == position;
+
+    /// <summary>Up to where two paths are the same.</summary>
+    public static int Shared(Entry[] left, Entry[] right) => left.TakeWhile(entry => Has(right, entry.Position)).Count();
+
+    /// <summary>The members that a path names last behind an index; null: it names none there.</summary>
+    public static Membership? MembersOf(Entry[] path, int behind = 0) =>
+        Array.FindLastIndex(path, entry => entry.Kind == EntryKind.Membership) is var at && at >= behind
+            ? MembershipFormat.TryRead(path[at].Payload.Span)
+            : null;
+
+    /// <summary>What a witness keeps of entries.</summary>
+    public static Entry[] WithoutData(Entry[] entries) => Array.ConvertAll(entries, entry => entry with { Kind = EntryKind.Omitted, Payload = default });
+
+    /// <summary>A path as a node holds it whose snapshot ends at an index.</summary>
+    public static RaftLog LogOf(Entry[] path, int snapshotIndex)
+    {
+        var log = new RaftLog(capacity: 16, At(path, snapshotIndex));
+        foreach (Entry entry in path.AsSpan(snapshotIndex)) log.Append(entry);
+        return log;
+    }
+
+    /// <summary>Holds a node's log against a path.</summary>
+    public static void Compare(Entry[] due, RaftLog log)
+    {
+        RecoveryPromise.Same("the end of the log", LastOf(due), log.Last);
+        for (long index = log.FirstIndex; index <= log.LastIndex; index++)
+            RecoveryPromise.Same("an entry of the log", (due[index - 1].Position, due[index - 1].Kind), (log[index].Position, log[index].Kind));
+    }
+
+    /// <summary>The log of a term's leader.</summary>
+    public Entry[] Of(long term) => _logs[(int)term - 1];
+
+    /// <summary>The path that ends with a position.</summary>
+    public Entry[] UpTo(LogPosition last) => last.Index == 0 ? [] : Of(last.Term)[..(int)last.Index];
+
+    /// <summary>The position before an entry.</summary>
+    public LogPosition Before(LogPosition entry) => At(Of(entry.Term), entry.Index - 1);
+
+    /// <summary>Any path; it may be empty if <paramref name="lengthMin"/> is 0.</summary>
+    public Entry[] DrawPath(int lengthMin = 0, long termMax = Terms)
+    {
+        Entry[] log = Of(_dice.Between(1, termMax));
+        return _dice.Chance(0.3) ? log : log[.._dice.Between(lengthMin, log.Length)];
+    }
+
+    /// <summary>A few entries of a path that follow each other; at least one.</summary>
+    public Entry[] DrawPiece(Entry[] path)
+    {
+        int first = _dice.Between(0, path.Length - 1);
+        return path[first..Math.Min(path.Length, first + _dice.Between(1, 4))];
+    }
+
+    private static Entry MembersAt(LogPosition position)
+    {
+        var learner = new Member(new NodeId((uint)((position.Term * 100) + position.Index)), MembershipRole.Learner);
+        return new Entry(position, EntryKind.Membership, MembershipFormat.Write(new Membership([.. LoneNode.Three.Members, learner])));
+    }
+}

@@ -1,0 +1,92 @@
+using DEngine.Core.Members;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.PropertyTests.Recovery;
+
+/// <summary>All that a recovering node has been told since it last had a leader, and what follows from it by docs/recovery.md (Y3).</summary>
+/// <param name="members">By the node's log.</param>
+/// <param name="own">What is true of the node itself now.</param>
+internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
+{
+    private const int FreshQuestions = 2;
+    private const int SilentQuestions = 10;
+
+    private readonly List<Answer>[] _answers = Array.ConvertAll(members, _ => new List<Answer>());
+    private long _askedBeforeLeader;
+
+    /// <summary>How many questions the node has asked.</summary>
+    public long Asked { get; set; }
+
+    /// <summary>Each member with its newest answer.</summary>
+    public Standing[] Standings()
+    {
+        var standings = new Standing[members.Length];
+        for (int i = 0; i < members.Length; i++)
+        {
+            List<Answer> answers = members[i].Id == LoneNode.Self ? [new Answer(Asked, own())] : _answers[i];
+
+            // What a node held before its disk was damaged still counts.
+            LogPosition held = answers.Skip(answers.FindLastIndex(answer => answer.Said.Reason != RecoveryReason.Damaged)).Select(answer => answer.Said.Last)
+                .DefaultIfEmpty().Max();
+            standings[i] = answers is [.., var newest] ? new Standing(members[i], Asked - newest.Question, newest.Said, held) : new Standing(members[i]);
+        }
+
+        return standings;
+    }
+
+    public void Add(NodeId from, long question, RecoveryNotice said)
+    {
+        int at = Array.FindIndex(members, member => member.Id == from);
+        if (at >= 0 && question <= Asked && _answers[at].TrueForAll(earlier => earlier.Question <= question)) _answers[at].Add(new Answer(question, said));
+    }
+
+    public void OnLeader()
+    {
+        foreach (List<Answer> answers in _answers) answers.Clear();
+        _askedBeforeLeader = Asked;
+    }
+
+    /// <summary>An order gives up the logs of silent nodes, and what damage has taken.</summary>
+    public void OnOrder()
+    {
+        foreach (List<Answer> answers in _answers)
+        {
+            if (answers is [.., var newest]) answers.RemoveRange(0, Asked - newest.Question < SilentQuestions ? answers.Count - 1 : answers.Count);
+        }
+    }
+
+    public static LogPosition Longest(IEnumerable<Standing> of) => of.Select(standing => standing.Held).DefaultIfEmpty().Max();
+
+    public static bool IsQuorum(Standing[] all, Func<Standing, bool> agrees) =>
+        all.Count(standing => standing.Member.IsVoter && agrees(standing)) * 2 > all.Count(standing => standing.Member.IsVoter);
+
+    public static bool IsMajorityLost(Standing[] all) =>
+        !all.Any(standing => standing is { IsFresh: true, Member.IsVoter: true, Said.KnowsLeader: true })
+        && !IsQuorum(all, standing => !standing.IsFresh || standing.Said.Reason == RecoveryReason.None);
+
+    /// <summary>The members that a node waits for whose word does not count.</summary>
+    public NodeId[] Missing(Standing[] all)
+    {
+        if (Asked - _askedBeforeLeader < SilentQuestions) return [];
+        if (IsQuorum(all, standing => standing is { IsThere: true, Said.Reason: RecoveryReason.None })) return [];
+        return [.. all.Where(standing => !standing.IsThere && (standing.Member.IsVoter || IsMajorityLost(all))).Select(standing => standing.Member.Id)];
+    }
+
+    /// <param name="Member">The member.</param>
+    /// <param name="Age">How many questions have been asked since the one that it has answered; null: it has not answered.</param>
+    /// <param name="Said">That answer.</param>
+    /// <param name="Held">The most that the nodes themselves may not give up of its log.</param>
+    public sealed record Standing(Member Member, long? Age = null, RecoveryNotice Said = default, LogPosition Held = default)
+    {
+        public bool IsFresh => Age < FreshQuestions;
+
+        public bool HasNoLeader => IsFresh && !Said.KnowsLeader;
+
+        public bool IsThere => Age < SilentQuestions;
+
+        public bool MayLead => Member.IsVoter && Said.MayLead;
+    }
+
+    private sealed record Answer(long Question, RecoveryNotice Said);
+}

@@ -1,0 +1,23 @@
+using Xunit.Sdk;
+
+namespace DEngine.Core.Tests.PropertyTests.Recovery;
+
+/// <summary>How the property tests of recovery fail.</summary>
+internal static class RecoveryPromise
+{
+    public static void Holds(bool isKept, string promise)
+    {
+        if (!isKept) throw new XunitException($"broken: {promise}");
+    }
+
+    public static void Same<T>(string what, T due, T found)
+    {
+        if (!EqualityComparer<T>.Default.Equals(due, found)) throw new XunitException($"{what}: {found}, and due is {due}");
+    }
+
+    public static void SameList<T>(string what, IEnumerable<T> due, IEnumerable<T> found)
+    {
+        if (due.SequenceEqual(found)) return;
+        throw new XunitException($"{what}: [{string.Join(", ", found)}], and due is [{string.Join(", ", due)}]");
+    }
+}

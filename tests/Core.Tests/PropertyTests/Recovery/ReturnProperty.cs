@@ -1,0 +1,311 @@
+using DEngine.Core.Log;
+using DEngine.Core.Members;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Recovery;
+using DEngine.Core.Witnesses;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+using DEngine.Tests.Shared;
+using static DEngine.Core.Tests.PropertyTests.Recovery.LoneNode;
+using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
+
+namespace DEngine.Core.Tests.PropertyTests.Recovery;
+
+/// <summary>
+/// A node comes back to leaders whose logs may lack anything of its own. It must end its recovery as soon as it may and no sooner (Y1), keep what was given up
+/// and say so (Y6, Y7), take entries without data only as a witness (W1), and show no state that is too old (R8).
+/// </summary>
+internal sealed class ReturnProperty
+{
+    private static readonly HistoryId History = new(0, 1, 1);
+
+    private readonly TestDice _dice;
+    private readonly LogTree _tree;
+    private readonly LoneNode _node;
+    private readonly int _snapshotIndex;
+    private readonly bool _isAgreedWitness;
+    private readonly double _omittedShare;
+    private readonly List<NodeEvent> _dueEvents = [];
+    private readonly List<(NodeId To, RecoveryStep Step, LogPosition Last)> _dueNotices = [];
+    private Entry[] _log;
+    private long _committed;
+    private RecoveryReason _reason;
+    private ulong _recoveryId;
+    private bool _isAbandoned;
+    private bool _lacksData;
+
+    /// <summary>Of an accepted loss: what must be committed before the recovery ends.</summary>
+    private LogPosition? _required;
+
+    /// <summary>A state that has applied so much may be shown; null: none may.</summary>
+    private long? _shownFrom;
+    private Reign _reign;
+
+    private ReturnProperty(TestDice dice)
+    {
+        _dice = dice;
+        _tree = new LogTree(dice);
+        _reign = DrawReign(dice.Between(1, LogTree.Terms));
+        _log = _tree.DrawPath(termMax: _reign.Term);
+        _snapshotIndex = dice.Chance(0.5) ? 0 : dice.Between(0, _log.Length);
+        long remembered = dice.Chance(0.4) ? 0 : dice.Between(_snapshotIndex, _log.Length);
+        _committed = Math.Max(_snapshotIndex, remembered);
+        _reason = (RecoveryReason)dice.OneOf(0, 0, 1, 1, 1, 2, 2, 2, 3);
+        bool isWhole = _reason is RecoveryReason.None or RecoveryReason.UnsyncedLost;
+        _shownFrom = remembered > 0 || (isWhole && _log.Length == _snapshotIndex) ? 0 : null;
+        _omittedShare = dice.Chance(0.25) ? 0.4 : 0;
+        (bool isListed, bool isNamed, bool isKnown) = (dice.Chance(_omittedShare), dice.Chance(_omittedShare), dice.Chance(0.6));
+        _isAgreedWitness = isListed || (isNamed && isKnown);
+        if (dice.Chance(_omittedShare)) (_log, _lacksData) = (LogTree.WithoutData(_log), _log.Length > _snapshotIndex);
+        RaftLog log = LogTree.LogOf(_log, _snapshotIndex);
+        var raft = new RaftNode(
+            Self, MembersWith(isNamed, isKnown), Options, new HardState(_reign.Term, NodeId.None), log, dice.Fork(), TimeSpan.Zero, SnapshotAt(log.Base),
+            recovery: _reason, directory: StampOf(Self), listed: MembersWith(isListed, isKnown: false), committed: remembered);
+        _node = new LoneNode(raft);
+    }
+
+    private RaftNode Raft => _node.Raft;
+
+    private bool Counts => !_isAbandoned && (_reason == RecoveryReason.None || _required is not null);
+
+    private LogPosition Last => LogTree.LastOf(_log);
+
+    private LogPosition Committed => LogTree.At(_log, _committed);
+
+    private bool HasSeenCommitInTerm => Committed.Term == _reign.Term && _reign.Matched >= _committed;
+
+    public static void Run(DeterministicRandom random)
+    {
+        var dice = new TestDice(random);
+        for (int start = 0; start < 5; start++)
+        {
+            var test = new ReturnProperty(dice);
+            for (int step = 0; step < 20; step++) test.Step();
+        }
+    }
+
+    private static Membership MembersWith(bool isWitness, bool isKnown)
+    {
+        var own = new Member(Self, MembershipRole.Voter, isKnown ? DirectoryOf(Self) : default, Attributes: isWitness ? MemberAttributes.Witness : default);
+        return new Membership([own, .. Three.Members[1..]], history: History);
+    }
+
+    private Reign DrawReign(long term)
+    {
+        var leader = new NodeId((uint)_dice.Between(2, 3));
+        AcceptedLosses losses = default;
+        for (int count = _dice.OneOf(0, 0, 1, 2); count > 0; count--)
+            losses = losses.With(new AcceptedLoss(_dice.Between(1, term), LogTree.LastOf(_tree.DrawPath())));
+        return new Reign(term, leader, StampOf(leader) with { History = History with { Branch = (ulong)_dice.Between(1, 2) }, Losses = losses });
+    }
+
+    private void Step()
+    {
+        _node.Now += TimeSpan.FromMilliseconds(_dice.Between(0, 2));
+        switch (_dice.Between(0, 23))
+        {
+            case < 7: Append(); break;
+            case < 11: Beat(); break;
+            case < 14 when !_isAbandoned: SetTarget(); break;
+            case < 17 when !_isAbandoned: Persist(); break;
+            case < 20: Contradict(); break;
+            case 20 when !_isAbandoned: Order(); break;
+            case 21 when _reign.Term < LogTree.Terms: BeginTerm(); break;
+            case 22 when _dice.Chance(0.2): Supersede(); break;
+            default: _node.Pass(() => Raft.FinishPass(_node.Now)); break;
+        }
+
+        if (_shownFrom is null && HasSeenCommitInTerm) _shownFrom = Math.Max(_committed, _reign.SaidCommitted);
+        Compare();
+    }
+
+    private void Append()
+    {
+        Entry[] log = _tree.Of(_reign.Term);
+        int behind = _dice.Between(0, _dice.Chance(0.6) ? LogTree.Shared(_log, log) : log.Length);
+        Entry[] entries = log[behind..(_dice.Chance(0.5) ? log.Length : _dice.Between(behind, log.Length))];
+        if (_dice.Chance(_omittedShare)) entries = LogTree.WithoutData(entries);
+        var request = new AppendRequest(_reign.Term, LogTree.At(log, behind), _dice.Between(0, log.Length), Round: 1, entries.Length);
+        Raft.Admits(_reign.Leader, _reign.Stamp, _reign.Stamp.Incarnation, MessageKind.AppendRequest, _node.Now);
+        _node.Pass(() => Raft.OnAppendRequest(_reign.Leader, request, entries, _node.Now));
+        _reign.IsHeard = true;
+        _reign.SaidCommitted = Math.Max(_reign.SaidCommitted, request.CommitIndex);
+        if (!_isAbandoned) LookForGivenUp();
+        foreach (LogPosition said in entries.Select(entry => entry.Position).Prepend(request.Previous))
+        {
+            if (!_isAbandoned && Contradicts(said)) Abandon(Committed, said);
+        }
+
+        if (_isAbandoned) Notice(RecoveryStep.Abandoned, Committed);
+        else if (behind >= _snapshotIndex && LogTree.Has(_log, request.Previous)) Take(request, entries);
+    }
+
+    private void LookForGivenUp()
+    {
+        if (_reign.Stamp.History == History) return;
+        foreach (AcceptedLoss loss in _reign.Stamp.Losses.All)
+        {
+            // Of what is in the snapshot only the end is known.
+            LogPosition held = _log.Skip(_snapshotIndex - 1).LastOrDefault(entry => entry.Term <= loss.Term).Position;
+            if (held > loss.Kept && !_isAbandoned) Abandon(held, loss.Kept);
+        }
+    }
+
+    private void Take(AppendRequest request, Entry[] entries)
+    {
+        if (entries is [{ Kind: EntryKind.Omitted }, ..] && !_isAgreedWitness && !_lacksData)
+        {
+            _dueEvents.Add(new WitnessEvent(WitnessStage.NotAgreed, _reign.Leader));
+            return;
+        }
+
+        if (entries.SkipWhile(entry => LogTree.Has(_log, entry.Position)).ToArray() is [var first, ..] news)
+        {
+            _log = [.. _log[..(int)(first.Index - 1)], .. news];
+            _lacksData |= first.Kind == EntryKind.Omitted;
+        }
+
+        long matched = request.Previous.Index + entries.Length;
+        _reign.Matched = Math.Max(_reign.Matched, matched);
+        _committed = Math.Max(_committed, Math.Min(matched, request.CommitIndex));
+        EndIfDue();
+    }
+
+    private void Beat()
+    {
+        var heartbeat = new Heartbeat(_reign.Term, _dice.Between(0, _tree.Of(_reign.Term).Length), Round: 1);
+        _node.Pass(() => Raft.OnHeartbeat(_reign.Leader, heartbeat, _node.Now));
+        _reign.IsHeard = true;
+        if (_isAbandoned)
+        {
+            Notice(RecoveryStep.Abandoned, Committed);
+            return;
+        }
+
+        _committed = Math.Max(_committed, Math.Min(_reign.Matched, heartbeat.CommitIndex));
+        if (!Counts) Notice(RecoveryStep.Request, Last);
+        EndIfDue();
+    }
+
+    private void SetTarget()
+    {
+        ulong id = _recoveryId != 0 && _dice.Chance(0.85) ? _recoveryId : ulong.MaxValue;
+        if (Deliver(RecoveryStep.Target, id) is not { } target) return;
+        if (Counts || id != _recoveryId)
+        {
+            Notice(Counts ? RecoveryStep.Over : RecoveryStep.Request, Last);
+            return;
+        }
+
+        _reign.Target ??= target.Index;
+        EndIfDue();
+    }
+
+    private void Contradict()
+    {
+        if (Deliver(RecoveryStep.Contradiction, id: 0) is not { } said) return;
+        if (!_isAbandoned && _reign.Matched >= _committed)
+            _dueEvents.Add(new RefusedWord(_reign.Leader, ImpossibleWord.ChangedEntry, said.Index, _reign.Matched));
+        else if (!_isAbandoned && (Contradicts(said) || (said.Index < _committed && Committed.Term < _reign.Term))) Abandon(Committed, said);
+        if (_isAbandoned) Notice(RecoveryStep.Abandoned, Committed);
+    }
+
+    /// <summary>Delivers a notice about a position of the leader's log; some are late, or come from another node.</summary>
+    /// <returns>The position; null: the node must take no note.</returns>
+    private LogPosition? Deliver(RecoveryStep step, ulong id)
+    {
+        Entry[] log = _tree.Of(_reign.Term);
+        LogPosition last = LogTree.At(log, _dice.Chance(0.3) ? Math.Min(_committed, log.Length) : _dice.Between(0, log.Length));
+        var notice = new RecoveryNotice(_reign.Term - (_dice.Chance(0.12) ? 1 : 0), step, id, last, RecoveryReason.None, KnowsLeader: true, MayLead: true);
+        NodeId from = _dice.Chance(0.12) ? new NodeId(5 - _reign.Leader.Value) : _reign.Leader;
+        _node.Pass(() => Raft.OnRecoveryNotice(from, notice, _node.Now));
+        return _reign.IsHeard && from == _reign.Leader && notice.Term == _reign.Term ? last : null;
+    }
+
+    private void Persist()
+    {
+        _node.Persist();
+        EndIfDue();
+    }
+
+    private void Order()
+    {
+        _node.Pass(() => Raft.AcceptLoss(_node.Now, Three.Voters));
+        if (_reason is RecoveryReason.None or RecoveryReason.Superseded) return;
+        _required = Raft.IsWitness ? LogPosition.Origin : Last;
+        _dueEvents.Add(new RecoveryEvent(RecoveryStage.LossOrdered, _reason, Last, Last));
+    }
+
+    private void BeginTerm()
+    {
+        _reign = DrawReign(_reign.Term + 1);
+        _node.Pass(() => Raft.OnStaleTerm(_reign.Leader, new StaleTerm(_reign.Term), _node.Now));
+    }
+
+    /// <summary>A peer has heard a later life of the node's directory.</summary>
+    private void Supersede()
+    {
+        _node.Pass(() => Raft.OnIdentityNotice(_reign.Leader, new IdentityNotice(_reign.Term, Raft.Identity, new Incarnation(2, 2), default), _node.Now));
+        if (_reason != RecoveryReason.Superseded) (_reason, _required, _recoveryId) = (RecoveryReason.Superseded, null, 0);
+    }
+
+    private void EndIfDue()
+    {
+        bool isDone = _required is { } required
+            ? HasSeenCommitInTerm && Raft.DurableIndex >= _committed && Committed >= required
+            : _reign.Matched >= _reign.Target && _committed >= _reign.Target && Raft.DurableIndex >= _reign.Target;
+        if (!isDone || _reason is RecoveryReason.None or RecoveryReason.Superseded) return;
+        _dueEvents.Add(new RecoveryEvent(RecoveryStage.Ended, _reason, Last, _required is null ? default : Last));
+        if (_required is null) Notice(RecoveryStep.Over, Last);
+        Same("what is written of a recovery at its end", RecoveryReason.None, _node.Batch.Recovery);
+        (_reason, _required) = (RecoveryReason.None, null);
+    }
+
+    private bool Contradicts(LogPosition said) => said.Index >= _snapshotIndex && said.Index <= _committed && !LogTree.Has(_log, said);
+
+    private void Abandon(LogPosition held, LogPosition instead)
+    {
+        _isAbandoned = true;
+        _dueEvents.Add(new RecoveryEvent(RecoveryStage.Abandoned, _reason, held, instead));
+    }
+
+    private void Notice(RecoveryStep step, LogPosition last) => _dueNotices.Add((_reign.Leader, step, last));
+
+    private void Compare()
+    {
+        NodeOutput output = _node.Output;
+        SameList("what is told", _dueEvents, output.Events.Where(happened => happened is RecoveryEvent or WitnessEvent or RefusedWord));
+        SameList("the notices", _dueNotices, output.Sent<RecoveryNotice>().Select(sent => (sent.To, sent.Message.Step, sent.Message.Last)));
+        _dueEvents.Clear();
+        _dueNotices.Clear();
+        foreach ((_, RecoveryNotice notice, _) in output.Sent<RecoveryNotice>())
+        {
+            if (notice.Step == RecoveryStep.Request) _recoveryId = notice.Id;
+        }
+
+        LogTree.Compare(_log, Raft.Log);
+        Same("the commit index", _committed, Raft.CommitIndex);
+        Same("why the node recovers, and whether it counts", (_reason, Counts), (Raft.Recovery, Raft.Counts));
+        Same("whether the node is abandoned", _isAbandoned, Raft.IsAbandoned);
+        Same("whether the node is a witness", _lacksData || Raft.Membership.IsWitness(Self), Raft.IsWitness);
+        if (_isAbandoned) Holds(!output.Sent<AppendAccepted>().Any() && !output.Sent<HeartbeatResponse>().Any(), "an abandoned node confirms nothing");
+        long applied = _dice.Between(0, _committed);
+        Same("whether a state may be shown", applied >= _shownFrom, Raft.MayShow(applied));
+    }
+
+    /// <summary>A term's leader, and what it has said.</summary>
+    private sealed record Reign(long Term, NodeId Leader, DirectoryStamp Stamp)
+    {
+        public bool IsHeard { get; set; }
+
+        public long Matched { get; set; }
+
+        public long SaidCommitted { get; set; }
+
+        public long? Target { get; set; }
+    }
+}

@@ -1,0 +1,93 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using DEngine.Core.StateMachine;
+using DEngine.Protocol.Primitives;
+using DEngine.Tests.Shared;
+using Xunit.Sdk;
+
+namespace DEngine.Core.Tests.PropertyTests.StateMachines;
+
+/// <summary>
+/// A JSON state machine with options of its own gets drawn commands, whole and damaged. A command names just what is not its default, garbage is answered, and
+/// a command of another version stops the node (U1). A state that JSON would change is refused at the start and in a snapshot (U4).
+/// </summary>
+internal static class JsonMachineProperty
+{
+    private const int Rounds = 24;
+
+    public static void Run(DeterministicRandom random)
+    {
+        var dice = new TestDice(random);
+        var machine = new Keeper<string>("", new JsonSerializerOptions());
+        for (int round = 0; round < Rounds; round++)
+        {
+            var command =
+                new Setting(dice.Below(2), dice.OneOf<int?>(null, 0, 1), dice.OneOf(0, 1, double.NaN), dice.OneOf(null, "", "a"), new(dice.Below(2)), dice.Below(2));
+            byte[] bytes = machine.Encode(command);
+            JudgeEncoding(command, bytes);
+            TryBytes(machine, bytes, dice);
+        }
+
+        byte[] piece = [(byte)dice.Between(2, 255), .. "\"\""u8];
+        Expect(Thrown.By<InvalidDataException>(() => machine.BeginRestore().Read(piece)) is not null, "takes the snapshot of another kind of machine");
+
+        // Half of a surrogate pair is no Unicode.
+        string text = new([(char)dice.OneOf(0x61, 0xD800, 0xDFFF)]);
+        Expect(Thrown.By<NotSupportedException>(() => _ = new Keeper<string>(text)) is null == (text == "a"), "is wrong about its first state");
+        Expect(Thrown.By<NotSupportedException>(() => _ = new Keeper<int[]>([dice.Below(9)])) is not null, "takes a state that may change in place");
+        machine.Next = text;
+        machine.Apply(new ApplyContext(1), machine.Encode(new Setting()), new StrictWriter());
+        machine.Publish(1);
+        using IStateCapture capture = machine.Capture();
+        Expect(Thrown.By<CaptureFailedException>(() => capture.WriteNext(new StrictWriter())) is null == (text == "a"), "is wrong about a snapshot");
+    }
+
+    public static void JudgeEncoding(Setting command, byte[] bytes)
+    {
+        (string Name, bool IsUsed)[] members =
+        [
+            ("Count", command.Count != 0), ("Limit", command.Limit is not null), ("Ratio", command.Ratio != 1), ("Note", command.Note is not null),
+            ("Wait", command.Wait != default), ("Needed", true),
+        ];
+        string json = Encoding.UTF8.GetString(bytes.AsSpan(..^sizeof(uint)));
+        Expect(members.All(member => json.Contains(member.Name, StringComparison.Ordinal) == member.IsUsed), $"writes {command} as {json}");
+    }
+
+    private static void TryBytes(Keeper<string> machine, byte[] command, TestDice dice)
+    {
+        int kind = dice.Below(6);
+        byte[] json = kind switch
+        {
+            0 => [],
+            1 => [.. "null"u8],
+            2 => [.. "{\"Newer\":1,"u8, .. command[1..^sizeof(uint)]],
+            _ => command[..^sizeof(uint)],
+        };
+        byte[] bytes = [.. json, .. BitConverter.GetBytes(Crc32C.Compute(json) + (kind == 3 ? 1u : 0))];
+        if (kind == 0) bytes = bytes[..dice.Between(2, 4)];
+        Expect(machine.CanApply(bytes) == kind > 3, $"is wrong about taking {Convert.ToHexString(bytes)}");
+        var reply = new StrictWriter();
+        bool stops = Thrown.By<InvalidDataException>(() => machine.Apply(new ApplyContext(1), bytes, reply)) is not null;
+        Expect(stops == (kind == 2) && reply.Take() is [(byte)'!', ..] == kind is 0 or 3, $"is wrong about applying {Convert.ToHexString(bytes)}");
+    }
+
+    private static void Expect(bool holds, string what)
+    {
+        if (!holds) throw new XunitException($"a JSON state machine {what}");
+    }
+
+    internal sealed record Setting(
+        int Count = 0, int? Limit = null, double Ratio = 1, string? Note = null, TimeSpan Wait = default, [property: JsonRequired] int Needed = 0);
+
+    private sealed class Keeper<TState> : JsonStateMachine<TState, Setting, int>
+    {
+        public Keeper(TState initial, JsonSerializerOptions? json = null)
+            : base(initial, json) => Next = initial;
+
+        /// <summary>What the next command makes of the state.</summary>
+        public TState Next { get; set; }
+
+        protected override (TState State, int Reply) Apply(TState state, Setting command, ApplyContext context) => (Next, 0);
+    }
+}

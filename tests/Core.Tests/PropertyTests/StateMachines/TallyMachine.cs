@@ -1,0 +1,62 @@
+using System.Buffers;
+using DEngine.Core.StateMachine;
+
+namespace DEngine.Core.Tests.PropertyTests.StateMachines;
+
+/// <summary>
+/// A state machine that keeps the first byte of each command, one in each piece of its snapshots, and counts what it has handed out. It refuses empty commands.
+/// </summary>
+internal sealed class TallyMachine : IStateMachine, IDisposable
+{
+    public List<byte> Bytes { get; private set; } = [];
+
+    /// <summary>Bytes of the next reply.</summary>
+    public int ReplyBytes { get; set; }
+
+    /// <summary>Captures and restores that have been neither disposed of nor put in place.</summary>
+    public int Open { get; private set; }
+
+    public bool IsDisposed { get; private set; }
+
+    public bool CanApply(ReadOnlySpan<byte> command) => !command.IsEmpty;
+
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    {
+        Bytes.Add(command.IsEmpty ? (byte)0 : command[0]);
+        reply.Write(new byte[ReplyBytes]);
+    }
+
+    public void Publish(long appliedIndex)
+    {
+    }
+
+    public IStateCapture Capture() => Hand([.. Bytes]);
+
+    public IStateRestore BeginRestore() => Hand([]);
+
+    public void Restore(IStateRestore restore, long appliedIndex) => (Bytes, Open) = ([.. ((Pieces)restore).Bytes], Open - 1);
+
+    public void Dispose() => IsDisposed = true;
+
+    private Pieces Hand(List<byte> bytes)
+    {
+        Open++;
+        return new Pieces(this, new Queue<byte>(bytes));
+    }
+
+    private sealed class Pieces(TallyMachine owner, Queue<byte> bytes) : IStateCapture, IStateRestore
+    {
+        public Queue<byte> Bytes => bytes;
+
+        public bool WriteNext(IBufferWriter<byte> output)
+        {
+            if (!bytes.TryDequeue(out byte next)) return false;
+            output.Write([next]);
+            return true;
+        }
+
+        public void Read(ReadOnlySpan<byte> piece) => bytes.Enqueue(piece[0]);
+
+        public void Dispose() => owner.Open--;
+    }
+}

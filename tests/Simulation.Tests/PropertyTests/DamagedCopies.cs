@@ -1,0 +1,96 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.Recovery;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Oracle;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Disks;
+using DEngine.Simulation.World.Nodes;
+using DEngine.Storage.Identity;
+using DEngine.Storage.Snapshots;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.Tests.PropertyTests;
+
+/// <summary>Watches a simulated cluster, now and then copies the directory of a running node, and runs <see cref="DamagedStarts"/> on the copy.</summary>
+internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
+{
+    private const string Cluster = "simulated";
+    private const int CopiesMax = 12;
+
+    private DeterministicRandom _random = new(plan.Seed);
+
+    public int Count { get; private set; }
+
+    public void OnNode(TimeSpan now, SimulatedNode node, EventKind happened)
+    {
+        if (happened != EventKind.DiskDone || node.Node is null || Count == CopiesMax) return;
+
+        // A directory that has been damaged before reaches rarer cases.
+        double chance = node.Durable.SaysRecovering ? 0.3 : node.IsRotten ? 0.1 : 0.03;
+        if (!_random.Chance(chance) || !node.HasOwnDirectory || node.Faults.Misdirected is not null) return;
+        Count++;
+        using SimulatedDisk copy = node.Disk.Copy();
+        copy.ProcessCrash();
+        copy.CapacityBytes = long.MaxValue;
+        using SimulatedDisk second = copy.Copy();
+        if (node.IsRotten || _random.Chance(0.8)) StartsOn(node, copy).Run(isAtRest: !node.IsDropping && !node.Durable.IsWriting, ref _random);
+        else if (_random.Chance(0.7)) CheckOlderLog(node, copy);
+        else CheckForeignLog(node, copy);
+        StartsOn(node, second).RunWithLostPart(ref _random);
+    }
+
+    private DamagedStarts StartsOn(SimulatedNode node, SimulatedDisk copy) => new(node.Id, copy, node.Durable.Copy(), plan.Disk.MendBytesMax, hasShortSegments =>
+        Start(node, copy, hasShortSegments ? node.LogOptionsForCopy() with { SegmentBytes = WriteAheadLogOptions.SegmentBytesMin } : null));
+
+    /// <summary>The log is older than the identity beside it: the starts in between went without this log (Z8).</summary>
+    private void CheckOlderLog(SimulatedNode node, SimulatedDisk copy)
+    {
+        DirectoryIdentity.OnLogOpened(copy);
+        BeginLife(node, copy);
+        DirectoryIdentity.OnLogOpened(copy);
+        if (_random.Chance(0.3) && node.ReadTruth(copy) is { BytesBehindEnd: 0, Copies: [_, _] places })
+            AimedDamage.Apply(copy, places[(int)_random.Next(2)], Harm.Zeros, ref _random);
+        if (_random.Chance(0.7)) DamagedStarts.EndHalfWay(copy, (int)_random.Between(6, 30), () => Start(node, copy));
+        for (int starts = 0; starts < 2; starts++)
+        {
+            if (Start(node, copy).Storage.Recovery != RecoveryReason.Superseded)
+                throw new ViolationException($"IDN {node.Id} would count with the log of an earlier life of its directory");
+        }
+    }
+
+    /// <summary>The segments alone say whose the log is, and so does the copy of the vote alone (Z8).</summary>
+    private void CheckForeignLog(SimulatedNode node, SimulatedDisk copy)
+    {
+        bool losesCopy = _random.Chance(0.5);
+        foreach (string file in copy.Shown().Where(file => losesCopy ? file == VoteCopy.File : IsSegment(file))) DamagedStarts.Lose(copy, file);
+        Assert.Equal(node.Identity, WriteAheadLog.OwnerOf(copy));
+        Assert.Throws<ForeignStorageException>(() => Start(node, copy, node.LogOptionsForCopy() with { Owner = new NodeIdentity(~node.Identity.Value) }));
+    }
+
+    private static bool IsSegment(string name) => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _);
+
+    private static DirectoryLife BeginLife(SimulatedNode node, SimulatedDisk copy) =>
+        DirectoryIdentity.Begin(copy, new DirectoryOwner(Cluster, node.Id), WriteAheadLog.IsIn(copy), () => node.Identity.Value, nonce: 1);
+
+    /// <summary>Reads the copy as a node's process does. The identity gets no free space, since it must need none.</summary>
+    private NodeRecovery Start(SimulatedNode node, SimulatedDisk copy, WriteAheadLogOptions? options = null)
+    {
+        copy.CapacityBytes = 0;
+        DirectoryLife life = BeginLife(node, copy);
+        copy.CapacityBytes = long.MaxValue;
+        if (life.Directory != node.Identity || life.InLog == 0) throw new ViolationException($"IDN {node.Id} would start as {life}, on {node.Identity}");
+        var log = new WriteAheadLog(copy, (options ?? node.LogOptionsForCopy()) with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
+        NodeRecovery found = NodeRecovery.Read(log, new SnapshotFiles(copy), new OnceOnlyStore(node.Id, plan.TreeFill), plan.Node.Sessions);
+        found.Restore?.Dispose();
+        DirectoryIdentity.OnLogOpened(copy);
+        return found;
+    }
+}

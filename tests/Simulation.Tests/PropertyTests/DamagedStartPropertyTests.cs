@@ -1,0 +1,24 @@
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Runs;
+using DEngine.Tests.Shared;
+
+namespace DEngine.Simulation.Tests.PropertyTests;
+
+/// <summary>Simulated clusters supply real data directories, and copies of them get more damage than a cluster could survive.</summary>
+public sealed class DamagedStartPropertyTests
+{
+    [Fact]
+    public void A_start_on_a_damaged_directory_has_all_its_data_or_knows_that_it_lacks_some()
+    {
+        int count = 0;
+        Seeds.ForEach(20, seed =>
+        {
+            RunPlan plan = RunPlan.Draw(seed) with { Machine = null };
+            var copies = new DamagedCopies(plan);
+            RunResult result = Simulator.Run(plan, new RunOptions { Watcher = copies });
+            Assert.True(result.Verdict != RunVerdict.Violation, result.Reason);
+            count += copies.Count;
+        });
+        Assert.InRange(count, 100, int.MaxValue);
+    }
+}

@@ -1,0 +1,269 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.Recovery;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Oracle;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World.Disks;
+using DEngine.Storage.Disk;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.Tests.PropertyTests;
+
+/// <summary>
+/// Starts on a copy of a running node's directory. No cluster has to survive what is done to the copy, so it suffers more than the nemesis may do: several
+/// damages at once, starts that end half-way, and more damage while the node is recovering. Each start is judged like a real one.
+/// </summary>
+/// <param name="node">Whose.</param>
+/// <param name="disk">The copy.</param>
+/// <param name="owed">A copy of what it must hold.</param>
+/// <param name="mendBytesMax">The log's option.</param>
+/// <param name="startWith">Reads the copy as a process does; with the shortest segments that can be configured, if it is told so.</param>
+internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShadow owed, int mendBytesMax, Func<bool, NodeRecovery> startWith)
+{
+    private readonly List<string> _story = [];
+    private PastHarm _past;
+    private RecoveryReason _claimed;
+    private bool _hasShortSegments;
+
+    /// <param name="isAtRest">The log has written down which snapshot it rests on.</param>
+    /// <param name="random">Draws what befalls the copy.</param>
+    public void Run(bool isAtRest, ref DeterministicRandom random)
+    {
+        try
+        {
+            DrawSegments(shortChance: 0.3, ref random);
+            if (isAtRest && random.Chance(0.4)) LoseSnapshot();
+            do
+            {
+                if (_past == PastHarm.None || random.Chance(0.3)) Damage(ref random);
+                if (random.Chance(0.3)) StartAndEnd(ref random);
+                if (Start(hasStrays: random.Chance(0.1)) is not { } found) return;
+                if (random.Chance(0.3)) StartAgain(found);
+            }
+            while (random.Chance(0.35));
+        }
+        catch (ViolationException wrong)
+        {
+            throw WithStory(wrong);
+        }
+    }
+
+    /// <summary>
+    /// Without the copy of the vote, a segment that is needed, or a synced end of the log, a start is refused or knows that it lacks something; also after
+    /// one that has ended half-way.
+    /// </summary>
+    public void RunWithLostPart(ref DeterministicRandom random)
+    {
+        DiskTruth truth = Truth();
+        if (truth.Copy is not { } copy || truth.Log is not [_, .., var last] || copy.Reach <= last.Address >> 32 << 32) return;
+        if (owed.SaysRecovering || truth.Places.Any(place => place.WrongBits > 0)) return;
+        DrawSegments(shortChance: 0.7, ref random);
+        DiskPlace? end = truth.Log.FindLast(place => place.HoldsEntry && place.File == last.File && place.Address < copy.Reach);
+        string[] files = [.. truth.Log.Except(truth.Dropped).Concat(truth.Copies).Select(place => place.File).Distinct()];
+        string file = files[random.Next(files.Length)];
+        if (random.Chance(0.3)) end = null;
+        if (end is null) Lose(disk, file);
+        else CutShort(end.File, end.Offset);
+        string lost = end is null ? file : $"{end.File} from {end.Offset} on";
+        _story.Add($"{lost} is lost");
+        if (random.Chance(0.8)) EndEarly(ref random);
+        try
+        {
+            if (Read().Storage.Recovery != RecoveryReason.Damaged) throw WithStory(Wrong($"does not miss {lost}"));
+        }
+        catch (StorageDamagedException) when (end is null)
+        {
+            // The other right answer.
+        }
+        catch (StorageDamagedException refusal)
+        {
+            throw WithStory(Wrong($"does not start, and its vote is in the copy: {refusal.Message}"));
+        }
+    }
+
+    /// <summary>A start whose process ends before so many changes of the disk are done.</summary>
+    public static void EndHalfWay(SimulatedDisk disk, int count, Func<NodeRecovery> start)
+    {
+        var faults = new DiskFaults();
+        faults.Arm(new DiskFaultStep(0, DiskFaultKind.CrashBefore, null, count, 0, TimeSpan.Zero));
+        EndHalfWay(disk, faults, start);
+    }
+
+    public static void Lose(SimulatedDisk disk, string file)
+    {
+        disk.Delete(file);
+        disk.SyncDirectory();
+    }
+
+    private void CutShort(string name, long length)
+    {
+        using IDiskFile file = disk.Open(name);
+        file.SetLength(length);
+        file.Sync();
+    }
+
+    private static void EndHalfWay(SimulatedDisk disk, IDiskFaults faults, Func<NodeRecovery> start)
+    {
+        disk.Faults = faults;
+        try
+        {
+            start();
+        }
+        catch (Exception end) when (end is SimulatedCrashException or StorageDamagedException)
+        {
+            // The next start is judged.
+        }
+
+        (disk.Faults, disk.CapacityBytes) = (null, long.MaxValue);
+        disk.ProcessCrash();
+    }
+
+    private DiskTruth Truth() => new(disk, mendBytesMax);
+
+    /// <summary>The notes of a start seldom find their segment full, unless an operator has made segments shorter.</summary>
+    private void DrawSegments(double shortChance, ref DeterministicRandom random)
+    {
+        _hasShortSegments = random.Chance(shortChance);
+        if (_hasShortSegments) _story.Add("segments are made as short as they can be");
+    }
+
+    private ViolationException WithStory(ViolationException wrong) => new($"{wrong.Message}. On a copy of its directory, after: {string.Join("; ", _story)}");
+
+    private NodeRecovery Read() => startWith(_hasShortSegments);
+
+    private void LoseSnapshot()
+    {
+        if (disk.Shown().LastOrDefault(name => name.EndsWith(".snap", StringComparison.Ordinal)) is not { } newest) return;
+        _story.Add($"{newest} is lost");
+        Lose(disk, newest);
+        _past |= PastHarm.Snapshot;
+    }
+
+    /// <summary>Places that are known to have been synced: by a later record, or by the copy of the vote if that is spared. Often neighbours.</summary>
+    private void Damage(ref DeterministicRandom random)
+    {
+        DiskTruth truth = Truth();
+        long reach = truth.Copy is { } copy && random.Chance(0.5) ? copy.Reach : 0;
+        DiskPlace[] places = [.. truth.Places.Where(place => place.Length > 0 && IsDurable(place))];
+        if (places.Length == 0) return;
+        PlaceRole[] roles = [.. places.Select(place => place.Role).Distinct()];
+        int at = -1;
+        do
+        {
+            PlaceRole role = roles[random.Next(roles.Length)];
+            int[] ofRole = [.. Enumerable.Range(0, places.Length).Where(i => places[i].Role == role)];
+            at = at >= 0 && random.Chance(0.4) ? Math.Clamp(at + (int)random.Between(-2, 2), 0, places.Length - 1)
+                : random.Chance(0.4) ? ofRole[^1] : ofRole[random.Next(ofRole.Length)];
+            Harm harm = random.Chance(0.2) ? Harm.Bit : (Harm)random.Next(4);
+            _story.Add($"{harm} in {places[at].Role} at {places[at].Offset} of {places[at].File}");
+            AimedDamage.Apply(disk, places[at], harm, ref random);
+        }
+        while (random.Chance(0.5));
+
+        bool IsDurable(DiskPlace place) => place.Role switch
+        {
+            PlaceRole.Copy => reach == 0,
+            > PlaceRole.Copy => true,
+            PlaceRole.Header => place.Address + place.Length <= truth.WitnessedBefore,
+            _ => place.Address + place.Length <= Math.Max(reach, truth.WitnessedBefore),
+        };
+    }
+
+    private void StartAndEnd(ref DeterministicRandom random)
+    {
+        _past = new StartJudge(node, Truth(), _past).Harm;
+        EndEarly(ref random);
+    }
+
+    private void EndEarly(ref DeterministicRandom random)
+    {
+        if (random.Chance(0.55))
+        {
+            int? kept = random.Chance(0.35) ? null : (int)random.Next(6);
+            _story.Add(kept is null ? "a start that ends before its notes" : "a start that ends between two notes");
+            EndHalfWay(disk, new TornNotes(skipped: random.Chance(0.7) ? 0 : 1, kept), Read);
+            return;
+        }
+
+        int count = (int)random.Between(6, 45);
+        _story.Add($"a start that ends at its change {count}");
+        EndHalfWay(disk, count, Read);
+    }
+
+    /// <returns>Null: it is refused, and may be.</returns>
+    private NodeRecovery? Start(bool hasStrays)
+    {
+        DiskTruth before = Truth();
+        var judge = new StartJudge(node, before, _past);
+        _story.Add("a start");
+        if (hasStrays) StrayFiles.Put(disk);
+        NodeRecovery found;
+        try
+        {
+            found = Read();
+        }
+        catch (StorageDamagedException refusal)
+        {
+            judge.OnRefused(refusal.Message);
+            return null;
+        }
+
+        disk.ProcessCrash();
+        if (hasStrays) StrayFiles.TakeBack(node, disk);
+        DiskTruth after = Truth();
+        IReadOnlyList<LogPosition> settled = owed.Settled;
+        judge.OnStarted(found, settled, after);
+        JudgeClaim(found, judge, settled);
+        if (_past == PastHarm.None && !owed.SaysRecovering && HasPlainGap(before) && !found.Storage.MayBeFilled)
+            throw Wrong($"has lost entries in the middle of its log and nothing else, and does not let peers fill the gap. Damaged: {before}");
+        if (after.Dropped.Any() || disk.Shown().Any(IsLeftover)) throw Wrong($"leaves files that are of no use: {string.Join(", ", disk.Shown())}");
+        owed.OnRecovered(node, found);
+        (_past, _claimed) = (PastHarm.None, found.Storage.Recovery);
+        return found;
+    }
+
+    private void JudgeClaim(NodeRecovery found, StartJudge judge, IReadOnlyList<LogPosition> settled)
+    {
+        LogRecovery report = found.Storage;
+        bool mayClaim = judge.MayClaimDamage(settled) || judge.Harm.HasFlag(PastHarm.Doubt);
+        if (report.Recovery != RecoveryReason.None && !owed.SaysRecovering && !mayClaim)
+            throw Wrong($"is recovering ({report.Recovery}), and has lost nothing that it cannot repair: {report.Damage}");
+        if (report.Recovery == RecoveryReason.None && (_claimed != RecoveryReason.None || found.Log.LastIndex < owed.RestsOn))
+            throw Wrong($"takes itself for whole with a log up to {found.Log.Last}; it was recovering ({_claimed}), or had a snapshot up to {owed.RestsOn}");
+        if (report.Behind is [.., var last] && settled is [.., var acknowledged] && last.Index < acknowledged.Index)
+            throw Wrong($"takes its log to have ended with {last.Position}, and has acknowledged {acknowledged}");
+    }
+
+    /// <summary>The log was only ever appended to, and of the entries behind the snapshot some cannot be read, but the first and the last can (Y5).</summary>
+    private static bool HasPlainGap(DiskTruth truth)
+    {
+        if (truth.Copy is not { SaysWhole: true } || truth.IsSnapshotHurt || truth.EndsInDoubt) return false;
+        if (truth.Log.Exists(place => place.Role is PlaceRole.Cut or PlaceRole.Restart or PlaceRole.Lost or PlaceRole.Fill)) return false;
+        DiskPlace[] entries = [.. truth.Log.Where(place => place.HoldsEntry)];
+        DiskPlace[] lost = [.. truth.Log.Where(place => place.WrongBits > 0)];
+        return lost.Length > 0 && entries.Zip(entries.Skip(1)).All(pair => pair.Second.Position.Index == pair.First.Position.Index + 1)
+            && Array.TrueForAll(lost, place => place is { HoldsEntry: true, WrongBits: > 1 } && place != entries[0] && place != entries[^1]
+                && place.Position.Index > truth.ReadableSnapshot.Index + 1);
+    }
+
+    private static bool IsLeftover(string name) => name.Split('-', '.') is ["wal", _, not "log"] or ["snapshot", "new"] or [.., "again"];
+
+    /// <summary>A start has written down all that it has found: the next one finds the same, and nothing to do.</summary>
+    private void StartAgain(NodeRecovery first)
+    {
+        int records = Truth().Log.Count;
+        NodeRecovery second = Start(hasStrays: false) ?? throw Wrong("is refused after it has started");
+        if (Sum(first) != Sum(second)) throw Wrong($"starts with {Sum(first)}, and again with {Sum(second)}");
+        if (second.Storage is not { Repairs: 0, TornBytes: 0 }) throw Wrong($"starts again, and repairs or cuts again: {second.Storage}");
+        if (first.Storage is { Damage.Length: 0, Recovery: RecoveryReason.None } && Truth().Log.Count != records)
+            throw Wrong("starts again, and adds to its log");
+
+        static string Sum(NodeRecovery found) =>
+            $"{found.HardState}, {found.Snapshot}, a log up to {found.Log.Last}, "
+            + $"whole: {found.Storage.Recovery == RecoveryReason.None}, may be filled: {found.Storage.MayBeFilled}";
+    }
+
+    private ViolationException Wrong(string what) => new($"ROT {node} {what}");
+}

@@ -1,0 +1,208 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.Scrub;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Snapshots;
+
+namespace DEngine.Simulation.Tests.PropertyTests.Snapshots;
+
+/// <summary>
+/// A file with long and short chunks, which a faulty or a later program may have written, and which has bits flipped, is cut or is made longer. A start
+/// repairs, refuses or calls it damaged as docs/recovery.md says, the scrub finds any flaw, and the verifier says what <see cref="VerifierModel"/> says.
+/// </summary>
+internal sealed class SnapshotFileProperty
+{
+    private const int Files = 6;
+    private const int ShortChunkBytesMax = 4096;
+
+    private readonly LogPosition _last = new(3, 17);
+    private readonly List<byte[]> _pieces = [];
+
+    /// <summary>Of the header and each chunk.</summary>
+    private readonly List<Part> _parts = [new()];
+    private readonly PieceMachine _machine;
+    private readonly SnapshotImage _image;
+    private readonly Flaw _flaw;
+    private DeterministicRandom _random;
+
+    private SnapshotFileProperty(DeterministicRandom random)
+    {
+        _machine = new PieceMachine(hasDigest: random.Chance(0.7));
+        _flaw = random.Chance(0.55) ? Flaw.None : (Flaw)random.Between((int)Flaw.OtherVersion, (int)Flaw.LongEnd);
+        LogPosition said = _flaw == Flaw.OtherPosition ? random.OneOf(new LogPosition(2, 17), new LogPosition(3, 18), LogPosition.Origin) : _last;
+        int level = FeatureLevel.Newest.Value + (_flaw == Flaw.NewerLevel ? 1 : 0);
+        _image = new SnapshotImage(said, level, _flaw == Flaw.OtherVersion ? random.OneOf(1, 3) : 2, _flaw == Flaw.OtherMark ? '2' : '1');
+        _parts[0].IsRefused = _flaw is Flaw.OtherVersion or Flaw.NewerLevel;
+        _parts[0].IsMalformed = _flaw == Flaw.OtherMark;
+        _random = random;
+    }
+
+    private enum Flaw
+    {
+        None,
+        OtherVersion,
+        NewerLevel,
+        OtherMark,
+        OtherPosition,
+        UnknownSection,
+        UnknownMembers,
+        WrongState,
+        WrongSessions,
+        OtherDigestSize,
+        WrongCount,
+        LongEnd,
+    }
+
+    private enum Verdict
+    {
+        Loaded,
+        Damaged,
+        OfOtherVersion,
+    }
+
+    public static void Run(DeterministicRandom random)
+    {
+        for (int i = 0; i < Files; i++)
+        {
+            var test = new SnapshotFileProperty(new DeterministicRandom(random.NextUInt64()));
+            test.Write();
+            byte[] bytes = test.Spoil();
+            VerifierModel.Judge(bytes, ref test._random);
+            test.Judge(bytes);
+        }
+    }
+
+    private void Add(byte section, byte[] payload, bool isRefused = false, bool isProved = false)
+    {
+        _image.Add(section, payload);
+        _parts.Add(new Part { IsRefused = isRefused, IsProvedByDigest = isProved, IsDigest = section == SnapshotImage.Digest });
+    }
+
+    private byte[] Payload() =>
+        _random.Filled(_random.Chance(0.7) ? _random.Between(8, 60) : ShortChunkBytesMax - SnapshotImage.ChunkHeaderBytes + _random.OneOf(0, 1, 200));
+
+    private void Write()
+    {
+        if (_flaw == Flaw.UnknownMembers) Add(5, _random.Filled(_random.Next(4)), isRefused: true);
+        if (_flaw != Flaw.WrongState && _random.Chance(0.2)) Add(SnapshotImage.Omitted, Payload());
+        for (long count = _random.Next(4); count > 0; count--)
+        {
+            byte[] piece = Payload();
+            bool isOfApplication = _random.Chance(0.25);
+            if (isOfApplication) ((ReadOnlySpan<byte>)[0xFF, 0xFF, 0xFF, 0xFF, 1, (byte)'a']).CopyTo(piece);
+            _pieces.Add(piece);
+            Add(SnapshotImage.State, piece, isProved: !isOfApplication);
+        }
+
+        if (_flaw == Flaw.UnknownSection) Add(_random.OneOf<byte>(0, 7), [], isRefused: true);
+        byte[] digest = SnapshotImage.DigestChunk(_machine.DigestOf([.. _pieces]) + (_flaw == Flaw.WrongState ? 1UL : 0));
+        if (_flaw == Flaw.WrongSessions) digest[16] = 1;
+        if (_flaw == Flaw.OtherDigestSize) Array.Resize(ref digest, _random.OneOf(24, 31, 33, 40));
+        Add(SnapshotImage.Digest, digest, isRefused: _flaw is Flaw.WrongState or Flaw.WrongSessions or Flaw.OtherDigestSize);
+        byte[] end = BitConverter.GetBytes(_image.Ends.Count - 1L + (_flaw == Flaw.WrongCount ? _random.OneOf(-1, 1) : 0));
+        Add(SnapshotImage.End, _flaw == Flaw.LongEnd ? [.. end, 0] : end);
+        _parts[^1].IsMalformed = _flaw is Flaw.WrongCount or Flaw.LongEnd;
+    }
+
+    /// <summary>Two flips in one chunk are never taken for one, if they spare its length.</summary>
+    private byte[] Spoil()
+    {
+        byte[] bytes = _image.ToArray();
+        double chance = _random.OneOf(0, 0.15, 0.4);
+        for (int i = 0; i < _parts.Count; i++)
+        {
+            int start = i == 0 ? 0 : _image.Ends[i - 1];
+            int length = _image.Ends[i] - start;
+            _parts[i].IsLong = length > ShortChunkBytesMax;
+            if (!_random.Chance(_parts[i].IsLong ? 2 * chance : chance)) continue;
+            _parts[i].Flips = _random.Chance(0.1) ? 2 : 1;
+            long bit = _parts[i].Flips == 2
+                ? _random.Between(32, (8 * length) - 2)
+                : _random.OneOf(0, 64, 96, _random.Next(96), _random.Next(8 * length)) % (8 * length);
+
+            // A wrong length that fits into the file looks like another flipped bit by a small chance (docs/recovery.md), which no model foresees.
+            if (i > 0 && bit < 16) bit += 16;
+            for (long at = bit; at < bit + _parts[i].Flips; at++) bytes[start + (at / 8)] ^= (byte)(1 << (int)(at % 8));
+        }
+
+        if (_random.Chance(0.1)) return bytes[..(int)_random.OneOf(_random.Next(40), _random.Next(bytes.Length), _image.Ends[^2])];
+        return _random.Chance(0.1) ? [.. bytes, .. _random.Filled(_random.Between(1, 30))] : bytes;
+    }
+
+    private Verdict Due(int length)
+    {
+        bool needsProof = false;
+        for (int i = 0; i < _parts.Count; i++)
+        {
+            Part part = _parts[i];
+            bool isGuessed = part.Flips == 1 && part.IsLong;
+            if (_image.Ends[i] > length || part.Flips > 1 || part.IsMalformed || (isGuessed && !part.IsProvedByDigest)) return Verdict.Damaged;
+            needsProof |= isGuessed;
+            if (part.IsRefused) return needsProof ? Verdict.Damaged : Verdict.OfOtherVersion;
+            if (part.IsDigest && needsProof && _machine.DigestOf() == 0) return Verdict.Damaged;
+        }
+
+        return _flaw == Flaw.OtherPosition ? Verdict.Damaged : Verdict.Loaded;
+    }
+
+    private void Judge(byte[] bytes)
+    {
+        string name = SnapshotImage.NameOf(_last, ".snap");
+        using var disk = new TroubledDisk();
+        using (IDiskFile file = disk.Create(name)) file.Write(0, bytes);
+        using var files = new SnapshotFiles(disk);
+        SnapshotId found = files.Open();
+        int flips = _parts.Sum(part => part.Flips);
+        if (!_parts[0].IsRefused)
+        {
+            ScrubStep step = files.Scrub(int.MaxValue);
+            bool isFlawed = flips > 0 || bytes.Length != _image.Id.Bytes || _flaw == Flaw.OtherPosition || _parts.Exists(part => part.IsMalformed);
+            Promise.Same(step.Damage.Length > 0, isFlawed, "whether the scrub finds a flaw");
+        }
+
+        Verdict verdict = Load(files, found);
+        Promise.Same(verdict, Due(bytes.Length), "what a start makes of a snapshot");
+        int repairs = verdict == Verdict.Loaded ? flips : 0;
+        Promise.Same((files.Repairs, disk.Syncs), (repairs, Math.Min(repairs, 1)), "the number of repairs and of syncs");
+        Promise.Holds(disk.Inner.Peek(name).AsSpan().StartsWith(verdict == Verdict.Loaded ? _image.ToArray() : bytes), "a file is repaired or left alone");
+    }
+
+    private Verdict Load(SnapshotFiles files, SnapshotId found)
+    {
+        using SnapshotRestore restore = _machine.BeginSnapshot();
+        try
+        {
+            Promise.Same((files.Load(found, restore).Checksum, restore.StateDigest), (_image.Id.Checksum, _machine.DigestOf([.. _pieces])), "what is loaded");
+            return Verdict.Loaded;
+        }
+        catch (StorageDamagedException)
+        {
+            return Verdict.Damaged;
+        }
+        catch (InvalidDataException)
+        {
+            return Verdict.OfOtherVersion;
+        }
+    }
+
+    private sealed class Part
+    {
+        public int Flips { get; set; }
+
+        public bool IsLong { get; set; }
+
+        public bool IsDigest { get; init; }
+
+        /// <summary>The digest of the state shows whether a repair of it is right.</summary>
+        public bool IsProvedByDigest { get; init; }
+
+        /// <summary>Only another program can have written it.</summary>
+        public bool IsRefused { get; set; }
+
+        /// <summary>No program can.</summary>
+        public bool IsMalformed { get; set; }
+    }
+}

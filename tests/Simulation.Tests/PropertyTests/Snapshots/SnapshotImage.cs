@@ -1,0 +1,69 @@
+using System.Globalization;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Tests.PropertyTests.Snapshots;
+
+/// <summary>The bytes of a snapshot as docs/snapshot-format.md has them, by no code of the engine but the checksum.</summary>
+internal sealed class SnapshotImage
+{
+    public const int HeaderBytes = 36;
+    public const int ChunkHeaderBytes = 12;
+    public const byte State = 2;
+    public const byte End = 3;
+    public const byte Digest = 4;
+    public const byte Omitted = 6;
+
+    private readonly List<byte> _bytes = [];
+    private readonly LogPosition _last;
+    private uint _checksum;
+
+    public SnapshotImage(LogPosition last, int level = 0, int version = 2, char mark = '1')
+    {
+        _last = last;
+        byte[] header =
+        [
+            .. "ENGSNAP"u8, (byte)mark, .. BitConverter.GetBytes(version), .. BitConverter.GetBytes(level), .. BitConverter.GetBytes(last.Index),
+            .. BitConverter.GetBytes(last.Term),
+        ];
+        _checksum = Crc32C.Compute(header);
+        Append(header, []);
+    }
+
+    /// <summary>Where the header ends, and each chunk.</summary>
+    public List<int> Ends { get; } = [];
+
+    /// <summary>Of what has been added so far.</summary>
+    public SnapshotId Id => new(_last, _bytes.Count, _checksum);
+
+    public static string NameOf(LogPosition last, string suffix) =>
+        string.Create(CultureInfo.InvariantCulture, $"snapshot-{last.Index:x16}-{last.Term:x16}{suffix}");
+
+    public static byte[] DigestChunk(ulong state, long milliseconds = 0) =>
+        [.. new byte[8], .. BitConverter.GetBytes(state), .. new byte[8], .. BitConverter.GetBytes(milliseconds)];
+
+    public byte[] ToArray() => [.. _bytes];
+
+    public void Add(byte section, byte[] payload)
+    {
+        byte[] front = [.. BitConverter.GetBytes(payload.Length), section, 0, 0, 0];
+        _checksum = Crc32C.Compute(payload, Crc32C.Compute(front, _checksum));
+        Append(front, payload);
+    }
+
+    public void AddEnd() => Add(End, BitConverter.GetBytes(Ends.Count - 1L));
+
+    /// <summary>The end of the last chunk that is whole in so many bytes; 0: not even the header is.</summary>
+    public int EndWithin(long length) => Ends.FindLast(end => end <= length);
+
+    /// <summary>The end of the chunk that has the last of so many bytes.</summary>
+    public int EndBeyond(long length) => Ends.Find(end => end >= length);
+
+    private void Append(byte[] front, byte[] payload)
+    {
+        _bytes.AddRange(front);
+        _bytes.AddRange(BitConverter.GetBytes(_checksum));
+        _bytes.AddRange(payload);
+        Ends.Add(_bytes.Count);
+    }
+}

@@ -1,0 +1,17 @@
+using DEngine.Storage.Tests.PropertyTests.LogFiles;
+using DEngine.Tests.Shared;
+
+namespace DEngine.Storage.Tests.PropertyTests;
+
+/// <summary>Data directories with random files missing, damaged or out of date.</summary>
+public sealed class DirectoryPropertyTests
+{
+    [Fact]
+    public void A_directory_with_parts_missing_is_refused_or_backed_up_with_a_warning() => Seeds.Check(500, DirectoryPartsProperty.Run);
+
+    [Fact]
+    public void Each_start_of_a_directory_gets_the_next_number_after_any_faults() => Seeds.Check(200, IdentityProperty.Run);
+
+    [Fact]
+    public void A_missing_segment_is_noticed_if_and_only_if_it_is_needed() => Seeds.Check(100, SegmentFilesProperty.Run);
+}

@@ -1,0 +1,109 @@
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Wal;
+using Xunit.Sdk;
+
+namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
+
+/// <summary>What a log keeps count of, in orders that would take many damages in a row: which segments leave together, and which indexes it holds.</summary>
+internal static class LogBooksProperty
+{
+    public static void Run(DeterministicRandom random)
+    {
+        JudgeGaps(ref random);
+        JudgeExtent(ref random);
+        JudgeAddress(ref random);
+    }
+
+    private static void JudgeGaps(ref DeterministicRandom random)
+    {
+        var gaps = new FilledGaps();
+        List<(long From, long Through)> ties = [];
+        long? open = null;
+        for (long step = 0, segment = 1; step < 30; step++, segment += random.Next(2))
+        {
+            long roll = random.Next(10), first = random.Between(1, segment);
+            if (roll is >= 3 and < 7 && open is { } from) ties = [.. ties.Where(tie => tie.From != from), (from, segment)];
+            switch (roll)
+            {
+                case < 3:
+                    gaps.Open(segment);
+                    open ??= segment;
+                    break;
+                case < 5:
+                    gaps.Fill(segment);
+                    break;
+                case < 7:
+                    gaps.EndRecovery(segment);
+                    open = null;
+                    break;
+                case < 8:
+                    gaps.Close();
+                    open = null;
+                    break;
+                default:
+                    gaps.Drop(first);
+                    ties.RemoveAll(tie => tie.Through < first);
+                    open = open < first ? null : open;
+                    break;
+            }
+
+            long asked = random.Between(1, segment + 1), keep = Math.Min(asked, open ?? asked), leave = asked;
+            while (IsTiedToNext(keep - 1)) keep--;
+            while (IsTiedToNext(leave)) leave++;
+            if ((gaps.FirstToKeep(asked), gaps.LastToLeave(asked)) != (keep, leave))
+                throw new XunitException($"with gaps {string.Join(' ', ties)}, segment {asked} is not said to go with those from {keep} to {leave}");
+        }
+
+        bool IsTiedToNext(long segment) => ties.Exists(tie => tie.From <= segment && segment < tie.Through);
+    }
+
+    private static void JudgeExtent(ref DeterministicRandom random)
+    {
+        LogExtent extent = LogExtent.New;
+        List<long> held = [];
+        for (long step = 0, next = 1; step < 20; step++)
+        {
+            long index = random.Between(1, next + 2), roll = random.Next(4);
+            if (roll == 0)
+            {
+                extent.Truncate(index);
+                held.RemoveAll(entry => entry >= index);
+                next = Math.Min(next, index);
+            }
+            else if (roll == 1)
+            {
+                extent.Drop(index);
+                held.RemoveAll(entry => entry < index);
+                next = Math.Max(next, index);
+            }
+            else
+            {
+                if (roll == 2 && held.Count == 0) extent.Restart(next = index);
+                else extent.Append(next);
+                held.Add(next++);
+            }
+
+            if (extent != new LogExtent(next - held.Count, next - 1) || extent.IsEmpty != (held.Count == 0))
+                throw new XunitException($"a log with {held.Count} entries before {next} is said to have {extent}");
+        }
+    }
+
+    /// <summary>An address that its form on disk cannot hold is refused.</summary>
+    private static void JudgeAddress(ref DeterministicRandom random)
+    {
+        long segment = (random.Next(2) << 31) + random.Between(-1, 1), offset = (random.Next(2) << 32) + random.Between(-1, 1);
+        bool isTaken = true;
+        try
+        {
+            _ = LogAddress.At(segment, offset);
+        }
+        catch (InvariantViolationException)
+        {
+            isTaken = false;
+        }
+
+        var address = new LogAddress(segment, offset);
+        if (isTaken != (address.Packed >> 32 > 0 && LogAddress.Unpack(address.Packed) == address))
+            throw new XunitException($"offset {offset} of segment {segment} is {(isTaken ? "taken for" : "refused as")} an address");
+    }
+}

@@ -1,0 +1,92 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.Scrub;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Oracle;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Tests.PropertyTests.Replay;
+using DEngine.Storage.Wal;
+using DEngine.Testing.Disk;
+using DEngine.Tests.Shared;
+using Xunit.Sdk;
+
+namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
+
+/// <summary>A log whose directory lacks a segment that is needed (Y4), or still has segments that are dropped (S3).</summary>
+internal static class SegmentFilesProperty
+{
+    private static readonly WriteAheadLogOptions Options = new() { SegmentBytes = 4096, ZeroAheadBytes = 4096, RecycledSegmentsMax = 0 };
+
+    public static void Run(DeterministicRandom random)
+    {
+        var dice = new TestDice(random);
+        using var disk = new SimulatedDisk();
+        using var log = new WriteAheadLog(disk, Options);
+        log.Open(_ => { });
+        long last = 0;
+        for (int segments = dice.Between(2, 4); log.SegmentCount < segments;) Append(log, ++last, dice);
+        if (dice.Chance(0.3)) JudgeScrub(log, disk, dice);
+        else JudgeInspection(log, disk, last, dice);
+    }
+
+    private static void Append(WriteAheadLog log, long index, TestDice dice)
+    {
+        var batch = new PersistBatch { Ticket = index };
+        batch.Add(new Entry(new LogPosition(1, index), EntryKind.Command, dice.Bytes(dice.Between(8, 900))));
+        log.Write(batch);
+        log.Sync();
+    }
+
+    private static string[] SegmentsOn(SimulatedDisk disk) =>
+        [.. disk.Shown().Where(name => name.EndsWith(".log", StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
+
+    /// <summary>A pass tells once of the file that is gone, goes on to its end, and asks for a snapshot of the entries that were in it.</summary>
+    private static void JudgeScrub(WriteAheadLog log, SimulatedDisk disk, TestDice dice)
+    {
+        string gone = dice.Among(SegmentsOn(disk)[..^1]);
+        long highest = new DiskTruth(disk, Options.MendBytesMax).Log.FindLast(place => place.File == gone)!.Position.Index;
+        disk.Delete(gone);
+        List<ScrubStep> steps = [];
+        while (steps is not [.., { EndsPass: true }] && steps.Count < 100) steps.Add(log.Scrub(dice.OneOf(512, 1 << 20)));
+        bool isTold = steps.FindAll(step => step.Damage.Length > 0) is [var told]
+            && told.Damage == $"{gone} is damaged at its beginning: the file is gone" && told.DropThrough == highest;
+        if (!isTold || !steps[^1].EndsPass || disk.Exists(gone))
+            throw new XunitException($"{gone} with entries up to {highest} is gone, and a pass says {string.Join("; ", steps)}");
+    }
+
+    /// <summary>A record that cannot be there refuses the log only in a segment that is needed, also where the record before the drop is unreadable.</summary>
+    private static void JudgeInspection(WriteAheadLog log, SimulatedDisk disk, long covered, TestDice dice)
+    {
+        using SimulatedDisk before = disk.Copy();
+        log.DropBefore(covered + 1);
+        for (int i = 1; i <= 3; i++) Append(log, covered + i, dice);
+        log.Finish();
+        string[] needed = SegmentsOn(disk);
+        foreach (string dropped in SegmentsOn(before).Except(needed))
+        {
+            using IDiskFile file = disk.Create(dropped);
+            file.Write(0, before.Peek(dropped));
+            file.Sync();
+        }
+
+        List<DiskPlace> entries = new DiskTruth(disk, Options.MendBytesMax).Log.FindAll(place => place.HoldsEntry);
+        DiskPlace forged = dice.Chance(0.3) ? entries[^1] : dice.Among(entries.FindAll(place => !needed.Contains(place.File)));
+        byte[] bytes = disk.Peek(forged.File)[forged.Offset..(forged.Offset + forged.Length)];
+        long index = forged.Position.Index + dice.Between(1, 9);
+        LogBytes.Put(bytes, 16, 8, index);
+        disk.Poke(forged.File, forged.Offset, LogBytes.Seal(bytes, forged.Address));
+        DiskPlace beforeDrop = entries[(int)covered - 1];
+        for (int bit = dice.OneOf(0, 2, 2); bit > 0; bit--) disk.FlipBit(beforeDrop.File, beforeDrop.Offset + LogBytes.RecordBytes, bit);
+
+        if (forged == entries[^1] && dice.Chance(0.5))
+        {
+            foreach (string dropped in SegmentsOn(disk).Except(needed)) disk.Delete(dropped);
+        }
+
+        long lastTold = 0;
+        LogInspection found = LogInspection.Read(disk, (in LoggedRecord record) => lastTold = record.IsEntry ? record.Position.Index : lastTold);
+        bool isRefused = found.Damage.Contains($"holds entry {index} at offset {forged.Offset}", StringComparison.Ordinal);
+        bool isRight = forged == entries[^1] ? isRefused && lastTold == index : !isRefused && lastTold == covered + 3 && found.Segments.SequenceEqual(needed);
+        if (!isRight) throw new XunitException($"a log needs {string.Join(", ", needed)}, {forged} is forged, and an inspection shows {found}");
+    }
+}

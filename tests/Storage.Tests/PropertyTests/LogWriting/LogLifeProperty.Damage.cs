@@ -1,0 +1,228 @@
+using DEngine.Core.Scrub;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Wal;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
+
+/// <content>Damage, one place at a time and only where it is plain what follows from it: between two processes, and under the scrub.</content>
+internal sealed partial class LogLifeProperty
+{
+    /// <summary>Places that have been damaged under a running log, and that it has not put right.</summary>
+    private readonly List<RottenPlace> _rotten = [];
+
+    /// <summary>The record that a start has marked as lost, and how many the journal had then.</summary>
+    private JournalRecord? _scar;
+    private int _scarredAt;
+
+    private enum HarmKind
+    {
+        None,
+
+        /// <summary>A record that nothing needs.</summary>
+        Needless,
+
+        /// <summary>An entry with others behind it.</summary>
+        Gap,
+
+        /// <summary>The last records.</summary>
+        End,
+    }
+
+    private bool HasScar => _scar?.Segment >= State.FirstSegment;
+
+    private bool HasScarOverCutEntries => HasScar && _scar is { Role: JournalRole.Entry } lost
+        && _journal.From(0).Any(record => record.Segment >= State.FirstSegment && record.Address < lost.Address && record.After.Last >= lost.Index);
+
+    private bool IsRotting => _rotten.Exists(place => place.Record.Segment >= State.FirstSegment);
+
+    private JournalRecord? FindHealing() => HasScar ? _journal.From(_scarredAt).FirstOrDefault(record => record.EndsRecovery) : null;
+
+    private void HarmAndStart()
+    {
+        if (HasScar || _isLarge) return;
+        _faults.Chance = 0;
+        Sync();
+        _faults.Chance = _faultChance;
+        if (_watch.HasLeftover || _watch.IsCopyInDoubt) return;
+        Harm harm = _random.Chance(0.2) ? DrawLostEnd() : DrawLostRecord();
+        if (harm.Place is not { } place) return;
+        Stop(_random.Chance(0.2) ? PowerLossPolicy.KeepEverything : null);
+        _machine.IsThere |= _random.Chance(0.1);
+        LogState state = State;
+        if (harm.Kind == HarmKind.End)
+        {
+            while (_journal.Last.Address >= place.Address)
+            {
+                Spoil(_journal.Last);
+                _journal.CutTo(_journal.Count - 1);
+            }
+
+            _journal.Last.After = State with { Vote = state.Vote };
+            _acknowledged = 0;
+        }
+        else
+        {
+            Spoil(place);
+            (_scar, _scarredAt) = (place, _journal.Count);
+            if (harm.Kind == HarmKind.Gap)
+                _journal.Last.After = state with { Entries = state.Before(place.Index), Gap = state.Entries[(int)(place.Index - state.First)..] };
+        }
+
+        if (_random.Chance(0.2) && LogInspection.Read(_disk).Damage.Length == 0) throw Broken($"has lost {place}, and an inspection finds no damage");
+        Start(harm);
+    }
+
+    private Harm DrawLostEnd()
+    {
+        int first = _journal.Count;
+        for (long left = _random.Between(1, 4); left > 0 && _journal[first - 1].Role is not (JournalRole.Header or JournalRole.Drop); left--) first--;
+        return first == _journal.Count ? default : new Harm(HarmKind.End, _journal[first]);
+    }
+
+    /// <summary>An entry or a vote that is followed by an entry, and by nothing that cuts the log or tells of other damage.</summary>
+    private Harm DrawLostRecord()
+    {
+        List<JournalRecord> choices = [];
+        JournalRecord? next = null;
+        for (int number = _journal.Count - 1; number > 0 && _journal[number].Segment >= State.FirstSegment; number--)
+        {
+            JournalRecord record = _journal[number];
+            bool isEntry = record.Role == JournalRole.Entry;
+            if (record.Role is JournalRole.Cut or JournalRole.Restart or JournalRole.Fill || (isEntry && record.Index <= record.Before.Last)) break;
+            if (record is { Role: JournalRole.Life, After.Recovery: RecoveryReason.Damaged }) break;
+
+            // Entries of different terms are not known to follow each other across a lost record.
+            bool isBridged = next is not null && (next.Index <= State.First || next.Before.Entries[^1].Term == next.Term);
+            if (next is not null && (isEntry || (record.Role == JournalRole.Vote && isBridged))) choices.Add(record);
+            if (isEntry) next = record;
+        }
+
+        if (choices.Count == 0) return default;
+        JournalRecord place = choices[(int)_random.Next(choices.Count)];
+        if (place.Role == JournalRole.Vote || place.Index < State.First) return new Harm(HarmKind.Needless, place);
+        if (_random.Chance(0.8)) return new Harm(HarmKind.Gap, place);
+        return new Harm(HarmKind.Needless, place, State.Entries[_random.Between(place.Index + 1, State.Last) - State.First].Entry.Position);
+    }
+
+    /// <summary>Two bits: the checksum tells that from one.</summary>
+    private void Spoil(JournalRecord record)
+    {
+        _disk.FlipBit(record.File, record.Offset + _random.Between(16, 31), (int)_random.Next(8));
+        _disk.FlipBit(record.File, record.Offset + _random.Between(32, 47), (int)_random.Next(8));
+    }
+
+    /// <summary>What a lost write may leave: a record with a right checksum for its place, which has followed another one.</summary>
+    private void Unchain(JournalRecord record)
+    {
+        byte[] other = [.. record.Bytes];
+        BitConverter.TryWriteBytes(other.AsSpan(4), ~BitConverter.ToUInt32(other, 4));
+        BitConverter.TryWriteBytes(other, Crc32C.Compute(other.AsSpan(4), Crc32C.Compute(BitConverter.GetBytes(record.Address))));
+        for (int bit = 0; bit < 64; bit++)
+        {
+            if (((other[bit / 8] ^ record.Bytes[bit / 8]) & (1 << (bit % 8))) != 0) _disk.FlipBit(record.File, record.Offset + (bit / 8), bit % 8);
+        }
+    }
+
+    private void Rot()
+    {
+        List<JournalRecord> durable = [.. _journal.From(0).Take(_vouched).Where(record => record.Segment >= State.FirstSegment && record != _scar)];
+        for (long left = _random.Next(4); left > 0 && durable.Count > 0; left--)
+        {
+            JournalRecord record = durable[(int)_random.Next(durable.Count)];
+            if (_rotten.Exists(place => place.Record == record)) continue;
+            bool isLost = record.Role != JournalRole.Header && (record.Bytes.Length > _options.MendBytesMax || _random.Chance(0.4));
+            if (isLost && _random.Chance(0.2)) Unchain(record);
+            else if (isLost) Spoil(record);
+            else _disk.FlipBit(record.File, record.Offset + _random.Next(record.Bytes.Length), (int)_random.Next(8));
+            _rotten.Add(new RottenPlace(record, isLost));
+        }
+
+        ScrubOnePass();
+    }
+
+    /// <summary>A pass puts right what can be, tells once of each segment with anything else, and gets rid of those (Y4).</summary>
+    private void ScrubOnePass()
+    {
+        long closed = IsRotting ? 0 : _journal.Last.Segment - State.FirstSegment, cacheDrops = 0;
+        bool isAtEase = true;
+        int bytesMax = Pick(512, 560, 3000, 1 << 22);
+        long? firstStepEnd = _journal.From(0).FirstOrDefault(record => record.Segment == State.FirstSegment && record.End >= bytesMax)?.End;
+        ScrubStep step = default;
+        for (int left = 10_000; !step.EndsPass; left--)
+        {
+            if (left == 0) throw Broken("does not come to the end of a pass of its scrub");
+            bool isFirst = step == default && closed > 0;
+            if (Call(() => step = _log!.Scrub(bytesMax)) != Outcome.Done) return;
+            (isAtEase, cacheDrops) = (isAtEase && IsAtEase, cacheDrops + Seen.CacheDrops);
+            if (isFirst && step.Bytes > firstStepEnd) throw Broken($"is to scrub {bytesMax} bytes, and reads on behind the record that reaches them");
+            JudgeScrubStep(step);
+        }
+
+        if (cacheDrops < closed) throw Broken("scrubs a closed segment in the memory of the system, not on the device");
+        if (isAtEase && _rotten.Find(place => place.Record.Segment >= State.FirstSegment && !IsTold(place.Record.Segment)) is { } missed)
+            throw Broken($"has scrubbed everything, and has missed the damage in {missed.Record}");
+    }
+
+    private bool IsTold(long segment) => _rotten.Exists(place => place.IsTold && place.Record.Segment == segment);
+
+    private void JudgeScrubStep(ScrubStep step)
+    {
+        List<RottenPlace> mended = _rotten.FindAll(place => Seen.Changes > 0 && LogJournal.CountWrongBits(_disk, place.Record) == 0);
+        _rotten.RemoveAll(mended.Contains);
+
+        // A repair that was refused may have landed all the same, and is not synced.
+        _isOver |= !IsAtEase && mended.Count > Seen.Overwrites;
+        if (step.Damage.Length > 0)
+        {
+            RottenPlace? lost = _rotten.Find(place => place.IsLost && step.Damage.StartsWith(place.Record.File, StringComparison.Ordinal));
+            if (lost is null || IsTold(lost.Record.Segment)) throw Broken($"tells of damage that there is not, or again: {step.Damage}");
+            lost.IsTold = true;
+        }
+
+        if (!IsAtEase) return;
+        int told = step.Repaired.Length == 0 ? 0 : step.Repaired.Split("; ").Length;
+        if (told != Seen.Overwrites || told < mended.Count) throw Broken($"has put {mended.Count} places right, and tells of \"{step.Repaired}\"");
+        if (_mayKeepMore) return;
+        if (_journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Drop) is { } drop && drop.Term == drop.Before.FirstSegment)
+            throw Broken($"writes {drop} for its scrub, which gives up nothing");
+        long last = _rotten.Where(place => place.IsTold).Select(place => place.Record.Segment).DefaultIfEmpty().Max();
+        if (HasTie && _tie.From <= last && _tie.Through != NotClosed) last = Math.Max(last, _tie.Through);
+        long highest = State.Entries.LastOrDefault(entry => entry.Segment <= last)?.Index ?? 0;
+        bool mayStay = last < _journal.Last.Segment && (highest > 0 || (HasTie && _tie.From <= last && _tie.Through == NotClosed));
+        if (last >= State.FirstSegment && !mayStay) throw Broken($"keeps segment {last}, which has to leave for damage, or writes on in it");
+        if (step.DropThrough != (step.Damage.Length > 0 || step.EndsPass ? highest : 0))
+            throw Broken($"has damaged segments up to {last} with entries up to {highest}, and its scrub says {step}");
+    }
+
+    private void Inspect()
+    {
+        if (IsRotting || HasScar || _watch.HasLeftover || _watch.CountFiles(".log") != _log!.SegmentCount) return;
+        List<JournalRecord> due = [.. _journal.From(0).Where(record => record.Segment >= State.FirstSegment && record.Role != JournalRole.Header)];
+        int count = 0;
+        LogInspection found = LogInspection.Read(_disk, (in LoggedRecord record) =>
+        {
+            JournalRecord? written = due.ElementAtOrDefault(count++);
+            if (written?.Offset != record.Offset || written.File != record.File || !record.Payload.SequenceEqual(written.Entry.Payload.Span))
+                throw Broken($"is inspected, and shows something else than {written}");
+        });
+        bool isRight = count == due.Count && found.Records == count && found.End == (_journal.Last.File, _journal.Last.End) && found.Damage.Length == 0;
+        if (!isRight || found.LastIndex != State.Last || found.HardState != State.Vote) throw Broken($"is inspected, and shows {found}");
+    }
+
+    /// <param name="Kind">What it means.</param>
+    /// <param name="Place">The first record that is lost.</param>
+    /// <param name="Snapshot">Where a snapshot ends that has the lost entry; null: none has.</param>
+    private readonly record struct Harm(HarmKind Kind, JournalRecord? Place, LogPosition? Snapshot = null);
+
+    private sealed class RottenPlace(JournalRecord record, bool isLost)
+    {
+        public JournalRecord Record => record;
+
+        /// <summary>It cannot be put right.</summary>
+        public bool IsLost => isLost;
+
+        public bool IsTold { get; set; }
+    }
+}

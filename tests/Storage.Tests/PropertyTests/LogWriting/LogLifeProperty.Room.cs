@@ -1,0 +1,119 @@
+using DEngine.Core.Persistence;
+
+namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
+
+/// <content>Drops, and the room that they give back (D7, S3).</content>
+internal sealed partial class LogLifeProperty
+{
+    private const long NotClosed = long.MaxValue;
+
+    /// <summary>The segment with a gap, and the one in which it was closed: they and all between leave only together. The default: there is none.</summary>
+    private (long From, long Through) _tie;
+
+    /// <summary>Segments may stay for longer: the start has lost an entry that took the place of theirs.</summary>
+    private bool _mayKeepMore;
+
+    /// <summary>A segment has been closed early, and there was no room to drop it: surely, and perhaps.</summary>
+    private (bool Must, bool May) _owesDrop;
+
+    /// <summary>What a new segment takes, as a drop reckons it.</summary>
+    private long SuccessorBytes => JournalRecord.HeaderBytes + Math.Min(_options.SegmentBytes, _options.ZeroAheadBytes);
+
+    private long NewFileBytes => Math.Min(_options.SegmentBytes, JournalRecord.HeaderBytes + _options.ZeroAheadBytes);
+
+    private bool HasTie => _tie.From >= State.FirstSegment;
+
+    /// <summary>Closed segments wait for the one that is written to.</summary>
+    private bool IsHeldBack => HasTie && _tie.From < _tie.Through && _tie.Through == _journal.Last.Segment;
+
+    private void CloseGap()
+    {
+        if (_tie.Through == NotClosed) _tie.Through = _journal.Last.Segment;
+    }
+
+    private void DrawFreeBytes() => _watch.FreeBytes = _random.Chance(0.3) ? long.MaxValue
+        : Pick(4L * _options.SegmentBytes, 2 * SuccessorBytes, 3 * SuccessorBytes, NewFileBytes, 1) + Pick(0, 0, 1, -1);
+
+    private long DrawDrop()
+    {
+        long least = State.RestsBefore, next = State.Next;
+        if (least > State.First) return least;
+        return _random.Next(10) switch
+        {
+            < 3 => next,
+            < 5 => Math.Max(least, next - 1),
+            < 6 => least,
+            < 7 when State.Gap is null => next + _random.Next(3),
+            _ => _random.Between(least, next),
+        };
+    }
+
+    private Outcome Drop(long index) => Write(new PersistBatch { DropBefore = index });
+
+    /// <summary>The first segment that has to stay if entries before an index need not.</summary>
+    private long FirstToKeep(LogState state, long index, long lastSegment)
+    {
+        long first = lastSegment;
+        foreach (JournalRecord entry in state.Entries)
+        {
+            if (entry.Index >= index) first = Math.Min(first, entry.Segment);
+        }
+
+        return _tie.From >= state.FirstSegment && _tie.From < first && first <= _tie.Through ? _tie.From : first;
+    }
+
+    /// <summary>A drop gives up just the segments that nothing needs.</summary>
+    private void JudgeDrop(JournalRecord drop)
+    {
+        long due = FirstToKeep(drop.Before, drop.Index, drop.Segment);
+        if (drop.Term > due || (drop.Term < due && !_mayKeepMore)) throw Broken($"writes {drop}; the first segment that it needs is {due}");
+    }
+
+    /// <param name="index">Entries before it are not needed.</param>
+    /// <param name="isAlone">The batch has nothing else.</param>
+    private void JudgeDropped(long index, bool isAlone)
+    {
+        JournalRecord before = _journal[_before.Count - 1];
+        JournalRecord? drop = _journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Drop);
+        bool isNews = index > before.After.First, freesRoom = FirstToKeep(before.After, index, before.Segment) > before.After.FirstSegment;
+        if (drop is null ? isNews || (freesRoom && !_mayKeepMore) : drop.Index != index || (IsAtEase && !isNews && !freesRoom))
+            throw Broken($"is told that entries before {index} are not needed, and writes {drop?.ToString() ?? "nothing"}");
+        if (!isAlone) return;
+        Vouch();
+        if (!_watch.HasRefused) JudgeSegmentFiles();
+        if (drop is null || !IsAtEase) return;
+        if (drop.Segment != before.Segment && before.End + drop.Bytes.Length <= NoteLimit) throw Broken("closes a segment that has room for a drop");
+
+        // A long segment without anything that is needed goes where room is short, if its successor has room beside it.
+        bool isWorthIt = drop.End > 2 * SuccessorBytes && _watch.FreeBytes < 4L * _options.SegmentBytes && _watch.FreeBytes > 2 * SuccessorBytes;
+        bool isWrong = _journal.Last.Segment > drop.Segment
+            ? !isWorthIt || Array.Exists(State.Entries, entry => entry.Segment == drop.Segment)
+            : isWorthIt && !_mayKeepMore && State is { Entries: [], Gap: null };
+        if (isWrong) throw Broken($"errs in whether it closes the segment of {drop}, with {_watch.FreeBytes} bytes free");
+    }
+
+    private void JudgeSegmentFiles()
+    {
+        if (_watch.CountFiles(".log") != _journal.Last.Segment - State.FirstSegment + 1 || !_disk.Exists(JournalRecord.FileOf(State.FirstSegment)))
+            throw Broken($"needs the segments from {State.FirstSegment} on, and has {string.Join(", ", _disk.Shown())}");
+    }
+
+    private void GiveBack()
+    {
+        if (_random.Chance(0.3)) DrawFreeBytes();
+        LogState state = State;
+        bool hasRoom = _watch.FreeBytes >= NewFileBytes || _watch.CountFiles(".old") > 0;
+        bool closesEarly = IsHeldBack && state is { First: > 1, Entries: [] } && hasRoom;
+        bool canDrop = state.First > 1 && FirstToKeep(state, state.First, _journal.Last.Segment) > state.FirstSegment;
+        if (Call(_log!.GiveBack) != Outcome.Done) return;
+        bool hasWritten = _journal.Count > _before.Count, hasDropped = State.FirstSegment > state.FirstSegment;
+        bool isSure = !_mayKeepMore && !_watch.HasStrayFile;
+        if (isSure && (hasWritten ? !closesEarly && !(_owesDrop.May && canDrop) : IsAtEase && (closesEarly || (_owesDrop.Must && canDrop))))
+            throw Broken($"errs in whether it gives up segments that a gap holds back, with {_watch.FreeBytes} bytes free");
+        if (hasWritten) _owesDrop = (_journal.Last.Role == JournalRole.Header && !hasDropped, !IsAtEase);
+        if (!IsAtEase) return;
+        if (isSure && hasWritten && !hasDropped) throw Broken("closes a segment early, and gives up none");
+        JudgeSegmentFiles();
+        if (!_watch.HasStrayFile && _watch.CountFiles(".old") > 0) throw Broken("is asked for room, and keeps a segment for later use");
+    }
+}

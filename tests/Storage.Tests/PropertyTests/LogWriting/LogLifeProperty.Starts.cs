@@ -1,0 +1,140 @@
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Oracle;
+using DEngine.Storage.Wal;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
+
+/// <content>The end of a process, and the start of the next.</content>
+internal sealed partial class LogLifeProperty
+{
+    private long _bootId = 1;
+
+    /// <summary>A batch is gone that counted as acknowledged, and no start has come to its end since.</summary>
+    private bool _hasLost;
+
+    private void Stop() => Stop(_random.Chance(0.5) ? null : Pick(PowerLossPolicy.LoseEverything, PowerLossPolicy.Shuffle, PowerLossPolicy.Shuffle));
+
+    /// <param name="powerLoss">Null: the machine runs on.</param>
+    private void Stop(PowerLossPolicy? powerLoss)
+    {
+        _log!.Dispose();
+        if (_log.SegmentCount > 0 || (_disk.OpenFiles > 0 && !Seen.HasCrashed)) throw Broken("is closed, and has segments or open files");
+        if (_random.Chance(0.05)) ExpectUnusable();
+        _log = null;
+        if (powerLoss is { } policy)
+        {
+            _disk.PowerLoss(ref _random, policy);
+            (_bootId, _machine.IsThere) = (_bootId + 1, false);
+        }
+        else
+        {
+            _disk.ProcessCrash();
+            if (_random.Chance(0.5)) _disk.DropUnwritten();
+        }
+
+        _isOver |= !_journal.TryFindEnd(_disk) || IsRotting || State.IsHalfFilled;
+        if (powerLoss is not null) _journal.OnSynced();
+        _hasLost |= _journal.Count < _acknowledged && State.BootId != 0;
+        _acknowledged = Math.Min(_acknowledged, _journal.Count);
+    }
+
+    private void DrawOptions()
+    {
+        if (_options.Life == 0 || _random.Chance(0.25))
+        {
+            _options = _options with
+            {
+                SegmentBytes = _isLarge ? 4 << 20 : Pick(4096, 4096, 4096, 5000, 12288),
+                ZeroAheadBytes = Pick(4096, 4096, 8192),
+                RecycledSegmentsMax = Pick(0, 1, 2, 2),
+                AcknowledgesUnsynced = _random.Chance(0.5),
+            };
+        }
+
+        _options = _options with { BootId = _bootId, MachineNote = _machine, Owner = new NodeIdentity(7), Life = _options.Life + 1 };
+    }
+
+    /// <param name="harm">What has been done to the log since it was last open.</param>
+    private void Start(Harm harm)
+    {
+        DrawOptions();
+        _term++;
+        _watch = new WatchedLogDisk(_disk, _journal, _options) { FreeBytes = _watch.FreeBytes };
+        LogState before = State;
+        VoteCopy? copy = VoteCopy.Read(_disk);
+        bool mayHaveLost = before.BootId != 0 && (before.BootId != _bootId || _machine.IsThere || _disk.Exists(WatchedLogDisk.Note));
+        bool isDamaged = harm.Kind != HarmKind.None || (HasScar && FindHealing() is null);
+        bool lacks = isDamaged && !(harm.Kind == HarmKind.Needless && before.Recovery == RecoveryReason.None);
+        bool isNew = _journal.Count <= 1 && harm.Kind == HarmKind.None;
+        _mayKeepMore = HasScarOverCutEntries;
+        LogPosition snapshot = harm.Snapshot ?? new LogPosition(0, before.RestsBefore - 1);
+        List<Entry> entries = [];
+        LogRecovery found = default;
+        _log = new WriteAheadLog(_watch, _options);
+        _faults.Chance = harm.Kind == HarmKind.None ? _faultChance / 2 : 0;
+        if (Call(() => found = _log.Open(entries.Add, snapshot)) != Outcome.Done) return;
+        (_watch.IsRunning, _faults.Chance) = (true, _faultChance);
+        Vouch();
+
+        RecoveryReason reason = lacks ? RecoveryReason.Damaged
+            : before.Recovery == RecoveryReason.None && mayHaveLost ? RecoveryReason.UnsyncedLost
+            : before.Recovery;
+        if (_hasLost && found.Recovery == RecoveryReason.None) throw Broken("has lost what was acknowledged, and does not say so (Y1)");
+        if ((found.Recovery, State.Recovery, found.Damage.Length > 0, found.IsNew) != (reason, reason, isDamaged, isNew))
+            throw Broken($"starts with {found}; it is to be {(isNew ? "new" : "old")}, {(isDamaged ? "damaged" : "sound")}, with recovery {reason}");
+        JudgeContent(found, entries);
+        if (copy is { } said) JudgeBeliefInCopy(found, said, before, isDamaged, mayHaveLost);
+        JudgeStartWrites(before, harm, isDamaged);
+        (_hasLost, _mayBeFilled, _committed, _owesDrop) = (false, found.MayBeFilled, (found.Committed, found.Committed), default);
+        _standing = !found.MayBeFilled ? VoteCopy.Incomplete : State.BootId == 0 ? VoteCopy.MayBeFilled : VoteCopy.MayBeFilledInMemory;
+        if (_before.Count > 0) JudgeCopy();
+        long closedIn = FindHealing()?.Segment ?? (found.Pieces?.Count > 0 ? NotClosed : _journal.Last.Segment);
+        _tie = HasScar ? (_scar!.Segment, closedIn) : harm.Kind == HarmKind.End ? (harm.Place!.Segment, closedIn) : default;
+    }
+
+    private void JudgeContent(LogRecovery found, List<Entry> entries)
+    {
+        JournalRecord[] held = State.Entries;
+        if (entries.Count != held.Length || entries.Where((entry, i) => !held[i].Holds(entry)).Any())
+            throw Broken($"has entries {State.First} to {State.Last}, and gives back {string.Join(' ', entries.Select(entry => entry.Position))}");
+
+        bool restsRight = Math.Max(1, found.DroppedBefore) == State.RestsBefore;
+        if (found.HardState != State.Vote || !restsRight || found.LastPosition != (entries.Count > 0 ? entries[^1].Position : default))
+            throw Broken($"has {State.Vote} and a snapshot of what precedes {State.RestsBefore}, and starts with {found}");
+    }
+
+    /// <summary>The copy's word counts for the very log beside which it was written (D11, Y5).</summary>
+    private void JudgeBeliefInCopy(LogRecovery found, VoteCopy said, LogState before, bool isDamaged, bool mayHaveLost)
+    {
+        long committed = isDamaged || found.Recovery == RecoveryReason.Damaged ? 0 : Math.Min(said.Committed, Math.Max(State.Last, found.DroppedBefore - 1));
+        bool isInMemory = said.Standing is VoteCopy.WholeInMemory or VoteCopy.MayBeFilledInMemory;
+        bool lackedNothing = isInMemory ? before.BootId != 0 && !mayHaveLost : said.Standing != VoteCopy.Incomplete;
+        if (found.Committed != committed || found.MayBeFilled != (before.Gap is not null && lackedNothing))
+            throw Broken($"has {said}, and starts with {found}");
+    }
+
+    private void JudgeStartWrites(LogState before, Harm harm, bool isDamaged)
+    {
+        bool isNews = (before.BootId, before.Recovery) != (State.BootId, State.Recovery);
+        if (State.BootId != (_options.AcknowledgesUnsynced ? _bootId : 0)) throw Broken("does not write down how the node lives");
+        if (!isDamaged && _journal.From(_before.Count).Any(record => record.Role != JournalRole.Header && !(isNews && record.Role == JournalRole.Life)))
+            throw Broken("writes more at a start than what is new");
+        JournalRecord? vote = _journal.From(0).LastOrDefault(record => record != harm.Place && record.Role is JournalRole.Header or JournalRole.Vote);
+        if (vote?.Address < harm.Place?.Address) throw Broken($"does not say its vote again behind {harm.Place}, which is lost (E1)");
+        if (harm.Kind != HarmKind.None && State.Gap is not null && VoteCopy.Read(_disk)?.Standing == VoteCopy.Incomplete)
+            throw Broken("does not write down that it ends before its gap");
+        byte[] places = _disk.Peek(VoteCopy.File);
+        if (Math.Max(BitConverter.ToInt64(places, 32), BitConverter.ToInt64(places, 512 + 32)) > _journal.Last.EndAddress && IsAtEase)
+            throw Broken("has a place in its copy that says that it goes further than it does");
+        JudgeSegmentFiles();
+        if (_machine.IsThere) throw Broken("has started, and leaves its note of a loss with the machine");
+        if (!IsAtEase) return;
+        if (_disk.Shown().Count != _watch.CountFiles(".log") + 1) throw Broken($"has started, and leaves {string.Join(", ", _disk.Shown())}");
+        if (State.BootId != 0 && _watch.IsCopyUnsynced) throw Broken("acknowledges what is not synced before its copy vouches for the record that says so");
+    }
+}

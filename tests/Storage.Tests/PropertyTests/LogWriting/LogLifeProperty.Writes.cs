@@ -1,0 +1,220 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Oracle;
+
+namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
+
+/// <content>Batches and syncs.</content>
+internal sealed partial class LogLifeProperty
+{
+    private long _term;
+    private bool _isFinishing;
+
+    /// <summary>So many records of the journal are of batches that the log has taken.</summary>
+    private int _acknowledged;
+
+    /// <summary>The start has said that peers may fill the gap, and nothing has taken its place.</summary>
+    private bool _mayBeFilled;
+
+    /// <summary>What the copy is to say while the node is recovering; null: a refused batch may have changed that.</summary>
+    private byte? _standing;
+
+    /// <summary>What it is to say is committed: one of the two, for a refused batch may have begun a recovery.</summary>
+    private (long Low, long High) _committed;
+
+    private PersistBatch DrawBatch()
+    {
+        var batch = new PersistBatch();
+        HardState vote = State.Vote;
+        bool mayVote = vote.VotedFor.IsNone && vote.Term > 0 && _random.Chance(0.5);
+        if (_random.Chance(0.2)) batch.HardState = mayVote ? vote with { VotedFor = new NodeId(2) } : new(vote.Term + 1, new NodeId((uint)_random.Next(3)));
+        long next;
+        if (_mayBeFilled && State.Gap is { } gap && _random.Chance(0.5))
+        {
+            batch.Fills.Add(gap[0].Entry);
+            (batch.FilledThrough, batch.Recovery, next) = (gap[^1].Index, RecoveryReason.None, gap[^1].Index + 1);
+        }
+        else
+        {
+            next = DrawDropAndCut(batch);
+        }
+
+        long count = _random.Chance(batch.TruncateFrom is null && State.Gap is null ? 0.15 : 0.55) ? 0 : _random.Between(1, 3);
+        for (long left = count; left > 0; left--) batch.Add(DrawEntry(next++, count == 1 && batch.HardState is null));
+        bool mayEnd = State.Recovery != RecoveryReason.None && (State.Gap is null || count > 0 || batch.TruncateFrom is not null);
+        if (batch.Recovery is null && _random.Chance(mayEnd ? 0.3 : 0.02)) batch.Recovery = mayEnd ? RecoveryReason.None : RecoveryReason.Damaged;
+        if (_random.Chance(0.4)) batch.Committed = _random.Between(Math.Max(0, next - 4), next);
+        return batch;
+    }
+
+    /// <returns>The index of the next entry.</returns>
+    private long DrawDropAndCut(PersistBatch batch)
+    {
+        if (_random.Chance(0.1)) batch.DropBefore = DrawDrop();
+        long first = Math.Max(State.RestsBefore, batch.DropBefore ?? 0), next = Math.Max(State.Next, first);
+        if (!_random.Chance(0.15)) return next;
+        _term++;
+        if (_random.Chance(0.25))
+        {
+            (batch.TruncateFrom, batch.RestartsBehind) = (1, _random.Between(first, next + 3));
+            return batch.RestartsBehind + 1;
+        }
+
+        batch.TruncateFrom = _random.Between(first, next);
+        return batch.TruncateFrom.Value;
+    }
+
+    /// <param name="index">Its index.</param>
+    /// <param name="isAlone">It is the only record of its batch, so that it can be made to end at a limit.</param>
+    private Entry DrawEntry(long index, bool isAlone)
+    {
+        long length = _random.Next(Pick(40, 300, 300, 1500));
+        if (isAlone && _random.Chance(_isLarge ? 0.9 : 0.4))
+        {
+            long end = _isLarge ? (uint)_watch.DurableReach + UnsyncedReachBytes
+                : Pick(_options.SegmentBytes - NoteBytes, _disk.LengthOf(_journal.Last.File) - NoteBytes, (2 * SuccessorBytes) - JournalRecord.HeadBytes);
+            long fitting = end + Pick(0, 0, 8, -8) - _journal.Last.End - JournalRecord.HeadBytes;
+            if (fitting >= 0) length = fitting;
+        }
+
+        byte[] payload = new byte[length];
+        if (!_isLarge) payload.AsSpan().Fill((byte)_random.Between(1, 255));
+        return new Entry(new LogPosition(_term, index), EntryKind.Command, payload, new EntryStamp((ulong)_random.Next(1L << 40)));
+    }
+
+    private Outcome Write(PersistBatch batch)
+    {
+        bool begins = batch.Recovery is not (null or RecoveryReason.None);
+        bool replaces = batch.Fills.Count == 0 && (batch.EntryCount > 0 || batch.TruncateFrom is not null);
+        bool leavesStanding = begins || (replaces && _mayBeFilled), hadLeftover = _watch.HasLeftover, wasSure = _standing is not null;
+        Outcome outcome = Call(() => _log!.Write(batch), mayBeRefused: true);
+        if (outcome == Outcome.Ended) return outcome;
+        if (leavesStanding) (_mayBeFilled, _standing) = (false, outcome == Outcome.Done ? VoteCopy.Incomplete : null);
+        if (begins) _committed = (0, outcome == Outcome.Done ? 0 : _committed.High);
+        if (outcome == Outcome.Refused)
+        {
+            JudgeRefusal(batch);
+            return outcome;
+        }
+
+        int count = JudgeRecordsOf(batch);
+        if (leavesStanding && (_watch.IsCopyUnsynced || VoteCopy.Read(_disk) is { Standing: not VoteCopy.Incomplete } || (begins && CopyTellsCommitted())))
+            throw Broken("gives up what peers could fill, or begins a recovery, and its copy does not say so durably (Y5, D11)");
+        if (batch.DropBefore is { } index) JudgeDropped(index, isAlone: count == 0);
+        else if (count > 0) JudgePrice(batch, mayWriteCopy: leavesStanding || !wasSure, hadLeftover);
+        if (batch.EntryCount > 0 || batch.Recovery == RecoveryReason.None) CloseGap();
+
+        // The copy learns of the end with the next sync.
+        if (batch.Recovery == RecoveryReason.None && _mayBeFilled) (_mayBeFilled, _standing) = (false, null);
+        if (count > 0) _acknowledged = _journal.Count;
+        _committed = (Math.Max(_committed.Low, batch.Committed), Math.Max(_committed.High, batch.Committed));
+        return outcome;
+    }
+
+    private bool CopyTellsCommitted() => !_watch.IsCopyInDoubt && VoteCopy.Read(_disk) is { Committed: > 0 };
+
+    /// <returns>How many records the batch has, but for its drop.</returns>
+    private int JudgeRecordsOf(PersistBatch batch)
+    {
+        List<(JournalRole Role, long Index, long Term, Entry? Entry)> due = [];
+        if (batch.HardState is { } vote) due.Add((JournalRole.Vote, vote.VotedFor.Value, vote.Term, null));
+        foreach (Entry fill in batch.Fills) due.Add((JournalRole.Fill, fill.Index, fill.Term, fill));
+        if (batch is { TruncateFrom: { } from, EntryCount: 0 }) due.Add((JournalRole.Cut, from, batch.RestartsBehind, null));
+        foreach (Entry entry in batch.Entries) due.Add((JournalRole.Entry, entry.Index, entry.Term, entry));
+        if (batch.Recovery is { } reason) due.Add((JournalRole.Life, _options.AcknowledgesUnsynced ? _bootId : 0, (long)reason, null));
+        List<JournalRecord> written = [.. _journal.From(_before.Count).Where(record => record.Role is not (JournalRole.Header or JournalRole.Drop))];
+        if (written.Count != due.Count) throw Broken($"writes {written.Count} records for a batch of {due.Count}");
+        for (int i = 0; i < due.Count; i++)
+        {
+            (JournalRole role, long index, long term, Entry? entry) = due[i];
+            JournalRecord record = written[i];
+            bool restarts = (batch.RestartsBehind > 0 && index == batch.RestartsBehind + 1) || index > record.Before.Last + 1;
+            if (role == JournalRole.Entry && restarts) role = JournalRole.Restart;
+            if ((record.Role, record.Index, record.Term) != (role, index, term) || (entry is { } given && !record.Holds(given)))
+                throw Broken($"writes {record} for {role}({index}, {term})");
+        }
+
+        return due.Count;
+    }
+
+    /// <summary>Of a batch without a drop: it begins a segment only if it must, and takes nothing but its write.</summary>
+    private void JudgePrice(PersistBatch batch, bool mayWriteCopy, bool hadLeftover)
+    {
+        JournalRecord before = _journal[_before.Count - 1], first = _journal[_before.Count];
+        bool isNote = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
+        if (first.Role == JournalRole.Header)
+        {
+            // A cut is reckoned with a record of its own, also where an entry stands for it.
+            long bytes = _journal.Last.End - first.End + (batch is { TruncateFrom: not null, EntryCount: > 0 } ? JournalRecord.HeadBytes : 0);
+            if (before.Role == JournalRole.Header || before.End + bytes <= (isNote ? NoteLimit : _options.SegmentBytes - NoteBytes))
+                throw Broken($"closes a segment at {before.End}, where {bytes} bytes more have room");
+            return;
+        }
+
+        if (!IsAtEase) return;
+        if ((Seen.SegmentSyncs > 0 && !hadLeftover) || (Seen.CopyWrites > 0 && !mayWriteCopy)) throw Broken("syncs, or writes its copy, for a plain batch");
+        if (!_watch.HasRefused && _journal.Last.End + (isNote ? 0 : NoteBytes) <= _before.FileBytes && _disk.LengthOf(before.File) != _before.FileBytes)
+            throw Broken("makes a file longer that has room, so that the next sync has its length to write");
+    }
+
+    /// <summary>Up to where notes surely have room in the segment in which the call began.</summary>
+    private long NoteLimit => Math.Max(_options.SegmentBytes, _watch.HasRefused ? 0 : _before.FileBytes);
+
+    private void JudgeRefusal(PersistBatch batch)
+    {
+        if (_journal.From(_before.Count).Any(record => record.Role is not (JournalRole.Header or JournalRole.Drop)))
+            throw Broken("has written a batch that it refuses");
+        if (!_watch.HasStrayFile && _watch.CountFiles(".new") + (batch.DropBefore is null ? _watch.CountFiles(".old") : 0) > 0)
+            throw Broken("refuses a batch for lack of room, and keeps a file that it does not need (D7)");
+    }
+
+    private Outcome Sync()
+    {
+        bool isUnsynced = _journal.Durable < _journal.Count;
+        Outcome outcome = Call(_log!.Sync);
+        if (outcome != Outcome.Done) return outcome;
+        Vouch();
+        if (isUnsynced && IsAtEase && _watch.HasLeftover) throw Broken("makes a part of a refused write durable (D7)");
+        JudgeCopy();
+        return outcome;
+    }
+
+    /// <summary>After a sync the copy says what the log holds (D4, D10, D11).</summary>
+    private void JudgeCopy()
+    {
+        if (_watch.IsCopyInDoubt || Seen.IsCopyRefused) return;
+        VoteCopy said = VoteCopy.Read(_disk) ?? throw Broken("has a copy of its vote that cannot be read");
+        byte standing = State.Recovery != RecoveryReason.None ? _standing ?? said.Standing : State.BootId == 0 ? VoteCopy.Whole : VoteCopy.WholeInMemory;
+        long committed = said.Committed == _committed.Low ? _committed.Low : _committed.High;
+        var due = new VoteCopy(State.Vote, standing, _journal.Last.EndAddress, _options.Owner.Value, _options.Life, committed);
+        if (said != due) throw Broken($"has synced, and its copy says {said}; it is to say {due}");
+        if (due.Reach - _watch.DurableReach >= UnsyncedReachBytes) throw Broken("is durable for a MiB more than its copy says durably (D10)");
+    }
+
+    private void Finish()
+    {
+        _isFinishing = true;
+        Outcome outcome = Call(_log!.Finish, mayBeRefused: true);
+        _isFinishing = false;
+        if (outcome != Outcome.Done) return;
+        Vouch();
+        JournalRecord? life = _journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Life);
+        if (life is null || State.BootId != 0 || life.SyncedThrough != life.Address || (IsAtEase && _watch.IsCopyUnsynced))
+            throw Broken("has finished, and does not say durably that everything before is synced");
+        JudgeCopy();
+    }
+
+    /// <summary>More notes in a row than a segment keeps room for.</summary>
+    private void UseUpNotes()
+    {
+        bool drops = _random.Chance(0.5);
+        for (long left = _random.Between(10, 20); left > 0 && _log is not null; left--)
+        {
+            if (drops && State.Gap is null) Drop(Math.Max(State.First + 1, State.RestsBefore));
+            else Write(new PersistBatch { TruncateFrom = State.Next });
+        }
+    }
+}

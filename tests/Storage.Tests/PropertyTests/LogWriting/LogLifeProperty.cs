@@ -1,0 +1,232 @@
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Wal;
+using DEngine.Testing.Disk;
+using Xunit.Sdk;
+
+namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
+
+/// <summary>
+/// One small write-ahead log through several processes: drawn calls, on a disk that refuses, fails, loses power and is damaged. What the log writes goes into
+/// a journal. The calls say what must be in the journal; the journal says what a start must find and which files must be there.
+/// </summary>
+internal sealed partial class LogLifeProperty : IDisposable
+{
+    private const int NoteBytes = 16 * JournalRecord.HeadBytes, UnsyncedReachBytes = 1 << 20;
+
+    private readonly SimulatedDisk _disk;
+    private readonly DrawnDiskFaults _faults;
+    private readonly LogJournal _journal = new();
+    private readonly MachineNote _machine = new();
+    private readonly double _faultChance;
+
+    /// <summary>Segments have several MiB.</summary>
+    private readonly bool _isLarge;
+    private DeterministicRandom _random;
+    private WriteAheadLogOptions _options = new();
+    private WatchedLogDisk _watch;
+    private WriteAheadLog? _log;
+
+    /// <summary>The model cannot say what a start would find.</summary>
+    private bool _isOver;
+
+    /// <summary>So many records of the journal the log has reported as durable.</summary>
+    private int _vouched;
+
+    /// <summary>So many there were when the call began, and so long was the file of the last segment.</summary>
+    private (int Count, long FileBytes) _before;
+
+    private LogLifeProperty(DeterministicRandom random)
+    {
+        _random = random;
+        _faults = new DrawnDiskFaults(_random.NextUInt64()) { FullShare = Pick(0.4, 0.7, 0.95) };
+        _disk = new SimulatedDisk(_faults);
+        _watch = new WatchedLogDisk(_disk, _journal, _options);
+        _faultChance = Pick(0, 0.01, 0.025, 0.05);
+        _isLarge = _random.Chance(0.01);
+    }
+
+    private enum Outcome
+    {
+        Done,
+        Refused,
+
+        /// <summary>The process has ended.</summary>
+        Ended,
+    }
+
+    private LogState State => _journal.State;
+
+    private CallFacts Seen => _watch.Call;
+
+    private bool IsAtEase => Seen.Refusals == 0;
+
+    public static void Run(DeterministicRandom random)
+    {
+        using var test = new LogLifeProperty(random);
+        for (int steps = test._isLarge ? 10 : 70; steps > 0 && !test._isOver; steps--)
+        {
+            if (test._log is null) test.Start(default);
+            else test.Step();
+        }
+    }
+
+    public void Dispose()
+    {
+        _log?.Dispose();
+        _watch.Dispose();
+        _disk.Dispose();
+    }
+
+    private void Step()
+    {
+        // A gap that has just been closed holds segments back for a short while only.
+        long roll = IsHeldBack && _random.Chance(0.5) ? 0 : _random.Next(100);
+        switch (roll)
+        {
+            case < 11:
+                if (Drop(DrawDrop()) != Outcome.Ended && _random.Chance(0.5)) GiveBack();
+                break;
+            case < 15:
+                GiveBack();
+                break;
+            case < 28:
+                Sync();
+                break;
+            case < 33:
+                DrawFreeBytes();
+                break;
+            case < 38 when !IsRotting:
+                if (roll < 35) Finish();
+                if (_log is not null) Stop();
+                break;
+            case < 43 when !IsRotting:
+                HarmAndStart();
+                break;
+            case < 45:
+                Rot();
+                break;
+            case < 46:
+                UseUpNotes();
+                break;
+            case < 47:
+                Inspect();
+                break;
+            default:
+                if (IsRotting && _random.Chance(0.2)) ScrubOnePass();
+                else Write(DrawBatch());
+                break;
+        }
+
+        if (_log is not null && _log.SegmentCount != _journal.Last.Segment - State.FirstSegment + 1) throw Broken($"counts {_log.SegmentCount} segments");
+    }
+
+    /// <summary>Makes a call, and judges how it ends.</summary>
+    /// <param name="call">Of the log.</param>
+    /// <param name="mayBeRefused">For lack of room, with the log as good as before.</param>
+    private Outcome Call(Action call, bool mayBeRefused = false)
+    {
+        _watch.Call = new CallFacts();
+        _machine.Writes = 0;
+        _before = (_journal.Count, _journal.Count > 0 ? _disk.LengthOf(_journal.Last.FileOn(_disk)) : 0);
+        Outcome outcome = Outcome.Done;
+        try
+        {
+            call();
+        }
+        catch (SimulatedCrashException)
+        {
+            Seen.HasCrashed = true;
+            Stop();
+            return Outcome.Ended;
+        }
+        catch (DiskFullException) when (mayBeRefused && !Seen.HasFailed && !IsAtEase)
+        {
+            outcome = Outcome.Refused;
+        }
+        catch (IOException error)
+        {
+            JudgeFailure(error, mayBeRefused);
+            Stop();
+            return Outcome.Ended;
+        }
+
+        if (Seen.HasFailed) throw Broken("does not tell that its device has failed (D6)");
+        if (Seen.HasUnsyncedName && IsAtEase) throw Broken("returns before its directory is synced");
+        JudgeNewRecords();
+        return outcome;
+    }
+
+    /// <summary>A failure has a cause, is final, and leaves a note if and only if acknowledged entries may be lost (D6).</summary>
+    private void JudgeFailure(IOException error, bool mayBeRefused)
+    {
+        if (mayBeRefused ? !(Seen.HasFailed || Seen.IsCopyRefused) : !Seen.HasFailed && IsAtEase) throw Broken($"fails without a cause: {error.Message}");
+        if (mayBeRefused && error is DiskFullException) throw Broken("calls a failure of its device a lack of room (D6)");
+        bool isOwed = State.BootId != 0 && _journal.Durable < _journal.Count && (_watch.IsRunning || Seen.HasSegmentSyncFailed);
+        bool isNeedless = State.BootId == 0 || (_watch.IsRunning && _vouched == _journal.Count);
+        if (_machine.Writes > (isNeedless ? 0 : 1) || (isOwed && _machine.Writes == 0)) throw Broken($"notes {_machine.Writes} times that entries may be lost");
+        bool isNoted = Seen.HasNoteFailed ? _machine.IsThere : !_machine.IsThere && _disk.Exists(WatchedLogDisk.Note) && !Seen.HasUnsyncedName;
+        if (_machine.Writes > 0 && !isNoted) throw Broken("has its note of a loss neither durable on a disk that takes it, nor else with the machine");
+
+        // After its last step a log is only disposed of.
+        if (!_watch.IsRunning || (_isFinishing && _journal.Count > _before.Count)) return;
+        _watch.Call = new CallFacts { HasFailed = true };
+        ExpectUnusable();
+    }
+
+    private void ExpectUnusable()
+    {
+        long operations = _disk.OperationCount;
+        _log!.GiveBack();
+        if (_disk.OperationCount != operations) throw Broken("gives room back after it has failed or was closed (D6)");
+        try
+        {
+            if (_random.Chance(0.5)) _log.Sync();
+            else _log.Write(new PersistBatch());
+        }
+        catch (IOException)
+        {
+            return;
+        }
+
+        throw Broken("can be used after it has failed or was closed (D6)");
+    }
+
+    private void JudgeNewRecords()
+    {
+        for (int number = Math.Max(1, _before.Count); number < _journal.Count; number++)
+        {
+            JournalRecord record = _journal[number];
+            if (record.Role == JournalRole.Header) continue;
+            long known = Math.Max((record.Segment << 32) + JournalRecord.HeaderBytes, _journal[(_watch.IsRunning ? _vouched : _before.Count) - 1].EndAddress);
+            if (record.SyncedThrough < known || record.SyncedThrough > _journal[_journal.Durable - 1].EndAddress)
+                throw Broken($"says in {record} that it is durable up to {record.SyncedThrough:x}");
+            JournalRecord last = _journal[_before.Count - 1];
+            if (record.Segment == last.Segment && last.Role != JournalRole.Header && record.End > Math.Max(_options.SegmentBytes, _before.FileBytes))
+                throw Broken($"lets a full segment grow for {record}");
+            if (record.Role == JournalRole.Drop && _watch.IsRunning) JudgeDrop(record);
+        }
+    }
+
+    private void Vouch()
+    {
+        if (_journal.Durable < _journal.Count) throw Broken("reports as durable what it has not synced");
+        _vouched = _journal.Count;
+    }
+
+    private T Pick<T>(params ReadOnlySpan<T> choices) => choices[(int)_random.Next(choices.Length)];
+
+    private XunitException Broken(string what) => _watch.Broken(what);
+
+    private sealed class MachineNote : IMachineNote
+    {
+        public bool IsThere { get; set; }
+
+        public int Writes { get; set; }
+
+        public void Write() => (IsThere, Writes) = (true, Writes + 1);
+
+        public void Remove() => IsThere = false;
+    }
+}

@@ -1,0 +1,273 @@
+using DEngine.Core.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Storage.Wal.Recovery;
+
+namespace DEngine.Storage.Tests.PropertyTests.Replay;
+
+/// <summary>
+/// What a start must make of each header and record of a drawn log, by the table "Recovery" of docs/wal-format.md. It computes no checksum and searches no
+/// file: it knows where the parts are, and how many bits of each are wrong.
+/// </summary>
+internal sealed class ExpectedReplay
+{
+    private readonly List<(long From, long Through)> _together = [];
+    private readonly Dictionary<long, byte[]> _files;
+    private readonly long _reach;
+    private readonly int _mendBytesMax;
+    private long _openGap;
+
+    /// <summary>From here on the writer knew of all damage.</summary>
+    private long _knownFrom;
+
+    public ExpectedReplay(List<LogPart> parts, Dictionary<long, byte[]> files, long reach, int mendBytesMax)
+    {
+        (_files, _reach, _mendBytesMax) = (files, reach, mendBytesMax);
+        long last = FirstRead = parts[^1].Sequence;
+        while (files.ContainsKey(FirstRead - 1)) FirstRead--;
+        State = parts[0].After;
+        for (long sequence = FirstRead; sequence <= last; sequence++)
+        {
+            List<LogPart> segment = parts.FindAll(part => part.Sequence == sequence);
+            TakeHeader(segment);
+            TakeRecords(segment, parts.FindAll(part => part.Sequence == sequence + 1));
+            Ends.Add((sequence, (uint)End));
+        }
+
+        if (End < reach && !IsTailLost) LoseTail();
+        bool isHeaderLost = parts.Find(part => part.Sequence == last)!.WrongBits > 1;
+        HasUnexplainedBytes = isHeaderLost && files[last].AsSpan().LastIndexOfAnyExcept((byte)0) >= (uint)End;
+    }
+
+    public long FirstRead { get; }
+
+    /// <summary>Something stands behind the end, and no header says that the file is a recycled one.</summary>
+    public bool HasUnexplainedBytes { get; }
+
+    /// <summary>Records, in order.</summary>
+    public List<LogPart> Believed { get; } = [];
+
+    public List<ByteRepair> Repairs { get; } = [];
+
+    /// <summary>Places that are to be marked now for the first time.</summary>
+    public List<LostPlace> Lost { get; } = [];
+
+    /// <summary>Headers that are made anew without loss.</summary>
+    public List<LogPart> Rebuilt { get; } = [];
+
+    public List<(long Sequence, uint Previous)> Guessed { get; } = [];
+
+    /// <summary>Headers that earlier starts have guessed.</summary>
+    public List<LogPart> OldGuesses { get; } = [];
+
+    /// <summary>Places that count as damaged, and words that the report of each has.</summary>
+    public List<(long Address, string Words)> Damages { get; } = [];
+
+    public List<(long Sequence, long End)> Ends { get; } = [];
+
+    /// <summary>Bytes behind the end that are to be reported as torn. In a recycled file only those count for certain that look like records.</summary>
+    public (long Min, long Max) Torn { get; private set; }
+
+    /// <summary>Of the writer, at the last part that is believed.</summary>
+    public WriterState State { get; private set; }
+
+    public HardState Vote { get; private set; }
+
+    public LogLife Life { get; private set; }
+
+    public long End { get; private set; }
+
+    public uint Chain { get; private set; }
+
+    public long FirstNeeded { get; private set; } = 1;
+
+    public bool IsVoteCertain { get; private set; } = true;
+
+    public bool IsTailLost { get; private set; }
+
+    /// <summary>Also if the damage does not count any more.</summary>
+    public bool HasMetDamage { get; private set; }
+
+    /// <summary>Since the last damage there has been no entry, nor a start that knew of it.</summary>
+    public bool IsBehindDamage { get; private set; }
+
+    public void LoseTail()
+    {
+        IsTailLost = true;
+        Report(End, "says that the log was durable");
+    }
+
+    /// <summary>The first segment that stays when those before one are not needed: a gap leaves only together with what has closed it.</summary>
+    public long FirstToKeep(long sequence)
+    {
+        long first = _openGap > 0 ? Math.Min(sequence, _openGap) : sequence;
+        while (_together.Exists(span => span.From < first && first <= span.Through)) first--;
+        return first;
+    }
+
+    private static bool HasEmptySector(LogPart record) => record.Shown.Index().GroupBy(item => (record.Offset + item.Index) / LogBytes.SectorBytes)
+        .Any(sector => sector.All(item => item.Item == 0));
+
+    private void TakeHeader(List<LogPart> segment)
+    {
+        LogPart header = segment[0];
+        bool isFirst = header.Sequence == FirstRead;
+        if (header.WrongBits > 1)
+        {
+            bool isChainKnown = segment is [_, { WrongBits: 0 }, ..];
+            if (isChainKnown) Chain = header.Previous;
+            bool keepsVote = isChainKnown && !isFirst && IsVoteCertain;
+            if (keepsVote && Damages.Count == 0 && !IsBehindDamage)
+            {
+                Rebuilt.Add(header);
+                State = header.After;
+                return;
+            }
+
+            Guessed.Add((header.Sequence, Chain));
+            Report(header.Address, "its header cannot be read");
+            IsVoteCertain = keepsVote;
+            return;
+        }
+
+        Repair(header);
+        Chain = header.Previous;
+        if (header.GuessedAt != 0)
+        {
+            OldGuesses.Add(header);
+            Report(header.Address, "its header had to be made anew", header.GuessedAt);
+            return;
+        }
+
+        (State, Vote, IsVoteCertain) = (header.After, header.After.Vote, true);
+        if (State.Life != Life) TakeLife(State.Life, header.Address);
+    }
+
+    private void TakeRecords(List<LogPart> segment, List<LogPart> next)
+    {
+        (LogPart header, bool isLast) = (segment[0], next.Count == 0);
+        bool isRecycled = header.IsRecycled || header.WrongBits > 1;
+        bool isEndNamed = next is [{ WrongBits: <= 1 }, ..];
+        bool isClosed = isEndNamed || next is [_, { WrongBits: 0 }, ..];
+        End = header.Address + LogBytes.SectorBytes;
+        while (segment.Find(part => part.Address == End) is { } record)
+        {
+            if (record.WrongBits == 0)
+            {
+                Believe(record);
+                continue;
+            }
+
+            List<LogPart> sound = segment.FindAll(part => part.Address > End && part.WrongBits == 0);
+            List<LogPart> witnesses = sound.FindAll(part => part.SyncedThrough > End);
+            bool wasDurable = isClosed || witnesses.Count > 0 || (isLast ? End < _reach : sound.Count > 0);
+            if (TryMend(record, mayBeTorn: isLast && !wasDurable, isRecycled)) continue;
+            if (!wasDurable)
+            {
+                if (isLast) Torn = TornFrom(segment, isRecycled);
+                return;
+            }
+
+            if (isLast && sound.Count == 0)
+            {
+                LoseTail();
+                return;
+            }
+
+            string witness = witnesses.Count > 0 ? $"a record at offset {witnesses[0].Offset} was" : isLast ? "hard-state says" : "another segment follows";
+            Report(End, $"{Range(witnesses)} cannot be read, though {witness}");
+            long segmentEnd = isEndNamed ? segment[^1].Address + segment[^1].Length : header.Address + _files[header.Sequence].Length;
+            PassOver(sound.Count > 0 ? sound[0].Address : segmentEnd, (sound.Count > 0 ? sound[0] : next[0]).Previous);
+        }
+    }
+
+    /// <summary>Only a record of several sectors can be torn. A sector that was not written has zeros, or in a recycled file anything.</summary>
+    private bool TryMend(LogPart record, bool mayBeTorn, bool isRecycled)
+    {
+        if (record.WrongBits > 1 || record.Length > _mendBytesMax || record.Previous != Chain) return false;
+        mayBeTorn &= (record.Offset % LogBytes.SectorBytes) + record.Length > LogBytes.SectorBytes;
+        if (mayBeTorn && isRecycled)
+        {
+            Report(End, $"{Range([record])} cannot be read, though but for one bit");
+            PassOver(End + record.Length, record.Chain);
+            return true;
+        }
+
+        if (mayBeTorn && HasEmptySector(record)) return false;
+        Repair(record);
+        Believe(record);
+        return true;
+    }
+
+    private (long Min, long Max) TornFrom(List<LogPart> segment, bool isRecycled)
+    {
+        long end = (uint)End;
+        foreach (LogPart part in segment.Where(part => part.Address >= End))
+        {
+            if (part.WrongBits == 0) end = part.Offset + part.Length;
+            else if (part.Shown.Length >= LogBytes.RecordBytes && part.Shown.AsSpan(8, 8).SequenceEqual(part.Written.AsSpan(8, 8))
+                && part.Shown.AsSpan(0, 8).ContainsAnyExcept((byte)0)) end = part.Offset + 8;
+        }
+
+        long used = Math.Max(end, (_files[End >> 32].AsSpan().LastIndexOfAnyExcept((byte)0) + 8) & ~7);
+        long written = segment[^1].Offset + segment[^1].Length;
+        return isRecycled ? (end - (uint)End, written - (uint)End) : (used - (uint)End, used - (uint)End);
+    }
+
+    /// <summary>Behind other damage it is not known where the log stood.</summary>
+    private string Range(List<LogPart> behind)
+    {
+        long highest = behind.Where(part => part.HoldsEntry).Select(part => part.Index).DefaultIfEmpty().Max();
+        return HasMetDamage ? "" : highest > State.Next ? $"entries {State.Next} to {highest}" : $"what follows index {State.Next - 1}";
+    }
+
+    private void PassOver(long to, uint chain)
+    {
+        Lost.Add(new LostPlace(LogAddress.Unpack(End), (int)(to - End), Chain, chain));
+        (End, Chain) = (to, chain);
+    }
+
+    private void Repair(LogPart part)
+    {
+        int at = part.Written.AsSpan().CommonPrefixLength(part.Shown);
+        if (at < part.Length) Repairs.Add(new ByteRepair(part.Sequence, part.Offset + at, part.Written[at]));
+    }
+
+    private void Report(long address, string words, long knownFrom = long.MaxValue)
+    {
+        Damages.Add((address, words));
+        (HasMetDamage, IsBehindDamage, IsVoteCertain, _knownFrom) = (true, true, false, Math.Max(_knownFrom, knownFrom));
+        if (_openGap == 0) _openGap = address >> 32;
+    }
+
+    private void Believe(LogPart record)
+    {
+        Believed.Add(record);
+        (End, Chain, State) = (End + record.Length, record.Chain, record.After);
+        if (record.Kind is RecordKind.Entry or RecordKind.Restart) IsBehindDamage = false;
+        if (record.Kind == RecordKind.HardState) (Vote, IsVoteCertain) = (new HardState(record.Term, new NodeId((uint)record.Index)), true);
+        if (record.Kind == RecordKind.Life) TakeLife(State.Life, record.Address);
+        if (record.Kind == RecordKind.Lost) Report(record.Address, "was marked as lost", record.Index);
+        if (record.Kind == RecordKind.Fill && _openGap > 0) _together.Add((_openGap, record.Sequence));
+        if (record.Kind != RecordKind.Drop) return;
+        FirstNeeded = record.Term;
+        if (_openGap < FirstNeeded) _openGap = 0;
+        _together.RemoveAll(span => span.Through < FirstNeeded);
+        Lost.RemoveAll(place => place.Address.Sequence < FirstNeeded);
+        Guessed.RemoveAll(header => header.Sequence < FirstNeeded);
+        if (Damages.RemoveAll(damage => damage.Address >> 32 < FirstNeeded) > 0 && Damages.Count == 0) _knownFrom = 0;
+    }
+
+    /// <summary>The end of a recovery makes up for the damage that the node knew of, and for no other (Y2).</summary>
+    private void TakeLife(LogLife life, long address)
+    {
+        Life = life;
+        if (Damages.Count > 0 && address >= _knownFrom) IsBehindDamage = false;
+        if (life.Recovery != RecoveryReason.None || (Damages.Count > 0 && address < _knownFrom)) return;
+        Damages.Clear();
+        if (_openGap > 0) _together.Add((_openGap, address >> 32));
+        _openGap = 0;
+    }
+}

@@ -1,0 +1,118 @@
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Storage.Wal.Recovery;
+using DEngine.Tests.Shared;
+using Xunit.Sdk;
+
+namespace DEngine.Storage.Tests.PropertyTests.Replay;
+
+/// <summary>
+/// One header or record of a drawn log gets a right checksum over what cannot be there, as if it were of another log, time or program. A start refuses the log,
+/// or does not take those bytes for a record.
+/// </summary>
+internal static class ForgedLogProperty
+{
+    private const int Logs = 4;
+
+    public static void Run(DeterministicRandom random)
+    {
+        var dice = new TestDice(random);
+        for (int i = 0; i < Logs; i++)
+        {
+            var log = new DrawnSegments(dice, wasDamaged: false);
+            List<LogPart> read = log.Parts.FindAll(part => IsRead(log, part));
+            List<LogPart> headers = read.FindAll(part => part.IsHeader && part != read[0]);
+            LogPart part = headers.Count > 0 && dice.Chance(0.6) ? dice.Among(headers) : dice.Among(read);
+            if (part == read[0]) continue;
+            byte[] bytes = [.. part.Written];
+            LogPart before = read[read.IndexOf(part) - 1];
+            string? refusal = part.IsHeader ? ForgeHeader(bytes, part, before, log, dice) : ForgeRecord(bytes, part, before, dice);
+            part.Rewrite(bytes);
+            Judge(log, part, refusal);
+        }
+    }
+
+    private static bool IsRead(DrawnSegments log, LogPart part) =>
+        log.Parts.Count(other => other.IsHeader && other.Sequence > part.Sequence) == log.Parts[^1].Sequence - part.Sequence;
+
+    /// <returns>Words of the refusal.</returns>
+    private static string ForgeHeader(byte[] bytes, LogPart header, LogPart before, DrawnSegments log, TestDice dice)
+    {
+        // Without its header a segment can still show that the one before it ends too early.
+        if (dice.Chance(0.15) && log.Parts[^1] != header && log.Parts.Remove(before))
+        {
+            Array.Clear(bytes);
+            log.Parts.FindLast(part => part.IsHeader && part.Address < header.Address)!.IsFull = true;
+            return "nor made anew";
+        }
+
+        int field = dice.OneOf(12, 16, 24, 32, 40, 44, 60, 64);
+        bytes[field] ^= (byte)dice.Between(1, 3);
+        LogBytes.Seal(bytes, header.Address);
+        return field switch { 12 => "format version", 16 => "is not the file it should be", _ => "does not continue" };
+    }
+
+    /// <returns>Words of the refusal; null: the bytes are no record.</returns>
+    private static string? ForgeRecord(byte[] bytes, LogPart record, LogPart before, TestDice dice)
+    {
+        string? refusal = null;
+        int flip = dice.Chance(0.5) ? dice.Between(128, 255) : -1;
+        switch (dice.Below(7))
+        {
+            case 0 or 1 when record.Kind == RecordKind.Entry:
+                long index = dice.OneOf(0, -1, before.After.Next + 1, before.After.Next + dice.Between(2, 9));
+                LogBytes.Put(bytes, 16, 8, index);
+                refusal = $"holds entry {index} at offset {record.Offset}, where entry {before.After.Next} should be";
+                break;
+            case 2:
+                LogBytes.Put(bytes, 46, 2, dice.Between(0x7F00, 0xFFFF));
+                refusal = "feature level";
+                break;
+            case 3:
+                bytes[12] = (byte)dice.OneOf(0, 9, dice.Between(10, 255));
+                break;
+            case 4:
+                LogBytes.Flip(bytes, dice.Between(112, 127));
+                break;
+            case 5:
+                // It has its checksum with another length than its own.
+                flip = dice.Between(67, 74);
+                LogBytes.Flip(bytes, flip);
+                break;
+            default:
+                LogBytes.Flip(bytes, dice.Between(32, 63));
+                break;
+        }
+
+        LogBytes.Seal(bytes, record.Address);
+        if (refusal is null && flip >= 0) LogBytes.Flip(bytes, flip);
+        return refusal;
+    }
+
+    private static void Judge(DrawnSegments log, LogPart forged, string? refusal)
+    {
+        using var disk = new MemoryDisk();
+        List<long> sequences = [.. log.PutOn(disk).Keys.Order()];
+        string file = SegmentName.Of(forged.Sequence);
+        bool isBelieved = false;
+        var replay = new LogReplay(disk, LogAddress.Unpack(log.End), new WriteAheadLogOptions())
+        {
+            OnRecord = (in LoggedRecord record) => isBelieved |= record.Offset == forged.Offset && record.File == file,
+        };
+        string outcome = "";
+        try
+        {
+            replay.Run(sequences);
+        }
+        catch (IOException error) when (refusal is not null || error is StorageDamagedException)
+        {
+            outcome = error.Message;
+        }
+
+        if (refusal is null ? isBelieved : !outcome.Contains(refusal, StringComparison.Ordinal))
+            throw new XunitException($"a replay meets the forged {forged}, and says '{outcome}' instead of '{refusal ?? "no record"}': {log}");
+    }
+}

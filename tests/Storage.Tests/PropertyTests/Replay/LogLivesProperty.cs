@@ -1,0 +1,157 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Oracle;
+using DEngine.Storage.Wal;
+using DEngine.Testing.Disk;
+using DEngine.Tests.Shared;
+using Xunit.Sdk;
+
+namespace DEngine.Storage.Tests.PropertyTests.Replay;
+
+/// <summary>
+/// A real log lives several short lives under a <see cref="LoggingNode"/>. Between them any of its headers and records become unreadable, also in the middle of
+/// a recovery, of a fill or of a drop.
+/// </summary>
+internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
+{
+    private const int Histories = 2, Lives = 7;
+
+    private readonly LoggingNode _node = new(dice, new byte[dice.OneOf(0, 400, 900, 900)]);
+    private readonly WriteAheadLogOptions _options = new()
+    {
+        SegmentBytes = WriteAheadLogOptions.SegmentBytesMin,
+        ZeroAheadBytes = WriteAheadLogOptions.SegmentBytesMin,
+        RecycledSegmentsMax = dice.Below(2),
+        ReadAheadBytes = 8 << 10,
+    };
+
+    private bool _wasDamaged;
+    private long _highestWritten;
+
+    /// <summary>Where the snapshot ended that has been lost; 0: none has.</summary>
+    private long _lostSnapshot;
+
+    public static void Run(DeterministicRandom random)
+    {
+        var dice = new TestDice(random);
+        for (int i = 0; i < Histories; i++)
+        {
+            using var disk = new SimulatedDisk();
+            new LogLivesProperty(dice, disk).Run();
+        }
+    }
+
+    public void Run()
+    {
+        try
+        {
+            for (int life = 0; life < Lives; life++)
+            {
+                using var log = new WriteAheadLog(disk, _options);
+                Start(log);
+                int steps = life == 0 ? dice.Between(3, 12) : life == Lives - 1 ? 0 : dice.OneOf(0, 1, 2, 4, 8);
+                while (steps > 0 && Step(log)) steps--;
+            }
+        }
+        catch (Exception wrong) when (wrong is XunitException or StorageDamagedException)
+        {
+            string what = wrong is XunitException ? wrong.Message : $"ROT a log is refused, and its copy of the vote is sound: {wrong.Message}";
+            throw new XunitException($"{what}. After: {string.Join("; ", _node.Story)}");
+        }
+    }
+
+    /// <returns>False: the process ends, half-way through a fill, or before the files of a drop are gone.</returns>
+    private bool Step(WriteAheadLog log)
+    {
+        if (_node.Step() is not { } batch) return true;
+        _node.ForPeers = [];
+        _highestWritten = Math.Max(_highestWritten, _node.Last.Index);
+        bool mayEnd = batch.DropBefore is not null && dice.Chance(0.4);
+        IEnumerable<string> names = mayEnd ? disk.Shown().Where(name => name.EndsWith(".log", StringComparison.Ordinal)) : [];
+        (string Name, byte[] Bytes)[] files = [.. names.Select(name => (name, disk.Peek(name)))];
+        log.Write(batch);
+        log.Sync();
+        files = Array.FindAll(files, file => !disk.Exists(file.Name));
+        foreach ((string name, byte[] bytes) in files)
+        {
+            disk.Create(name).Dispose();
+            disk.Poke(name, 0, bytes);
+            _node.Story.Add($"{name} stays");
+        }
+
+        return files.Length == 0 && !_node.IsHalfFilled;
+    }
+
+    /// <summary>Two flipped bits are never taken for one.</summary>
+    private List<DiskPlace> Damage(List<DiskPlace> places)
+    {
+        List<DiskPlace> hit = [];
+        int at = places.Count;
+        for (int count = places.Count < 2 ? 0 : dice.OneOf(0, 0, 0, 1, 1, 1, 2, 3); count > 0; count--)
+        {
+            at = Math.Clamp(dice.OneOf(dice.Below(places.Count), dice.Below(places.Count), at - dice.Between(1, 5)), 0, places.Count - 1);
+            if (hit.Contains(places[at])) continue;
+            hit.Add(places[at]);
+            disk.FlipBit(places[at].File, places[at].Offset + dice.Between(16, 31), dice.Below(8));
+            disk.FlipBit(places[at].File, places[at].Offset + dice.Between(32, 47), dice.Below(8));
+            _node.Story.Add($"{places[at].Role} {places[at].Position} at {places[at].Address >> 32}/{places[at].Offset} is lost");
+        }
+
+        return hit;
+    }
+
+    private void Start(WriteAheadLog log)
+    {
+        var truth = new DiskTruth(disk, _options.MendBytesMax);
+        List<DiskPlace> places = truth.Log[truth.Dropped.Count()..];
+        bool losesSnapshot = _node.RestsBefore > 1 && !_wasDamaged && dice.Chance(0.1);
+        List<DiskPlace> lost = losesSnapshot ? [] : Damage(truth.Log).FindAll(places.Contains);
+        LogPosition snapshot = losesSnapshot ? default : _node.Snapshot;
+        List<Entry> entries = [];
+        LogRecovery found = log.Open(entries.Add, snapshot);
+        _node.Story.Add($"a start from {snapshot}: {found.Recovery}, up to {found.LastPosition}");
+
+        // What a node does with it.
+        long restsOn = Math.Max(found.DroppedBefore, entries.Count > 0 && found.Recovery == RecoveryReason.None ? entries[0].Index : 0) - 1;
+        bool isMissing = restsOn > snapshot.Index;
+        var assembly = new LogAssembly(snapshot, isIncomplete: found.Recovery != RecoveryReason.None || isMissing);
+        entries.ForEach(assembly.Add);
+        assembly.Complete(out bool isDiscarded);
+        List<LogPosition> given = [.. entries.Select(entry => entry.Position).Where(entry => entry.Index > snapshot.Index)];
+        List<LogPosition> kept = isDiscarded ? [] : given;
+        if (losesSnapshot && !isMissing && found.Recovery == RecoveryReason.None) throw new XunitException("a log does not miss its snapshot");
+        if (!losesSnapshot)
+        {
+            // A known bug (F10 of docs/known-bugs.md): a log that damage has emptied may take itself to begin behind entries that it once had.
+            bool isKnownBug = _wasDamaged && entries.Count == 0 && restsOn <= _highestWritten;
+            if (isMissing && restsOn > _lostSnapshot && !isKnownBug)
+                throw new XunitException($"a log rests on a snapshot that there never was: up to {restsOn}");
+            var judge = new LogStartJudge(_node, places, lost);
+            judge.JudgeTruth(found, entries, kept);
+            judge.JudgeLoss(found, entries, kept, isFirstDamage: !_wasDamaged);
+        }
+
+        if (isDiscarded || isMissing)
+        {
+            var batch = new PersistBatch { Recovery = isMissing ? RecoveryReason.Damaged : null };
+            if (isDiscarded) (batch.TruncateFrom, batch.RestartsBehind) = (1, snapshot.Index);
+            log.Write(batch);
+            log.Sync();
+        }
+
+        if (losesSnapshot) (_lostSnapshot, _node.RestsBefore) = (_node.Snapshot.Index, 1);
+        bool mayBeFilled = found.MayBeFilled && !isDiscarded && !isMissing;
+        _node.LostEnd = !mayBeFilled ? null : _node.IsRecovering ? _node.LostEnd : _node.Last;
+        _node.HasGap = found.Recovery != RecoveryReason.None && (_node.HasGap || found.MayBeFilled);
+        _node.Behind = mayBeFilled ? [.. found.Behind!.Select(entry => entry.Position)] : null;
+
+        // Pieces may be of dropped segments, which this start has removed.
+        bool keepsPieces = found.Recovery != RecoveryReason.None && places.Count == truth.Log.Count;
+        _node.ForPeers = isMissing ? given : keepsPieces ? [.. found.Pieces!.SelectMany(piece => piece).Select(entry => entry.Position)] : [];
+        (_node.Log, _node.Snapshot, _node.IsRecovering, _node.IsHalfFilled) = (kept, snapshot, found.Recovery != RecoveryReason.None || isMissing, false);
+        _wasDamaged |= losesSnapshot || lost.Count > 0;
+    }
+}

@@ -1,0 +1,81 @@
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Oracle;
+using Xunit.Sdk;
+
+namespace DEngine.Storage.Tests.PropertyTests.Replay;
+
+/// <summary>One start of a log, by what the node had at the end of its last life, and by the places that have become unreadable since.</summary>
+/// <param name="node">As it was then.</param>
+/// <param name="places">Of the segments that are needed.</param>
+/// <param name="lost">Those of them that are unreadable.</param>
+internal sealed class LogStartJudge(LoggingNode node, List<DiskPlace> places, List<DiskPlace> lost)
+{
+    /// <summary>Nothing that a start says is false, whatever is lost.</summary>
+    /// <param name="found">What the log says.</param>
+    /// <param name="entries">What it gives back.</param>
+    /// <param name="log">What the node makes of that behind its snapshot.</param>
+    public void JudgeTruth(LogRecovery found, List<Entry> entries, List<LogPosition> log)
+    {
+        IReadOnlyList<Entry>[] pieces = [entries, .. found.Pieces ?? []];
+        foreach (IReadOnlyList<Entry> piece in pieces)
+        {
+            for (int i = 1; i < piece.Count; i++)
+            {
+                if (!node.Follows(piece[i].Position, piece[i - 1].Position)) throw Wrong($"joins {piece[i - 1].Position} with {piece[i].Position}");
+            }
+        }
+
+        if (found.HardState != node.Vote) throw Wrong($"has {found.HardState}, and not {node.Vote}");
+        LogPosition? end = node.IsRecovering ? node.LostEnd : node.Last;
+        if (found.Recovery == RecoveryReason.None && (end is null || !log.SequenceEqual(node.LogUpTo(end.Value))))
+            throw Wrong($"takes itself for whole with {Text(log)}, and ended with {end}");
+        if (found.Recovery == RecoveryReason.None && pieces.Length > 1 && found.Damage.Length == 0) throw Wrong("is whole, and keeps pieces");
+        if (found.Behind is [.., var last] && last.Index > node.Snapshot.Index && last.Position != end)
+            throw Wrong($"takes {last.Position} for its end, which was {end}");
+
+        HashSet<LogPosition> given = [.. pieces.SelectMany(piece => piece).Select(entry => entry.Position)];
+        foreach (LogPosition entry in node.Log.Concat(node.Behind ?? []).Concat(lost.Count == 0 ? node.ForPeers : []))
+        {
+            if (entry.Index <= node.Snapshot.Index || given.Contains(entry)) continue;
+            if (!lost.Exists(place => place.HoldsEntry && place.Position == entry)) throw Wrong($"does not give back {entry}, which can be read");
+        }
+    }
+
+    /// <summary>A start gives up no more than the new damage makes it.</summary>
+    /// <param name="found">What the log says.</param>
+    /// <param name="entries">What it gives back.</param>
+    /// <param name="log">What the node makes of that behind its snapshot.</param>
+    /// <param name="isFirstDamage">No start has found damage before.</param>
+    public void JudgeLoss(LogRecovery found, List<Entry> entries, List<LogPosition> log, bool isFirstDamage)
+    {
+        bool isWhole = found.Recovery == RecoveryReason.None;
+        if (lost.Count == 0)
+        {
+            // A gap may have been closed by some of the fills, or dropped.
+            bool mayGoOn = node.IsHalfFilled || (node.IsRecovering && node.Log.Count == 0 && node.RestsBefore > node.Snapshot.Index && node.Behind is not null);
+            if (mayGoOn ? !log.Take(node.Log.Count).SequenceEqual(node.Log) : !log.SequenceEqual(node.Log))
+                throw Wrong($"has lost nothing, and gives back {Text(log)} for {Text(node.Log)}");
+            if (isWhole == node.IsRecovering) throw Wrong($"has lost nothing, and its recovery is {found.Recovery}");
+            if (node.Behind is not null && !mayGoOn && !found.MayBeFilled) throw Wrong("has lost nothing, and its gap may not be filled any more");
+            return;
+        }
+
+        if (!isFirstDamage || isWhole) return;
+        List<DiskPlace> behind = places[(places.FindLastIndex(lost.Contains) + 1)..];
+        List<DiskPlace> sinceCut = behind[(behind.FindLastIndex(place => place.Role == PlaceRole.Cut) + 1)..].FindAll(place => place.HoldsEntry);
+
+        // An entry of the snapshot's term follows it. That is not asked for where a replaced entry at the snapshot's index seems to contradict it.
+        bool isContradicted = places.Exists(place => place.HoldsEntry && place.Position.Index == node.Snapshot.Index && place.Position != node.Snapshot);
+        LogPosition next = !isContradicted && node.Log is [var first, ..] && first.Term == node.Snapshot.Term ? first : node.Snapshot;
+        if (sinceCut.Exists(place => place.Position == node.Snapshot || place.Position == next)) throw Wrong("misses what its snapshot has");
+        bool showsGap = entries.Count == 0 || entries[0].Index <= node.Snapshot.Index + 1;
+        if (sinceCut.Count > 0 && showsGap && !found.MayBeFilled) throw Wrong("can read its end, and does not let peers fill the gap");
+    }
+
+    private static string Text(List<LogPosition> log) => $"[{string.Join(' ', log)}]";
+
+    private static XunitException Wrong(string what) => new($"a log {what}");
+}

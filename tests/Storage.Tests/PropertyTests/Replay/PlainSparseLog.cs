@@ -1,0 +1,141 @@
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Storage.Tests.PropertyTests.Replay;
+
+/// <summary>
+/// What is known of a damaged log, kept in the plainest way: a table by index, in which each record takes effect at once. Two entries are joined if they are of
+/// one term, or if the second was written while the first was known to be in the log.
+/// </summary>
+internal sealed class PlainSparseLog
+{
+    private readonly SortedList<long, (LogPosition Position, long? TermBefore)> _table = [];
+    private readonly List<LogPosition[]> _aside = [];
+    private List<LogPosition[]> _emptiedOf = [];
+
+    /// <summary>Indexes at which the table is known to have what the writer had.</summary>
+    private (long From, long Through) _current = (1, 0);
+    private bool _isFillOpen;
+
+    /// <summary>The writer knew of all damage, so all of the table is what it had.</summary>
+    public bool IsSeen { get; set; } = true;
+
+    public bool IsEndKnown { get; private set; } = true;
+
+    public long LastIndex => _table.Count > 0 ? _table.Keys[^1] : 0;
+
+    public LogPosition? At(long index) => _table.TryGetValue(index, out (LogPosition Position, long?) row) ? row.Position : null;
+
+    public void Add(LogPosition entry)
+    {
+        CutAt(entry.Index);
+        _table[entry.Index] = (entry, KnownTermBefore(entry.Index));
+        _current = (IsCurrent(entry.Index - 1) ? _current.From : StartOfPiece(entry.Index), entry.Index);
+        (IsEndKnown, _emptiedOf) = (true, []);
+    }
+
+    public void Fill(LogPosition entry)
+    {
+        _table[entry.Index] = (entry, KnownTermBefore(entry.Index) ?? (At(entry.Index) == entry ? _table[entry.Index].TermBefore : null));
+        _current = (_current.From < entry.Index ? _current.From : StartOfPiece(entry.Index), entry.Index);
+        _isFillOpen = true;
+    }
+
+    public void Truncate(long from, bool setsAside)
+    {
+        if (from > _current.Through + 1) EndFill();
+        if (setsAside) _aside.AddRange(Pieces(from));
+        else if (from == 1) _emptiedOf = Pieces(from);
+        CutAt(from);
+        if (!IsSeen && !IsCurrent(from - 1)) Doubt();
+        else (_current.Through, IsEndKnown) = (from - 1, true);
+    }
+
+    public void Doubt() => (_current, IsEndKnown) = ((long.MaxValue, 0), false);
+
+    /// <summary>A writer that goes on behind its fills has joined them with what it had there.</summary>
+    public void EndFill()
+    {
+        long next = _table.Keys.FirstOrDefault(index => index > _current.Through);
+        if (_isFillOpen && IsSeen && next > 0 && KnownTermBefore(next) is { } term)
+        {
+            _table[next] = (_table[next].Position, _table[next].TermBefore ?? term);
+            for (; IsJoined(next); next++) _current.Through = next;
+        }
+
+        _isFillOpen = false;
+    }
+
+    public void BeginLife(long first) => _current = IsSeen ? (first, first + Sound(first).Length - 1) : (long.MaxValue, 0);
+
+    public void Drop(long before) => Remove(index => index < before);
+
+    public void ForgetBehindGap(long first)
+    {
+        long gap = FirstBehindSound(first);
+        _aside.AddRange(Pieces(gap));
+        Remove(index => index >= gap);
+    }
+
+    public void KeepEmptied()
+    {
+        _aside.AddRange(_emptiedOf);
+        _emptiedOf = [];
+    }
+
+    public void ForgetPieces() => _aside.Clear();
+
+    public void Clear()
+    {
+        _table.Clear();
+        _current = (1, 0);
+    }
+
+    public LogPosition[] Sound(long first) => Pieces(0) is [var piece, ..] && piece[0].Index == first ? piece : [];
+
+    public List<LogPosition[]> BehindSound(long first) => Pieces(FirstBehindSound(first));
+
+    public List<LogPosition[]> PiecesBehind(long first) => [.. _aside, .. BehindSound(first)];
+
+    /// <summary>The log does not reach the snapshot's end by itself, has something from there on, and nothing of that may be of another history.</summary>
+    public bool GoesOnFrom(LogPosition snapshot, long first)
+    {
+        if (snapshot.Index == 0 || LastIndex < snapshot.Index || Sound(first).Any(entry => entry.Index >= snapshot.Index)) return false;
+        if (At(snapshot.Index) is { } last) return last == snapshot;
+        return At(snapshot.Index + 1) is not { } next || next.Term == snapshot.Term || _table[next.Index].TermBefore == snapshot.Term;
+    }
+
+    private long FirstBehindSound(long first) => Sound(first) is [.., var last] ? last.Index + 1 : 0;
+
+    private void CutAt(long from)
+    {
+        if (from > _current.Through + 1) EndFill();
+        Remove(index => index >= from);
+        _isFillOpen = false;
+    }
+
+    private void Remove(Func<long, bool> goes)
+    {
+        foreach (long index in _table.Keys.Where(goes).ToList()) _table.Remove(index);
+    }
+
+    private bool IsCurrent(long index) => _current.From <= index && index <= _current.Through;
+
+    private long? KnownTermBefore(long index) => IsSeen || IsCurrent(index - 1) ? At(_table.Keys.LastOrDefault(lower => lower < index))?.Term : null;
+
+    private bool IsJoined(long index) =>
+        At(index) is { } entry && At(index - 1) is { } before && (before.Term == entry.Term || before.Term == _table[index].TermBefore);
+
+    private long StartOfPiece(long index) => IsJoined(index) ? StartOfPiece(index - 1) : index;
+
+    private List<LogPosition[]> Pieces(long from)
+    {
+        List<LogPosition[]> pieces = [];
+        foreach ((LogPosition entry, _) in _table.Values)
+        {
+            if (entry.Index > from && IsJoined(entry.Index)) pieces[^1] = [.. pieces[^1], entry];
+            else if (entry.Index >= from) pieces.Add([entry]);
+        }
+
+        return pieces;
+    }
+}

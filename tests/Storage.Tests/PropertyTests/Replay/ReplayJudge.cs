@@ -1,0 +1,151 @@
+using System.Runtime.CompilerServices;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Messages;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Storage.Wal.Recovery;
+using Xunit.Sdk;
+
+namespace DEngine.Storage.Tests.PropertyTests.Replay;
+
+/// <summary>Holds all that a replay says against what is expected of it.</summary>
+internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
+{
+    /// <summary>Runs the replay.</summary>
+    /// <param name="sequences">The segments that are there.</param>
+    /// <param name="start">Reads them as a start does: again without the dropped ones, if those are in the way.</param>
+    public void Judge(List<long> sequences, Func<LogReplay> start)
+    {
+        string? refusal = null;
+        try
+        {
+            replay.Run(sequences);
+        }
+        catch (StorageDamagedException error)
+        {
+            refusal = error.Message;
+        }
+
+        // Damage in a dropped segment may be the cut of its entries, or hide which of them follow each other.
+        bool isReadAgain = expected.HasMetDamage && expected.FirstRead < expected.FirstNeeded;
+        if (isReadAgain) JudgeStart(start);
+        if (isReadAgain && refusal is not null) return;
+        if (replay.IsReachInDoubt && (replay.TornBytes > 0 || expected.HasUnexplainedBytes) && !expected.IsTailLost) expected.LoseTail();
+        bool mayLackNote = expected.Damages.Count > 0 || expected.Life.Recovery == RecoveryReason.Damaged;
+        bool isNoteMissing = expected.FirstRead > expected.FirstNeeded;
+        string? due = isNoteMissing && !mayLackNote ? $"{SegmentName.Of(expected.FirstRead - 1)} is missing" : null;
+        if (due is null ? refusal is not null : refusal?.Contains(due, StringComparison.Ordinal) != true)
+            throw new XunitException($"a replay refuses with '{refusal}', and not with '{due}'");
+        if (due is not null) return;
+        JudgeEnd();
+        JudgeDamage();
+        JudgeSegments();
+        if (!replay.IsDamaged && !isNoteMissing && !expected.IsBehindDamage && !isReadAgain) JudgeEntries(replay);
+
+        // Only a note says that a damaged log rests on a snapshot, and where it begins does not.
+        long noted = expected.Believed.Select(part => part.After.RestsBefore).DefaultIfEmpty(1).Max();
+        if (replay.IsDamaged && replay.DroppedBefore > noted) Same(replay.DroppedBefore, noted);
+    }
+
+    private static void Same<T>(T found, T due, [CallerArgumentExpression(nameof(found))] string what = "")
+    {
+        if (!EqualityComparer<T>.Default.Equals(found, due)) throw new XunitException($"{what} is {found}, and not {due}");
+    }
+
+    private static void All<T>(IEnumerable<T> found, IEnumerable<T> due, [CallerArgumentExpression(nameof(found))] string what = "")
+    {
+        if (!found.SequenceEqual(due)) Same(string.Join(", ", found), string.Join(", ", due), what);
+    }
+
+    private void JudgeEnd()
+    {
+        Same(replay.RecordCount, expected.Believed.Count);
+        Same(replay.End, LogAddress.Unpack(expected.End));
+        Same(replay.Chain, expected.Chain);
+        Same(replay.IsTailLost, expected.IsTailLost);
+        Same(replay.HardState, expected.Vote);
+        Same(replay.IsHardStateCertain, expected.IsVoteCertain);
+        Same(replay.Life, expected.Life);
+        Same(replay.FirstNeeded, expected.FirstNeeded);
+        if (replay.End.Offset == LogBytes.SectorBytes) Same(replay.SyncedThrough, replay.End);
+        else Same(replay.SyncedThrough.Packed, expected.Believed.LastOrDefault()?.SyncedThrough ?? 0);
+        if (!expected.IsTailLost || replay.TornBytes > 0) Same(replay.TornBytes, Math.Clamp(replay.TornBytes, expected.Torn.Min, expected.Torn.Max));
+    }
+
+    private void JudgeDamage()
+    {
+        IReadOnlyList<string> reports = replay.Damages;
+        Same(replay.IsDamaged, expected.Damages.Count > 0);
+        Same(reports.Count, expected.Damages.Count);
+        foreach ((string report, (long address, string words)) in reports.Zip(expected.Damages))
+        {
+            string place = $"{SegmentName.Of(address >> 32)} is damaged at offset {(uint)address}:";
+            if (!report.StartsWith(place, StringComparison.Ordinal) || !report.Contains(words, StringComparison.Ordinal)) Same(report, $"{place} {words}");
+        }
+
+        // A mark that names an end beyond the present one is written again: what follows would count as older than the mark.
+        IEnumerable<LostPlace> stale = expected.Believed
+            .Where(part => part.Kind == RecordKind.Lost && part.Index > expected.End && part.Sequence >= expected.FirstNeeded)
+            .Select(part => new LostPlace(LogAddress.Unpack(part.Address), part.Length, part.Previous, part.Chain));
+        All(replay.Lost, expected.Lost.Concat(stale));
+        All(replay.Repairs.OrderBy(repair => (repair.Sequence << 32) + repair.Offset), expected.Repairs);
+
+        // So is a guessed header.
+        IEnumerable<(long, uint)> staleGuesses = expected.OldGuesses
+            .Where(part => part.GuessedAt > expected.End && part.Sequence >= expected.FirstNeeded)
+            .Select(part => (part.Sequence, part.Previous));
+        All(replay.LostHeaders.Select(header => (header.Sequence, header.PreviousChecksum)), expected.Guessed.Concat(staleGuesses));
+        foreach (SegmentHeader guess in replay.LostHeaders) Same(guess.GuessedAt, expected.End);
+        Same(replay.Headers.Count, expected.Rebuilt.Count);
+        foreach ((SegmentHeader header, LogPart part) in replay.Headers.Zip(expected.Rebuilt))
+        {
+            (WriterState state, long previousEnd) = (part.After, BitConverter.ToInt64(part.Written, 48));
+            Same(header, new SegmentHeader(part.Sequence, state.Next, state.Vote, part.Previous, previousEnd, state.Life, IsRecycled: true));
+        }
+    }
+
+    /// <summary>An entry keeps its segment until a later segment cuts or replaces it.</summary>
+    private void JudgeSegments()
+    {
+        All(replay.Segments.Select(segment => (segment.Sequence, segment.End)), expected.Ends);
+        foreach (SegmentSummary segment in replay.Segments)
+        {
+            long highest = 0;
+            foreach (LogPart part in expected.Believed)
+            {
+                if (part.Sequence == segment.Sequence && part.HoldsEntry) highest = Math.Max(highest, part.Index);
+                if (part.Sequence > segment.Sequence && part.Kind is RecordKind.Entry or RecordKind.Restart or RecordKind.Truncate)
+                    highest = Math.Min(highest, part.Index - 1);
+            }
+
+            Same(segment.HighestIndex, highest);
+            if (segment.Sequence >= expected.FirstNeeded) Same(replay.Gaps.FirstToKeep(segment.Sequence), expected.FirstToKeep(segment.Sequence));
+        }
+    }
+
+    private void JudgeStart(Func<LogReplay> start)
+    {
+        try
+        {
+            if (start() is { IsDamaged: false } again && !expected.IsBehindDamage) JudgeEntries(again);
+        }
+        catch (StorageDamagedException error)
+        {
+            throw new XunitException($"a start refuses with '{error.Message}'");
+        }
+    }
+
+    /// <summary>A log that is not damaged is what its writer had.</summary>
+    private void JudgeEntries(LogReplay found)
+    {
+        WriterState state = expected.State;
+        if (!LogBytes.AreSame(found.Entries, state.Entries))
+            throw new XunitException($"a replay gives back {string.Join(", ", found.Entries.ToArray())}, and not {string.Join(", ", state.Entries)}");
+        Same(found.Extent, new LogExtent(state.Next - state.Entries.Length, state.Next - 1));
+
+        // A log that begins anew without a snapshot rests on none, and need not say so before its first entry.
+        bool beginsAnew = expected.Believed is [.., { Kind: RecordKind.Truncate, Index: 1, Term: 0 }];
+        if (!beginsAnew) Same(Math.Max(1, found.DroppedBefore), state.RestsBefore);
+        if (found.Life.Recovery == RecoveryReason.None) Same(found.Pieces.Count, 0);
+    }
+}

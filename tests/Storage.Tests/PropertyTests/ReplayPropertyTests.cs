@@ -1,0 +1,23 @@
+using DEngine.Storage.Tests.PropertyTests.Replay;
+using DEngine.Tests.Shared;
+
+namespace DEngine.Storage.Tests.PropertyTests;
+
+/// <summary>A start reads logs that were written without the engine, or damaged at random.</summary>
+public sealed class ReplayPropertyTests
+{
+    [Fact]
+    public void Each_damaged_record_is_repaired_marked_or_cut_as_documented() => Seeds.Check(200, SegmentProperty.Run);
+
+    [Fact]
+    public void A_forged_record_with_a_right_checksum_is_never_believed() => Seeds.Check(200, ForgedLogProperty.Run);
+
+    [Fact]
+    public void A_log_that_is_damaged_between_starts_gives_back_only_its_own_entries() => Seeds.Check(200, LogLivesProperty.Run);
+
+    [Fact]
+    public void The_pieces_of_a_damaged_log_agree_with_a_plain_table() => Seeds.Check(100, SparseLogProperty.Run);
+
+    [Fact]
+    public void Records_and_headers_have_the_documented_bytes() => Seeds.Check(100, FormatProperty.Run);
+}
