@@ -2,6 +2,7 @@ using System.Globalization;
 using DEngine.Bench.Budget;
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Commands;
+using DEngine.Bench.Etcd;
 using DEngine.Bench.Micro;
 using DEngine.Bench.Snapshots;
 
@@ -19,6 +20,10 @@ switch (args)
         return await ClusterCommand.RunStalledAsync(executable, TimeSpan.FromSeconds(5));
     case ["stalled", string executable, string seconds] when double.TryParse(seconds, CultureInfo.InvariantCulture, out double duration) && duration > 0:
         return await ClusterCommand.RunStalledAsync(executable, TimeSpan.FromSeconds(duration));
+    case ["etcd", string executable, string directory, .. string[] options]:
+        return await ClusterCommand.UntilInterruptedAsync(stop => EtcdCommand.RunAsync(executable, directory, options, stop));
+    case [Worker.Command, .. string[] configPath] when configPath.Length <= 1:
+        return Worker.Serve(configPath.FirstOrDefault());
     case ["snapshot", string executable, .. string[] options] when SnapshotPlan.Parse(executable, options) is { } plan:
         return await ClusterCommand.UntilInterruptedAsync(stop => SnapshotCommand.RunAsync(plan, stop));
     case ["join", string executable, .. string[] options] when SnapshotPlan.Parse(executable, options) is { } plan:
@@ -42,6 +47,8 @@ switch (args)
             budget [FILE]                 bytes allocated per operation against bench/allocation-budget.json; fails when over
             cluster EXECUTABLE [SECONDS]  load on three servers of that executable, and on three embedded engines; 5 s per scenario
             stalled EXECUTABLE [SECONDS]  of those only: writers with and without a follower that stands still, and its catching up
+            etcd EXECUTABLE DIRECTORY [--rounds N] [--window SECONDS] [--warm-up SECONDS] [--cases A,B] [--etcd PATH] [--data DIRECTORY]
+                                          three nodes beside three of etcd, by turns; writes ratios.json, results.json and index.html
             snapshot EXECUTABLE [--keys N] [--value-bytes N] [--writes-per-second N] [--seconds N]
                                           writers, memory and bytes while 1 GiB is saved, and installed on a follower; fails beyond its bounds
             join EXECUTABLE [OPTIONS]     writers while a fourth node joins and fetches 1 GiB; options as for snapshot; fails beyond its bounds

@@ -39,12 +39,14 @@ internal sealed class ClusterCommand(TimeSpan duration)
         using var stop = new CancellationTokenSource();
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => Stop(context, stop));
         using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Stop(context, stop));
+        using PosixSignalRegistration hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => Stop(context, stop));
         try
         {
             return await run(stop.Token);
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        catch (Exception error) when (error is OperationCanceledException or IOException && stop.IsCancellationRequested)
         {
+            // Ctrl+C reaches the nodes too, so the run may notice first that one of them has ended.
             Console.Error.WriteLine("interrupted");
             return 130;
         }

@@ -8,6 +8,8 @@ internal sealed class HttpTarget(IReadOnlyList<string> endpoints) : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(10) };
 
+    public Keys Keys { get; init; } = Keys.Default;
+
     public Request Put(int worker)
     {
         var uri = new Uri($"http://{endpoints[worker % endpoints.Count]}/put");
@@ -25,9 +27,8 @@ internal sealed class HttpTarget(IReadOnlyList<string> endpoints) : IDisposable
         return async key =>
         {
             using HttpResponseMessage response = await _http.GetAsync(new Uri(prefix + Keys.Texts[key]));
-
-            // That there is no such key is an answer like any other.
-            if (response.StatusCode != HttpStatusCode.NotFound) response.EnsureSuccessStatusCode();
+            if (response.StatusCode == HttpStatusCode.NotFound) Keys.CheckRead(null);
+            else response.EnsureSuccessStatusCode();
         };
     }
 

@@ -3,14 +3,35 @@ using DEngine.Bench.Workloads;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>The keys of the load, 16 bytes each, and the value that all of them get.</summary>
-internal static class Keys
+/// <summary>The keys of a load, and the value that all of them get.</summary>
+internal sealed class Keys
 {
-    public static IReadOnlyList<string> Texts { get; } = [.. Enumerable.Range(0, Sizes.Keys).Select(number => $"bench-key-{number:D6}")];
+    private readonly bool _areStored;
 
-    public static IReadOnlyList<byte[]> Bytes { get; } = [.. Texts.Select(Encoding.UTF8.GetBytes)];
+    /// <summary>If the keys <paramref name="areStored"/> before the load begins, a read that does not find the value is a failure.</summary>
+    public Keys(int count, Func<int, string> name, int valueBytes, bool areStored)
+    {
+        _areStored = areStored;
+        Texts = [.. Enumerable.Range(0, count).Select(name)];
+        Bytes = [.. Texts.Select(Encoding.UTF8.GetBytes)];
+        ValueText = new string('v', valueBytes);
+        Value = Encoding.UTF8.GetBytes(ValueText);
+    }
 
-    public static string ValueText { get; } = new('v', Sizes.Payload);
+    /// <summary>16 bytes each.</summary>
+    public static Keys Default { get; } = new(Sizes.Keys, number => $"bench-key-{number:D6}", Sizes.Payload, areStored: false);
 
-    public static byte[] Value { get; } = Encoding.UTF8.GetBytes(ValueText);
+    public string[] Texts { get; }
+
+    public byte[][] Bytes { get; }
+
+    public string ValueText { get; }
+
+    public byte[] Value { get; }
+
+    /// <summary>Judges the length of the value that a read found; null is no value.</summary>
+    public void CheckRead(int? valueBytes)
+    {
+        if (_areStored && valueBytes != Value.Length) throw new InvalidDataException("A read did not find the value that was written.");
+    }
 }

@@ -1,67 +1,124 @@
 using System.Diagnostics;
-using DEngine.Bench.Workloads;
 using HdrHistogram;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>Closed-loop load: a worker sends its next request when the one before has been answered.</summary>
+/// <summary>Makes load, and measures it for the duration that follows the warm-up. Failures count during the warm-up too.</summary>
 internal sealed class LoadGenerator(TimeSpan warmUp, TimeSpan duration, Func<IReadOnlyList<TimeSpan>> processorTimes)
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(10);
 
-    public async Task<LoadResult> RunAsync(Scenario scenario, CancellationToken cancellationToken)
+    /// <summary>A closed loop: a worker sends its next request when the one before has been answered.</summary>
+    public Task<LoadResult> RunAsync(Scenario scenario, CancellationToken cancellationToken) => MeasureAsync(
+        (from, until) => Enumerable.Range(0, scenario.Workers)
+            .Select(worker => Task.Run(() => WorkAsync(scenario, worker, from, until, cancellationToken), cancellationToken)),
+        cancellationToken);
+
+    /// <summary>An open loop, on Linux: requests leave at fixed times, and a latency counts from when its request was due.</summary>
+    public Task<LoadResult> RunPacedAsync(Scenario scenario, double perSecond, CancellationToken cancellationToken) => MeasureAsync(
+        (from, until) =>
+        [
+            Task.Factory.StartNew(
+                () => PaceAsync(scenario, perSecond, from, until, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .Unwrap(),
+        ],
+        cancellationToken);
+
+    private async Task<LoadResult> MeasureAsync(Func<long, long, IEnumerable<Task<Tally>>> start, CancellationToken cancellationToken)
     {
         long from = Stopwatch.GetTimestamp() + (long)(warmUp.TotalSeconds * Stopwatch.Frequency);
         long until = from + (long)(duration.TotalSeconds * Stopwatch.Frequency);
-        Task<(LongHistogram Latencies, long Failed)>[] workers =
-        [
-            .. Enumerable.Range(0, scenario.Workers)
-                .Select(worker => Task.Run(() => WorkAsync(scenario.RequestOf(worker), worker, from, until, cancellationToken), cancellationToken)),
-        ];
-        await Task.Delay(warmUp, cancellationToken);
+        Task warmedUp = Task.Delay(warmUp, cancellationToken), ended = Task.Delay(warmUp + duration, cancellationToken);
+        Task<Tally>[] workers = [.. start(from, until)];
+        await warmedUp;
         IReadOnlyList<TimeSpan> before = processorTimes();
         long begun = Stopwatch.GetTimestamp();
-        await Task.Delay(duration, cancellationToken);
+        await ended;
         IReadOnlyList<TimeSpan> after = processorTimes();
         TimeSpan measured = Stopwatch.GetElapsedTime(begun);
 
-        var all = LatencyHistograms.Create();
-        long failed = 0;
-        foreach ((LongHistogram latencies, long failures) in await Task.WhenAll(workers))
-        {
-            all.Add(latencies);
-            failed += failures;
-        }
+        Tally[] tallies = await Task.WhenAll(workers);
+        LongHistogram all = LatencyHistograms.Create();
+        foreach (Tally tally in tallies) all.Add(tally.Latencies);
 
         // The processors are read over the time that really passed, the requests are counted over the time that was meant.
         double scale = duration / measured;
-        return new LoadResult(all, failed, duration, [.. after.Zip(before, (end, start) => (end - start) * scale)]);
+        return new LoadResult(
+            all, tallies.Sum(tally => tally.Failed), duration, [.. after.Zip(before, (last, first) => (last - first) * scale)],
+            tallies.FirstOrDefault(tally => tally.Failed > 0)?.Error);
     }
 
-    private static async Task<(LongHistogram Latencies, long Failed)> WorkAsync(
-        Request request, int worker, long from, long until, CancellationToken cancellationToken)
+    private static async Task<Tally> WorkAsync(Scenario scenario, int worker, long from, long until, CancellationToken cancellationToken)
     {
-        var latencies = LatencyHistograms.Create();
-        long failed = 0;
+        Request request = scenario.RequestOf(worker);
+        var tally = new Tally();
         var keys = new Random(worker);
         for (long begun = Stopwatch.GetTimestamp(); begun < until; begun = Stopwatch.GetTimestamp())
         {
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                await request(keys.Next(Sizes.Keys));
+                await request(keys.Next(scenario.KeyCount));
             }
-            catch (Exception error) when (error is DEngineException or HttpRequestException)
+            catch (Exception error)
             {
-                failed++;
+                tally.Fail(error);
                 await Task.Delay(PauseAfterFailure, cancellationToken);
                 continue;
             }
 
             long ended = Stopwatch.GetTimestamp();
-            if (ended >= from && ended < until) latencies.Add(Stopwatch.GetElapsedTime(begun, ended));
+            if (ended >= from && ended < until) tally.Latencies.Add(Stopwatch.GetElapsedTime(begun, ended));
         }
 
-        return (latencies, failed);
+        return tally;
+    }
+
+    private static async Task<Tally> PaceAsync(Scenario scenario, double perSecond, long from, long until, CancellationToken cancellationToken)
+    {
+        Request[] workers = [.. Enumerable.Range(0, scenario.Workers).Select(scenario.RequestOf)];
+        var tally = new Tally();
+        var keys = new Random(0);
+        var requests = new List<Task>();
+        long begun = Stopwatch.GetTimestamp();
+        for (long due = begun; due < until; due = begun + (long)(requests.Count / perSecond * Stopwatch.Frequency))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            Linux.Sleep(Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), due));
+            requests.Add(SendAsync(workers[requests.Count % workers.Length], keys.Next(scenario.KeyCount), due));
+        }
+
+        await Task.WhenAll(requests);
+        return tally;
+
+        async Task SendAsync(Request request, int key, long due)
+        {
+            try
+            {
+                await request(key);
+                TimeSpan latency = Stopwatch.GetElapsedTime(due);
+                if (due < from) return;
+                lock (tally) tally.Latencies.Add(latency);
+            }
+            catch (Exception error)
+            {
+                lock (tally) tally.Fail(error);
+            }
+        }
+    }
+
+    private sealed class Tally
+    {
+        public LongHistogram Latencies { get; } = LatencyHistograms.Create();
+
+        public long Failed { get; private set; }
+
+        public string? Error { get; private set; }
+
+        public void Fail(Exception error)
+        {
+            Failed++;
+            Error ??= $"{error.GetType().Name}: {error.Message}";
+        }
     }
 }

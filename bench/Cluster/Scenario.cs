@@ -1,3 +1,5 @@
+using DEngine.Bench.Workloads;
+
 namespace DEngine.Bench.Cluster;
 
 /// <summary>One request about the key of the given number.</summary>
@@ -7,4 +9,5 @@ internal delegate Task Request(int key);
 /// <param name="Name">For the table.</param>
 /// <param name="Workers">1 and up.</param>
 /// <param name="RequestOf">What each worker asks.</param>
-internal sealed record Scenario(string Name, int Workers, Func<int, Request> RequestOf);
+/// <param name="KeyCount">A request draws its key among so many.</param>
+internal sealed record Scenario(string Name, int Workers, Func<int, Request> RequestOf, int KeyCount = Sizes.Keys);

@@ -47,24 +47,28 @@ internal sealed class ServerCluster : IDisposable
         _directory.Delete(recursive: true);
     }
 
+    /// <summary>Writes the configuration of a node, counted from 0, into the directory that gets its data, and returns the file's path.</summary>
+    public static string WriteConfig(string directory, IReadOnlyList<string> endpoints, int node, string settings = "")
+    {
+        string members = string.Join(", ", endpoints.Select((endpoint, i) => $$"""{ id = {{i + 1}}, address = "{{endpoint}}" }"""));
+        string path = Path.Combine(directory, $"n{node + 1}.toml");
+        File.WriteAllText(path, $"""
+            [cluster]
+            node_id = {node + 1}
+            listen_address = "{endpoints[node]}"
+            initial_cluster = [{members}]
+            db_root_dir = '{Path.Combine(directory, "db")}'
+            log_dir = '{Path.Combine(directory, "logs")}'
+            {settings}
+
+            """);
+        return path;
+    }
+
     private void StartServers(string executable)
     {
         string[] endpoints = [.. FreePorts.Take(Nodes).Select(port => $"127.0.0.1:{port}")];
-        string members = string.Join(", ", endpoints.Select((endpoint, i) => $$"""{ id = {{i + 1}}, address = "{{endpoint}}" }"""));
-        for (int i = 0; i < Nodes; i++)
-        {
-            string path = Path.Combine(_directory.FullName, $"n{i + 1}.toml");
-            File.WriteAllText(path, $"""
-                [cluster]
-                node_id = {i + 1}
-                listen_address = "{endpoints[i]}"
-                initial_cluster = [{members}]
-                db_root_dir = '{Path.Combine(_directory.FullName, "db")}'
-                log_dir = '{Path.Combine(_directory.FullName, "logs")}'
-
-                """);
-            _servers.Add(new ServerProcess(executable, path, endpoints[i]));
-        }
+        for (int i = 0; i < Nodes; i++) _servers.Add(new ServerProcess(executable, WriteConfig(_directory.FullName, endpoints, i), endpoints[i]));
     }
 
     private async Task PutLeaderFirstAsync(CancellationToken cancellationToken)
@@ -87,7 +91,7 @@ internal sealed class ServerCluster : IDisposable
         }
     }
 
-    private static async Task<bool> LeadsAsync(HttpClient http, string endpoint, CancellationToken cancellationToken)
+    public static async Task<bool> LeadsAsync(HttpClient http, string endpoint, CancellationToken cancellationToken)
     {
         try
         {

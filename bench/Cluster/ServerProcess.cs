@@ -1,28 +1,36 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Threading.Channels;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>One `dengine` process, started here and ended here.</summary>
+/// <summary>One process of a node, started here and ended here.</summary>
 internal sealed class ServerProcess : IDisposable
 {
     private const int OutputLinesMax = 20;
 
     private readonly Process _process;
     private readonly Queue<string> _output = new();
+    private readonly Channel<string> _answers = Channel.CreateUnbounded<string>();
 
+    /// <summary>A `dengine` server.</summary>
     public ServerProcess(string executable, string configPath, string endpoint)
+        : this(new ProcessStartInfo(executable, ["start", "--config", configPath]) { Environment = { ["LOG_LEVEL"] = "error" } }, endpoint)
+    {
+    }
+
+    /// <summary>Any program. If it <paramref name="answers"/>, its standard output is for <see cref="AskAsync"/>.</summary>
+    public ServerProcess(ProcessStartInfo start, string endpoint, bool answers = false)
     {
         Endpoint = endpoint;
-        var start = new ProcessStartInfo(executable, ["start", "--config", configPath])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            RedirectStandardInput = true,
-        };
-        start.Environment["LOG_LEVEL"] = "error";
+        start.RedirectStandardOutput = start.RedirectStandardError = start.RedirectStandardInput = true;
         _process = new Process { StartInfo = start };
-        _process.OutputDataReceived += (_, line) => Keep(line.Data);
+        _process.OutputDataReceived += (_, line) =>
+        {
+            if (line.Data is null) _answers.Writer.TryComplete();
+            else if (answers) _answers.Writer.TryWrite(line.Data);
+            else Keep(line.Data);
+        };
         _process.ErrorDataReceived += (_, line) => Keep(line.Data);
         _process.Start();
         _process.BeginOutputReadLine();
@@ -54,10 +62,27 @@ internal sealed class ServerProcess : IDisposable
 
     public void Continue() => Signal("CONT");
 
+    /// <summary>Writes a line to the process and returns the line that it answers.</summary>
+    public async Task<string> AskAsync(string line, CancellationToken cancellationToken)
+    {
+        ThrowIfEnded();
+        await _process.StandardInput.WriteLineAsync(line.AsMemory(), cancellationToken);
+        if (!await _answers.Reader.WaitToReadAsync(cancellationToken))
+        {
+            await _process.WaitForExitAsync(cancellationToken);
+            ThrowIfEnded();
+        }
+
+        return await _answers.Reader.ReadAsync(cancellationToken);
+    }
+
     public void ThrowIfEnded()
     {
         if (!_process.HasExited) return;
-        lock (_output) throw new IOException($"The node at {Endpoint} ended with code {_process.ExitCode}:\n{string.Join('\n', _output)}");
+
+        // Its last lines say why, and may still be in the pipe.
+        _process.WaitForExit();
+        lock (_output) throw new IOException($"The process of {Endpoint} ended with code {_process.ExitCode}:\n{string.Join('\n', _output)}");
     }
 
     /// <summary>Its data is thrown away, so it need not stop in good order.</summary>

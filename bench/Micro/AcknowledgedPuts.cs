@@ -76,7 +76,7 @@ public class AcknowledgedPuts
 
     private async Task WriteAsync(int writer)
     {
-        for (int i = writer; i < Puts; i += Writers) await _engine.Client.PutAsync(Keys.Bytes[i], Keys.Value);
+        for (int i = writer; i < Puts; i += Writers) await _engine.Client.PutAsync(Keys.Default.Bytes[i], Keys.Default.Value);
     }
 
     private PersistenceOptions Persistence() => Kept switch

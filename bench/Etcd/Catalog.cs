@@ -1,0 +1,102 @@
+namespace DEngine.Bench.Etcd;
+
+/// <summary>A figure of DEngine over the same figure of another case, both of one round.</summary>
+/// <param name="Key">Its name in ratios.json; null if it is only shown.</param>
+/// <param name="Label">For people.</param>
+/// <param name="Ours">DEngine's case.</param>
+/// <param name="Theirs">The case to compare with; null leaves the figure undivided.</param>
+/// <param name="Figure">What is compared.</param>
+internal sealed record Ratio(string? Key, string Label, string Ours, string? Theirs, string Figure = Figure.PerSecond)
+{
+    public string TheirFigure { get; init; } = Figure;
+
+    /// <summary>Theirs over ours.</summary>
+    public bool IsInverted { get; init; }
+
+    public bool LowerIsBetter => Figure != Etcd.Figure.PerSecond && !IsInverted;
+}
+
+/// <summary>The cases, and the ratios that are made of them.</summary>
+internal static class Catalog
+{
+    public const string Machine = "machine";
+
+    /// <summary>The paced cases run at half the rate of this one.</summary>
+    public const string PaceSetter = "etcd-put-100";
+
+    /// <summary>In the order of a round.</summary>
+    public static IReadOnlyList<LoadCase> Loads { get; } =
+    [
+        .. Puts(Api.Etcd), .. Reads(Api.Etcd), new(Api.Etcd, Operation.Paced, 100),
+        .. Puts(Api.Native), .. Reads(Api.Native), new(Api.Native, Operation.Paced, 100),
+        new(Api.Http, Operation.Put, 100), new(Api.Http, Operation.Read, 100),
+        .. Puts(Api.DiskFirst), .. Reads(Api.DiskFirst),
+        .. Enum.GetValues<Operation>().Select(operation => new LoadCase(Api.DiskFirst, operation, 1)).Where(load => load.IsLocal),
+        .. Puts(Api.MemFirst),
+    ];
+
+    /// <summary>The cases without load. Each exists for etcd and for DEngine.</summary>
+    public static IReadOnlyList<string> Lifecycles { get; } = ["failover", "start-1", "start-3", "rest"];
+
+    public static IReadOnlyList<string> Names { get; } =
+    [
+        .. Loads.Select(load => load.Name), Machine,
+        .. from what in Lifecycles from product in (string[])["etcd", "dengine"] select $"{product}-{what}",
+    ];
+
+    public static IReadOnlyList<Ratio> Ratios { get; } =
+    [
+        new("embedded_memfirst_100_vs_etcd", "puts, embedded MemFirst, 100 callers", "memfirst-put-100", "etcd-put-100"),
+        new(null, "puts, embedded MemFirst, 1,000 callers", "memfirst-put-1000", "etcd-put-1000"),
+        new(null, "puts, embedded MemFirst, 1 caller", "memfirst-put-1", "etcd-put-1"),
+        new("embedded_diskfirst_100_vs_etcd", "puts, embedded DiskFirst, 100 callers", "diskfirst-put-100", "etcd-put-100"),
+        new("embedded_diskfirst_1000_vs_etcd", "puts, embedded DiskFirst, 1,000 callers", "diskfirst-put-1000", "etcd-put-1000"),
+        new(null, "puts, embedded DiskFirst, 1 caller", "diskfirst-put-1", "etcd-put-1"),
+        new("native_diskfirst_100_vs_etcd", "puts, native client, 100 callers", "native-put-100", "etcd-put-100"),
+        new("native_diskfirst_1000_vs_etcd", "puts, native client, 1,000 callers", "native-put-1000", "etcd-put-1000"),
+        new("single_writer_vs_etcd", "puts, native client, 1 caller", "native-put-1", "etcd-put-1"),
+        new("http_100_vs_etcd", "puts, HTTP, 100 callers", "http-put-100", "etcd-put-100"),
+
+        // DEngine has no gRPC API yet, so no case has this name and the key is null.
+        new("grpc_100_vs_etcd", "puts, gRPC, 100 callers", "grpc-put-100", "etcd-put-100"),
+        new("linearizable_read_100_vs_etcd", "linearizable reads, embedded, 100 callers", "diskfirst-read-100", "etcd-read-100"),
+        new("linearizable_read_1_vs_etcd", "linearizable reads, embedded, 1 caller", "diskfirst-read-1", "etcd-read-1"),
+        new(null, "linearizable reads, native client, 100 callers", "native-read-100", "etcd-read-100"),
+        new(null, "linearizable reads, native client, 1 caller", "native-read-1", "etcd-read-1"),
+        new(null, "linearizable reads, HTTP, 100 callers", "http-read-100", "etcd-read-100"),
+        new("cpu_per_write_etcd_vs_native", "CPU of a put, etcd's over ours", "native-put-100", "etcd-put-100", Figure.NodesCpuUs) { IsInverted = true },
+        new("p99_half_load_etcd_vs_native", "p99 at half of etcd's rate, etcd's over ours", "native-paced", "etcd-paced", Figure.P99Ms) { IsInverted = true },
+        new("failover_time_vs_etcd", "failover time", "dengine-failover", "etcd-failover", Figure.FirstWriteMs),
+        new("start_time_vs_etcd", "start to first write, one node", "dengine-start-1", "etcd-start-1", Figure.FirstWriteMs),
+        new(null, "start to first write, three nodes", "dengine-start-3", "etcd-start-3", Figure.FirstWriteMs),
+        new("memory_at_rest_vs_etcd", "memory at rest", "dengine-rest", "etcd-rest", Figure.ResidentMb),
+        new("cpu_at_rest_vs_etcd", "CPU at rest", "dengine-rest", "etcd-rest", Figure.CorePercent),
+        new("single_writer_latency_vs_limit", "one embedded put over a sync and a round trip", "diskfirst-put-1", Machine, Figure.MeanMs)
+        {
+            TheirFigure = Figure.LimitMs,
+        },
+        new("local_read_vs_dictionary", "local reads over those of a bare dictionary", "local-eventual", "local-dictionary"),
+        new("local_read_per_second", "local reads a second", "local-eventual", null),
+    ];
+
+    /// <summary>The cases whose names have all words of a filter, and those that they are compared with. "put-100" does not select put-1000.</summary>
+    /// <exception cref="ArgumentException">A filter selects nothing.</exception>
+    public static IReadOnlySet<string> Select(IEnumerable<string> filters)
+    {
+        var selected = new HashSet<string>();
+        foreach (string filter in filters)
+        {
+            string[] matches = [.. Names.Where(name => filter.Split('-').All(name.Split('-').Contains))];
+            if (matches.Length == 0) throw new ArgumentException($"No case matches \"{filter}\". The cases are {string.Join(", ", Names)}.");
+            selected.UnionWith(matches);
+        }
+
+        selected.UnionWith([.. Ratios.Where(ratio => selected.Contains(ratio.Ours)).Select(ratio => ratio.Theirs).OfType<string>()]);
+        if (selected.Contains("etcd-paced")) selected.Add(PaceSetter);
+        return selected;
+    }
+
+    private static LoadCase[] Puts(Api api) => [new(api, Operation.Put, 1), new(api, Operation.Put, 100), new(api, Operation.Put, 1000)];
+
+    private static LoadCase[] Reads(Api api) => [new(api, Operation.Read, 1), new(api, Operation.Read, 100)];
+}

@@ -1,0 +1,19 @@
+namespace DEngine.Bench.Etcd;
+
+/// <summary>How callers reach a store. With the last two they run in the leader's process.</summary>
+internal enum Api { Etcd, Native, Http, DiskFirst, MemFirst }
+
+internal enum Operation { Put, Read, Paced, LocalEventual, LocalLease, LocalHot, LocalDictionary }
+
+/// <summary>One kind of load.</summary>
+internal sealed record LoadCase(Api Api, Operation Operation, int Callers)
+{
+    public bool IsEmbedded => Api is Api.DiskFirst or Api.MemFirst;
+
+    public bool IsLocal => Operation >= Operation.LocalEventual;
+
+    /// <summary>Such as native-put-100 or local-lease.</summary>
+    public string Name => (IsLocal ? $"local-{$"{Operation}"["Local".Length..]}"
+        : Operation == Operation.Paced ? $"{Api}-{Operation}"
+        : $"{Api}-{Operation}-{Callers}").ToLowerInvariant();
+}

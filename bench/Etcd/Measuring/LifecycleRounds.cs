@@ -1,0 +1,177 @@
+using System.Diagnostics;
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Reporting;
+using DEngine.Bench.Etcd.Systems;
+
+namespace DEngine.Bench.Etcd.Measuring;
+
+/// <summary>The cases without load, each on new clusters: rest, start and failover.</summary>
+internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, Results results)
+{
+    /// <summary>In each round. Random election timeouts decide much of these times, so one of each would say little.</summary>
+    private const int Kills = 4, SingleStarts = 5;
+
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(5), ProbePatience = TimeSpan.FromSeconds(30);
+
+    private readonly Product[] _products = [new EtcdProduct(options.Etcd), new ServerProduct(options.DEngine)];
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        if (!Catalog.Lifecycles.SelectMany(Selected).Any()) return;
+
+        results.Announce("failover, start and rest: new clusters for each");
+
+        // Not counted: this process compiles its clients.
+        foreach (Product product in _products) await StartAsync(product, 1, cancellationToken);
+        if (Selected("rest").Any()) await RestAsync(cancellationToken);
+        for (int round = 1; round <= options.Rounds; round++)
+        {
+            var samples = new List<Sample>();
+            foreach (Product product in Enumerable.Range(0, SingleStarts).SelectMany(_ => Selected("start-1")))
+                samples.Add(await StartAsync(product, 1, cancellationToken));
+            foreach (Product product in Selected("start-3")) samples.Add(await StartAsync(product, 3, cancellationToken));
+            foreach (IGrouping<string, Sample> starts in samples.GroupBy(sample => sample.Case))
+                results.Add([.. starts.Select(sample => sample with { Round = round })]);
+            foreach (Product product in Selected("failover"))
+                results.Add([.. (await FailOverAsync(product, cancellationToken)).Select(sample => sample with { Round = round })]);
+        }
+    }
+
+    private IEnumerable<Product> Selected(string what) => _products.Where(product => options.Cases.Contains($"{product.Name}-{what}"));
+
+    /// <summary>Both clusters rest at the same time: they leave the machine nearly idle, and settle only once.</summary>
+    private async Task RestAsync(CancellationToken cancellationToken)
+    {
+        results.Announce("at rest: starting three nodes of each, and letting them settle");
+        var clusters = new List<NodeGroup>();
+        try
+        {
+            foreach (Product product in Selected("rest"))
+            {
+                clusters.Add(new NodeGroup(product, data, 3));
+                await StartAndWriteAsync(clusters[^1], cancellationToken);
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(options.WarmUp), cancellationToken);
+            for (int round = 1; round <= options.Rounds; round++)
+            {
+                var others = new OthersMeter(() => TimeSpan.FromSeconds(clusters.Sum(ProcessorSeconds)));
+                double[] before = [.. clusters.Select(ProcessorSeconds)];
+                long begun = Stopwatch.GetTimestamp();
+                await Task.Delay(TimeSpan.FromSeconds(1.5 * options.Window), cancellationToken);
+                double[] after = [.. clusters.Select(ProcessorSeconds)];
+                double seconds = Stopwatch.GetElapsedTime(begun).TotalSeconds, share = others.Read();
+                foreach ((int i, NodeGroup cluster) in clusters.Index())
+                {
+                    var figures = new Dictionary<string, double>
+                    {
+                        [Figure.ResidentMb] = cluster.Nodes.Average(node => node.ResidentBytes) / 1e6,
+                        [Figure.CorePercent] = 100 * (after[i] - before[i]) / seconds / cluster.Nodes.Count,
+                    };
+                    results.Add(new Sample($"{cluster.Product.Name}-rest", figures, share) { Round = round });
+                }
+            }
+        }
+        finally
+        {
+            foreach (NodeGroup cluster in clusters) cluster.Dispose();
+        }
+
+        static double ProcessorSeconds(NodeGroup cluster) => cluster.Nodes.Sum(node => Linux.ProcessorTime(node.Id).TotalSeconds);
+    }
+
+    private async Task<Sample> StartAsync(Product product, int nodes, CancellationToken cancellationToken)
+    {
+        var others = new OthersMeter(() => Linux.FamilyTime);
+        TimeSpan took;
+        using (var cluster = new NodeGroup(product, data, nodes)) took = await StartAndWriteAsync(cluster, cancellationToken);
+        return Timed($"{product.Name}-start-{nodes}", took, others.Read());
+    }
+
+    private async Task<IEnumerable<Sample>> FailOverAsync(Product product, CancellationToken cancellationToken)
+    {
+        var others = new OthersMeter(() => Linux.FamilyTime);
+        var times = new List<TimeSpan>();
+        using (var cluster = new NodeGroup(product, data, 3, hasShortTimeouts: true))
+        {
+            while (times.Count < Kills) times.Add(await KillLeaderAsync(cluster, cancellationToken));
+        }
+
+        double share = others.Read();
+        return times.Select(time => Timed($"{product.Name}-failover", time, share));
+    }
+
+    private static async Task<TimeSpan> StartAndWriteAsync(NodeGroup cluster, CancellationToken cancellationToken)
+    {
+        long begun = Stopwatch.GetTimestamp();
+        await cluster.StartAsync(cancellationToken);
+        return await WithCallersAsync(cluster, async callers => Stopwatch.GetElapsedTime(begun, await ProbeAsync(cluster, callers, cancellationToken)));
+    }
+
+    private static async Task<TimeSpan> KillLeaderAsync(NodeGroup cluster, CancellationToken cancellationToken)
+    {
+        await cluster.StartAsync(cancellationToken);
+        return await WithCallersAsync(cluster, async callers =>
+        {
+            // A write through each node shows that the one killed last is back, and leaves every caller connected.
+            foreach (Callers caller in callers) await ProbeAsync(cluster, [caller], cancellationToken);
+
+            // Of random length, so that the kill falls anywhere between two heartbeats.
+            await Task.Delay(Random.Shared.Next(300, 400), cancellationToken);
+            int leader = await cluster.FindLeaderAsync(cancellationToken);
+            long killed = Stopwatch.GetTimestamp();
+            cluster.Kill(leader);
+            return Stopwatch.GetElapsedTime(killed, await ProbeAsync(cluster, [.. callers.Where((_, node) => node != leader)], cancellationToken));
+        });
+    }
+
+    private static async Task<TimeSpan> WithCallersAsync(NodeGroup cluster, Func<Callers[], Task<TimeSpan>> use)
+    {
+        Callers[] callers = [.. cluster.Endpoints.Select(endpoint => Callers.Connect(cluster.Product.Api, endpoint, 1))];
+        try
+        {
+            return await use(callers);
+        }
+        finally
+        {
+            await Task.WhenAll(callers.Select(caller => caller.DisposeAsync().AsTask()));
+        }
+    }
+
+    /// <summary>
+    /// The timestamp of the first acknowledged put. Puts leave at a fixed interval without waiting for earlier ones, so no client's timeout is in the time.
+    /// </summary>
+    private static async Task<long> ProbeAsync(NodeGroup cluster, Callers[] callers, CancellationToken cancellationToken)
+    {
+        var acknowledged = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        string lastError = "none was answered";
+        long begun = Stopwatch.GetTimestamp();
+        for (int attempt = 0; !acknowledged.Task.IsCompleted; attempt++)
+        {
+            cluster.ThrowIfEnded();
+            if (Stopwatch.GetElapsedTime(begun) > ProbePatience)
+                throw new TimeoutException($"{cluster.Product.Name} acknowledged no put in {ProbePatience.TotalSeconds} s: {lastError}");
+            _ = TryAsync(callers[attempt % callers.Length].Put(0));
+            await Task.Delay(ProbeInterval, cancellationToken);
+        }
+
+        return await acknowledged.Task;
+
+        async Task TryAsync(Request put)
+        {
+            try
+            {
+                await put(0);
+                acknowledged.TrySetResult(Stopwatch.GetTimestamp());
+            }
+            catch (Exception error)
+            {
+                // Expected while there is no leader; the time until one succeeds is the result.
+                lastError = error.Message;
+            }
+        }
+    }
+
+    private static Sample Timed(string name, TimeSpan time, double othersShare) =>
+        new(name, new Dictionary<string, double> { [Figure.FirstWriteMs] = time.TotalMilliseconds }, othersShare);
+}

@@ -1,0 +1,104 @@
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Reporting;
+using DEngine.Bench.Etcd.Systems;
+
+namespace DEngine.Bench.Etcd.Measuring;
+
+/// <summary>The cases of load. The clusters live through all rounds, so that they warm up once, and stand still (SIGSTOP) outside their turn.</summary>
+internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Results results)
+{
+    /// <summary>Before each window, until the callers have left their common start behind.</summary>
+    private static readonly TimeSpan RunUp = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>After a pause, until the nodes have noticed it.</summary>
+    private static readonly TimeSpan WakeUp = TimeSpan.FromMilliseconds(200);
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        Product[] products =
+            [new EtcdProduct(options.Etcd), new ServerProduct(options.DEngine), new EmbeddedProduct(Api.DiskFirst), new EmbeddedProduct(Api.MemFirst)];
+        var clusters = new List<NodeGroup>();
+        using ServerProcess generator = Worker.Start(configPath: null, "the load generator");
+        try
+        {
+            foreach (Product product in products.Where(product => CasesOf(product).Length > 0))
+            {
+                results.Announce($"{product.Name}: starting three nodes, filling and warming up");
+                clusters.Add(new NodeGroup(product, data, 3));
+                await WarmUpAsync(clusters[^1], generator, cancellationToken);
+            }
+
+            for (int round = 1; round <= options.Rounds; round++)
+            {
+                if (options.Cases.Contains(Catalog.Machine)) results.Add(MachineLimit.Measure(data) with { Round = round });
+                foreach (NodeGroup cluster in clusters) await TakeTurnAsync(cluster, generator, round, cancellationToken);
+            }
+        }
+        finally
+        {
+            foreach (NodeGroup cluster in clusters) cluster.Dispose();
+        }
+    }
+
+    private LoadCase[] CasesOf(Product product) =>
+        [.. Catalog.Loads.Where(load => options.Cases.Contains(load.Name) && (load.Api == Api.Http ? Api.Native : load.Api) == product.Api)];
+
+    private async Task WarmUpAsync(NodeGroup cluster, ServerProcess generator, CancellationToken cancellationToken)
+    {
+        await cluster.StartAsync(cancellationToken);
+        var fill = new LoadCase(cluster.Product.Api, Operation.Put, 100);
+        results.Add(await RunAsync(cluster, generator, OrderOf(cluster, fill, RunUp) with { Fills = true }, cancellationToken));
+
+        // Twice through every code path: the JIT recompiles hot code in the background, and only once no new code has appeared for a while.
+        // etcd is compiled already, but the generator's gRPC client is not.
+        LoadCase[] paths =
+        [
+            .. CasesOf(cluster.Product).Where(load => load.Operation != Operation.Paced).Select(load => load with { Callers = 100 }).Distinct(),
+        ];
+        double weights = 2 * paths.Sum(Weight), seconds = options.WarmUp * (cluster.Product.Api == Api.Etcd ? 0.4 : 1);
+        foreach (LoadCase load in paths.Concat(paths).Where(_ => seconds > 0))
+        {
+            LoadOrder order = OrderOf(cluster, load, TimeSpan.FromSeconds(seconds * Weight(load) / weights)) with { WarmUp = TimeSpan.Zero };
+            results.Add(await RunAsync(cluster, generator, order, cancellationToken));
+        }
+
+        cluster.Pause();
+
+        static double Weight(LoadCase load) => load.IsLocal ? 0.1 : 1;
+    }
+
+    private async Task TakeTurnAsync(NodeGroup cluster, ServerProcess generator, int round, CancellationToken cancellationToken)
+    {
+        cluster.Continue();
+        await Task.Delay(WakeUp, cancellationToken);
+        foreach (LoadCase load in CasesOf(cluster.Product))
+        {
+            LoadOrder order = OrderOf(cluster, load, TimeSpan.FromSeconds(options.Window));
+            if (load.IsLocal) order = order with { WarmUp = RunUp / 3, Window = order.Window / 3 };
+            if (load.Operation == Operation.Paced)
+                order = order with { PerSecond = Math.Max(1, results.InRound(Catalog.PaceSetter, Figure.PerSecond, round)!.Value / 2) };
+            results.Add(await RunAsync(cluster, generator, order, cancellationToken) with { Round = round });
+        }
+
+        cluster.Pause();
+    }
+
+    private static LoadOrder OrderOf(NodeGroup cluster, LoadCase load, TimeSpan window) =>
+        new(load, cluster.Endpoints[0], [.. cluster.Nodes.Select(node => node.Id)], RunUp, window, PerSecond: 0, Fills: false);
+
+    private static async Task<Sample> RunAsync(NodeGroup cluster, ServerProcess generator, LoadOrder order, CancellationToken cancellationToken)
+    {
+        await cluster.LeadAtFirstAsync(cancellationToken);
+        ServerProcess leader = cluster.Nodes[0];
+        try
+        {
+            Reply reply = await (order.Case.IsEmbedded ? leader : generator).AskAsync(new Order(order), cancellationToken);
+            return reply.Sample! with { LeaderChanged = !await cluster.Product.LeadsAsync(leader, cancellationToken) };
+        }
+        finally
+        {
+            // A node that has ended is the better explanation of whatever went wrong in the generator.
+            cluster.ThrowIfEnded();
+        }
+    }
+}

@@ -1,0 +1,35 @@
+using System.Text.Json;
+
+namespace DEngine.Bench.Etcd.Reporting;
+
+/// <summary>ratios.json, a flat object in which a key that was not measured is null; and results.json, which has everything.</summary>
+internal static class JsonFiles
+{
+    private static readonly JsonSerializerOptions Format = new() { WriteIndented = true, PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+
+    public static void Write(Results results, string directory)
+    {
+        Write(
+            Path.Combine(directory, "ratios.json"),
+            Catalog.Ratios.Where(ratio => ratio.Key is not null).ToDictionary(ratio => ratio.Key!, Rounded));
+        Write(Path.Combine(directory, "results.json"), new
+        {
+            results.Started,
+            Seconds = Math.Round(results.Elapsed.TotalSeconds),
+            results.Machine,
+            Options = new { results.Options.Rounds, WindowSeconds = results.Options.Window, WarmUpSeconds = results.Options.WarmUp, results.Options.Cases },
+            results.Failed,
+            results.Disturbed,
+            Ratios =
+                from ratio in Catalog.Ratios
+                let spread = results.Of(ratio)
+                where spread is not null
+                select new { ratio.Key, ratio.Label, ratio.LowerIsBetter, spread.Median, Rounds = spread.Values, Disturbed = results.IsDisturbed(ratio) },
+            results.Samples,
+        });
+
+        double? Rounded(Ratio ratio) => results.Of(ratio) is { } spread ? Math.Round(spread.Median, ratio.Theirs is null ? 0 : 3) : null;
+    }
+
+    private static void Write(string path, object value) => File.WriteAllText(path, JsonSerializer.Serialize(value, Format) + "\n");
+}

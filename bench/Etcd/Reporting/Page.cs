@@ -1,0 +1,109 @@
+using System.Net;
+
+namespace DEngine.Bench.Etcd.Reporting;
+
+/// <summary>index.html: page.html with the results in the places that it marks. It needs no script and no other file.</summary>
+internal static class Page
+{
+    /// <summary>A row of a plot, by the word in the name of its case.</summary>
+    private static readonly (string Word, string Label)[] Rows =
+    [
+        ("etcd", "etcd"), ("dengine", "DEngine"), ("http", "HTTP"), ("native", "native client"), ("diskfirst", "embedded DiskFirst"),
+        ("memfirst", "embedded MemFirst"),
+    ];
+
+    private static readonly (string Name, string Label)[] LocalRows =
+        [("local-dictionary", "bare dictionary"), ("local-eventual", "eventual"), ("local-lease", "lease"), ("local-hot", "eventual, one key")];
+
+    private static readonly string[] Columns = [Figure.PerSecond, Figure.P50Ms, Figure.P99Ms, Figure.NodesCpuUs, Figure.GeneratorCpuUs];
+
+    public static string Render(Results results)
+    {
+        using var template = new StreamReader(typeof(Page).Assembly.GetManifestResourceStream("page.html")!);
+        EtcdOptions options = results.Options;
+        var parts = new Dictionary<string, string>
+        {
+            ["machine"] = WebUtility.HtmlEncode($"{results.Machine}. {results.Started:yyyy-MM-dd HH:mm} UTC, {results.Elapsed.TotalSeconds:0} s."),
+            ["verdicts"] = string.Concat(
+                results.Verdicts().Select(verdict => $"""<li class="{(verdict.IsWarning ? "warning" : "fine")}">{WebUtility.HtmlEncode(verdict.Text)}</li>""")),
+            ["axis"] = Plots.RatioAxis(),
+            ["ratios"] = string.Concat(Catalog.Ratios.Select(ratio => RatioRow(results, ratio))),
+            ["plots"] = AllPlots(results),
+            ["loads"] = string.Concat(Catalog.Loads.Where(load => options.Cases.Contains(load.Name)).Select(load => LoadRow(results, load.Name))),
+            ["rounds"] = $"{options.Rounds}",
+            ["window"] = $"{options.Window}",
+            ["warm-up"] = $"{options.WarmUp}",
+        };
+        return parts.Aggregate(template.ReadToEnd(), (page, part) => page.Replace($"{{{{{part.Key}}}}}", part.Value, StringComparison.Ordinal));
+    }
+
+    private static string RatioRow(Results results, Ratio ratio)
+    {
+        if (results.Of(ratio) is not { } spread) return "";
+        string colour = ratio.Theirs?.StartsWith("etcd", StringComparison.Ordinal) != true ? "other"
+            : spread.Median < 1 == ratio.LowerIsBetter ? "ours" : "etcd";
+        return $"""
+            <tr><td>{ratio.Label}{(ratio.LowerIsBetter ? " <small>lower is better</small>" : "")}<code>{ratio.Key}</code></td>
+            <td class="number"><b>{Spread.Text(spread.Median)}</b>{(results.IsDisturbed(ratio) ? "*" : "")}</td>
+            <td class="number faint">{spread.RangeText()}</td><td>{(ratio.Theirs is null ? "" : Plots.Ratio(spread, colour))}</td></tr>
+            """;
+    }
+
+    private static string LoadRow(Results results, string name)
+    {
+        IEnumerable<string> cells =
+        [
+            .. Columns.Select(figure => results.Of(name, figure) is { } spread ? Spread.Text(spread.Median) : ""),
+            $"{results.Samples.Where(sample => sample.Case == name).Sum(sample => sample.Failed):N0}",
+            $"{100 * results.Samples.Where(sample => sample.Case == name && sample.Round > 0).Max(sample => sample.OthersShare):0}%",
+        ];
+        return $"<tr><td>{name}</td>{string.Concat(cells.Select(cell => $"""<td class="number">{cell}</td>"""))}</tr>\n";
+    }
+
+    private static string AllPlots(Results results)
+    {
+        return Section(
+            "Throughput", "Longer is better.",
+            Compare("Puts, 1 caller", "a second", "put-1", Figure.PerSecond),
+            Compare("Puts, 100 callers", "a second", "put-100", Figure.PerSecond),
+            Compare("Puts, 1,000 callers", "a second", "put-1000", Figure.PerSecond),
+            Compare("Linearizable reads, 1 caller", "a second", "read-1", Figure.PerSecond),
+            Compare("Linearizable reads, 100 callers", "a second", "read-100", Figure.PerSecond),
+            Plot("Local reads, one thread", "a second", LocalRows.Select(row => (row.Label, row.Name, Figure.PerSecond))))
+        + Section(
+            "Latency of a put", "Shorter is better.",
+            Compare("1 caller", "p50, ms", "put-1", Figure.P50Ms),
+            Compare("100 callers", "p50, ms", "put-100", Figure.P50Ms),
+            Compare("At half of etcd's rate", "p50, ms", "paced", Figure.P50Ms),
+            Compare("1 caller", "p99, ms", "put-1", Figure.P99Ms),
+            Compare("100 callers", "p99, ms", "put-100", Figure.P99Ms),
+            Compare("At half of etcd's rate", "p99, ms", "paced", Figure.P99Ms))
+        + Section(
+            "CPU of the three nodes", "Shorter is better. Embedded nodes include their callers.",
+            Compare("A put, 1 caller", "µs", "put-1", Figure.NodesCpuUs),
+            Compare("A put, 100 callers", "µs", "put-100", Figure.NodesCpuUs),
+            Compare("A read, 100 callers", "µs", "read-100", Figure.NodesCpuUs))
+        + Section(
+            "Failover, start and rest", "Shorter is better.",
+            Compare("kill -9 to the next write", "ms", "failover", Figure.FirstWriteMs),
+            Compare("Start to first write, one node", "ms", "start-1", Figure.FirstWriteMs),
+            Compare("Start to first write, three nodes", "ms", "start-3", Figure.FirstWriteMs),
+            Compare("Memory of a node at rest", "resident MB", "rest", Figure.ResidentMb),
+            Compare("CPU of a node at rest", "% of a core", "rest", Figure.CorePercent),
+            Plot("This machine", "ms", [("write and sync", Catalog.Machine, Figure.SyncMs), ("round trip", Catalog.Machine, Figure.RoundTripMs)]));
+
+        string Compare(string title, string unit, string what, string figure) =>
+            Plot(title, unit, Rows.Select(row => (row.Label, $"{row.Word}-{what}", figure)));
+
+        string Plot(string title, string unit, IEnumerable<(string Label, string Case, string Figure)> rows) => Plots.Bars(
+            title, unit,
+            [.. from row in rows let spread = results.Of(row.Case, row.Figure) where spread is not null select (row.Label, ColourOf(row.Case), spread)]);
+    }
+
+    private static string ColourOf(string name) =>
+        name.StartsWith("etcd", StringComparison.Ordinal) ? "etcd" : name is Catalog.Machine or "local-dictionary" ? "other" : "ours";
+
+    private static string Section(string title, string note, params string[] plots) => plots.All(plot => plot.Length == 0)
+        ? ""
+        : $"""<h2>{title}</h2><p class="faint">{note} A bar is the median, a dot one measurement.</p><div class="plots">{string.Concat(plots)}</div>""";
+}

@@ -1,0 +1,55 @@
+using System.Text;
+
+namespace DEngine.Bench.Etcd.Reporting;
+
+/// <summary>Plots as inline SVG. The page's style sheet gives the colours.</summary>
+internal static class Plots
+{
+    private const int Width = 340, LabelWidth = 130, ValueWidth = 62, RowHeight = 25;
+
+    /// <summary>The ratios' logarithmic scale.</summary>
+    private const int ScaleWidth = 380, ScaleMargin = 14;
+
+    private static readonly double[] Ticks = [0.1, 0.3, 1, 3, 10, 30, 100];
+
+    /// <summary>A bar from zero for each median, and a dot for each measurement. Empty if there are no rows.</summary>
+    public static string Bars(string title, string unit, IReadOnlyList<(string Label, string Colour, Spread Spread)> rows)
+    {
+        if (rows.Count == 0) return "";
+        double scale = (Width - LabelWidth - ValueWidth) / Math.Max(rows.Max(row => row.Spread.Max), 1e-9);
+        var svg = new StringBuilder();
+        foreach ((int i, (string label, string colour, Spread spread)) in rows.Index())
+        {
+            int y = (i * RowHeight) + (RowHeight / 2);
+            string dots = string.Concat(spread.Values.Select(value => $"""<circle class="dot" cx="{LabelWidth + (value * scale):0.#}" cy="{y}" r="2"/>"""));
+            svg.Append((string)$"""
+                <g><title>{label}: {spread.RangeText()}</title><text y="{y + 4}">{label}</text>
+                <rect class="{colour}" x="{LabelWidth}" y="{y - 8}" width="{Math.Max(1, spread.Median * scale):0.#}" height="16" rx="2"/>{dots}
+                <text class="value" x="{Width}" y="{y + 4}">{Spread.Text(spread.Median)}</text></g>
+                """);
+        }
+
+        return $"""
+            <figure><figcaption>{title}<small>{unit}</small></figcaption>
+            <svg viewBox="0 0 {Width} {rows.Count * RowHeight}" role="img" aria-label="{title}, {unit}">{svg}</svg></figure>
+            """;
+    }
+
+    public static string RatioAxis() => Scale(string.Concat(Ticks.Select(tick => $"""<text class="tick" x="{X(tick):0.#}" y="25">{tick}</text>""")));
+
+    /// <summary>A bar from 1 to the median, and a line over the range of the rounds.</summary>
+    public static string Ratio(Spread spread, string colour)
+    {
+        string grid = string.Concat(Ticks.Select(tick => $"""<path class="{(tick == 1 ? "one" : "grid")}" d="M{X(tick):0.#} 0v40"/>"""));
+        double from = Math.Min(X(1), X(spread.Median)), to = Math.Max(X(1), X(spread.Median));
+        return Scale($"""
+            {grid}<rect class="{colour}" x="{from:0.#}" y="13" width="{Math.Max(1, to - from):0.#}" height="14" rx="2"/>
+            <path class="range" d="M{X(spread.Min):0.#} 16v8m0 -4H{X(spread.Max):0.#}m0 -4v8"/>
+            """);
+    }
+
+    private static string Scale(string content) => $"""<svg width="{ScaleWidth}" height="40" aria-hidden="true">{content}</svg>""";
+
+    private static double X(double ratio) =>
+        ScaleMargin + ((ScaleWidth - (2 * ScaleMargin)) * Math.Log(Math.Clamp(ratio, Ticks[0], Ticks[^1]) / Ticks[0]) / Math.Log(Ticks[^1] / Ticks[0]));
+}

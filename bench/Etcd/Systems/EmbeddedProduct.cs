@@ -1,0 +1,26 @@
+using DEngine.Bench.Cluster;
+
+namespace DEngine.Bench.Etcd.Systems;
+
+/// <summary>Engines embedded in <see cref="Worker"/>s, one to a process.</summary>
+internal sealed class EmbeddedProduct(Api api) : Product
+{
+    private const string MemFirst = """
+        [raft.persistence]
+        strategy = "MemFirst"
+        flush_policy = { Batch = { threshold = 1000, interval_ms = 100 } }
+        """;
+
+    public override string Name => $"embedded {api}";
+
+    public override Api Api => api;
+
+    public override ServerProcess Start(ClusterLayout layout, int node) =>
+        Worker.Start(ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, api == Api.MemFirst ? MemFirst : ""), layout.Endpoints[node]);
+
+    public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken) =>
+        (await node.AskAsync(new Order(), cancellationToken)).Leads;
+
+    public override Task HandOverAsync(ServerProcess leader, ServerProcess first, CancellationToken cancellationToken) =>
+        leader.AskAsync(new Order(TransferTo: 1), cancellationToken);
+}

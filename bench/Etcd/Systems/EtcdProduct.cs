@@ -1,0 +1,56 @@
+using System.Diagnostics;
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Rpc;
+using Grpc.Core;
+using Grpc.Net.Client;
+
+namespace DEngine.Bench.Etcd.Systems;
+
+internal sealed class EtcdProduct(string executable) : Product
+{
+    public override string Name => "etcd";
+
+    public override Api Api => Api.Etcd;
+
+    private static DateTime Deadline => DateTime.UtcNow.AddSeconds(2);
+
+    public override ServerProcess Start(ClusterLayout layout, int node)
+    {
+        string client = $"http://{layout.Endpoints[node]}", peer = $"http://{layout.PeerEndpoints[node]}";
+        string[] timeouts = layout.HasShortTimeouts ? ["--election-timeout", $"{ShortElectionMs}", "--heartbeat-interval", $"{ShortHeartbeatMs}"] : [];
+        string[] arguments =
+        [
+            "--name", $"n{node}", "--data-dir", Path.Combine(layout.Directory, $"n{node}"), "--logger", "zap", "--log-level", "error",
+            "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+            "--initial-cluster", string.Join(',', layout.PeerEndpoints.Select((endpoint, i) => $"n{i}=http://{endpoint}")), .. timeouts,
+        ];
+        return new ServerProcess(new ProcessStartInfo(executable, arguments), layout.Endpoints[node]);
+    }
+
+    public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken) =>
+        await StatusAsync(node, cancellationToken) is { } status && status.Leader == status.Header.MemberId;
+
+    public override async Task HandOverAsync(ServerProcess leader, ServerProcess first, CancellationToken cancellationToken)
+    {
+        if (await StatusAsync(first, cancellationToken) is not { } target) return;
+        var request = new MoveLeaderRequest { TargetId = target.Header.MemberId };
+        await TryAsync(leader, client => client.MoveLeaderAsync(request, deadline: Deadline, cancellationToken: cancellationToken));
+    }
+
+    private static Task<StatusResponse?> StatusAsync(ServerProcess node, CancellationToken cancellationToken) =>
+        TryAsync(node, client => client.StatusAsync(new Ignored(), deadline: Deadline, cancellationToken: cancellationToken));
+
+    private static async Task<T?> TryAsync<T>(ServerProcess node, Func<Maintenance.MaintenanceClient, AsyncUnaryCall<T>> call)
+        where T : class
+    {
+        using GrpcChannel channel = Callers.OpenChannel(node.Endpoint);
+        try
+        {
+            return await call(new Maintenance.MaintenanceClient(channel));
+        }
+        catch (RpcException)
+        {
+            return null;
+        }
+    }
+}

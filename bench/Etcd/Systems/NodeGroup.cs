@@ -1,0 +1,119 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using DEngine.Bench.Cluster;
+
+namespace DEngine.Bench.Etcd.Systems;
+
+/// <summary>The processes of one cluster, on free ports and with a directory of their own. Disposing of it kills them and removes the directory.</summary>
+internal sealed class NodeGroup : IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    private readonly ClusterLayout _layout;
+    private readonly ServerProcess?[] _nodes;
+
+    public NodeGroup(Product product, DirectoryInfo data, int nodes, bool hasShortTimeouts = false)
+    {
+        Product = product;
+        string[] endpoints = [.. FreePorts.Take(2 * nodes).Select(port => $"127.0.0.1:{port}")];
+        _layout = new ClusterLayout(data.CreateSubdirectory(Path.GetRandomFileName()).FullName, endpoints[..nodes], endpoints[nodes..], hasShortTimeouts);
+        _nodes = new ServerProcess?[nodes];
+    }
+
+    public Product Product { get; }
+
+    public IReadOnlyList<string> Endpoints => _layout.Endpoints;
+
+    /// <summary>Those that run.</summary>
+    public IReadOnlyList<ServerProcess> Nodes => [.. _nodes.OfType<ServerProcess>()];
+
+    /// <summary>Starts the nodes that do not run, and waits until they listen, so that no client backs off from a closed port.</summary>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        for (int node = 0; node < _nodes.Length; node++) _nodes[node] ??= Product.Start(_layout, node);
+        foreach (string endpoint in Endpoints)
+            await UntilAsync($"listen at {endpoint}", () => ListensAsync(endpoint), TimeSpan.FromMilliseconds(5), cancellationToken);
+    }
+
+    /// <summary>With SIGKILL.</summary>
+    public void Kill(int node)
+    {
+        _nodes[node]?.Dispose();
+        _nodes[node] = null;
+    }
+
+    public void Pause()
+    {
+        foreach (ServerProcess node in Nodes) node.Pause();
+    }
+
+    public void Continue()
+    {
+        foreach (ServerProcess node in Nodes) node.Continue();
+    }
+
+    public void ThrowIfEnded()
+    {
+        foreach (ServerProcess node in Nodes) node.ThrowIfEnded();
+    }
+
+    public async Task<int> FindLeaderAsync(CancellationToken cancellationToken)
+    {
+        int leader = -1;
+        await UntilAsync("elect a leader", async () => (leader = await LeaderAsync(cancellationToken)) >= 0, TimeSpan.FromMilliseconds(50), cancellationToken);
+        return leader;
+    }
+
+    /// <summary>A pause may cost the first node its leadership, but only its process has compiled the leader's code.</summary>
+    public Task LeadAtFirstAsync(CancellationToken cancellationToken) => UntilAsync(
+        "make its first node the leader",
+        async () =>
+        {
+            int leader = await LeaderAsync(cancellationToken);
+            if (leader > 0) await Product.HandOverAsync(_nodes[leader]!, _nodes[0]!, cancellationToken);
+            return leader == 0;
+        },
+        TimeSpan.FromMilliseconds(50),
+        cancellationToken);
+
+    public void Dispose()
+    {
+        for (int node = 0; node < _nodes.Length; node++) Kill(node);
+        Directory.Delete(_layout.Directory, recursive: true);
+    }
+
+    /// <summary>-1 if no node leads.</summary>
+    private async Task<int> LeaderAsync(CancellationToken cancellationToken)
+    {
+        for (int node = 0; node < _nodes.Length; node++)
+        {
+            if (_nodes[node] is { } process && await Product.LeadsAsync(process, cancellationToken)) return node;
+        }
+
+        return -1;
+    }
+
+    private async Task UntilAsync(string what, Func<Task<bool>> isDone, TimeSpan interval, CancellationToken cancellationToken)
+    {
+        long begun = Stopwatch.GetTimestamp();
+        while (!await isDone())
+        {
+            await Task.Delay(interval, cancellationToken);
+            ThrowIfEnded();
+            if (Stopwatch.GetElapsedTime(begun) > Patience) throw new TimeoutException($"{Product.Name} did not {what} in {Patience.TotalSeconds} s.");
+        }
+    }
+
+    private static async Task<bool> ListensAsync(string endpoint)
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        using var connect = new SocketAsyncEventArgs { RemoteEndPoint = IPEndPoint.Parse(endpoint) };
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        connect.Completed += (_, _) => done.SetResult();
+
+        // This form reports a refusal without an exception, whose cost would slow the start that is being timed.
+        if (socket.ConnectAsync(connect)) await done.Task;
+        return connect.SocketError == SocketError.Success;
+    }
+}

@@ -1,0 +1,30 @@
+using DEngine.Bench.Cluster;
+
+namespace DEngine.Bench.Etcd.Systems;
+
+/// <summary>How the nodes of one of the compared systems are started, and how their leader is found and moved.</summary>
+internal abstract class Product
+{
+    /// <summary>The timeouts of the failover case. Both systems draw an election timeout between this one and twice as much.</summary>
+    protected const int ShortElectionMs = 150, ShortHeartbeatMs = 30;
+
+    public abstract string Name { get; }
+
+    public abstract Api Api { get; }
+
+    /// <summary>Also starts a node again, with its data.</summary>
+    public abstract ServerProcess Start(ClusterLayout layout, int node);
+
+    /// <summary>False also if the node does not answer.</summary>
+    public abstract Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken);
+
+    /// <summary>Asks the leader to hand over to the first node. It may refuse, so the caller looks again.</summary>
+    public abstract Task HandOverAsync(ServerProcess leader, ServerProcess first, CancellationToken cancellationToken);
+}
+
+/// <summary>Where a cluster lives.</summary>
+/// <param name="Directory">For the data of all nodes.</param>
+/// <param name="Endpoints">HOST:PORT of each node.</param>
+/// <param name="PeerEndpoints">A second one of each, which only etcd needs.</param>
+/// <param name="HasShortTimeouts">For the failover case; all others run with the defaults.</param>
+internal sealed record ClusterLayout(string Directory, string[] Endpoints, string[] PeerEndpoints, bool HasShortTimeouts);

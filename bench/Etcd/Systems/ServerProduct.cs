@@ -1,0 +1,53 @@
+using System.Diagnostics;
+using DEngine.Bench.Cluster;
+
+namespace DEngine.Bench.Etcd.Systems;
+
+/// <summary>The `dengine` server.</summary>
+internal sealed class ServerProduct(string executable) : Product
+{
+    public override string Name => "dengine";
+
+    public override Api Api => Api.Native;
+
+    public override ServerProcess Start(ClusterLayout layout, int node)
+    {
+        string settings = !layout.HasShortTimeouts ? "" : $"""
+            [raft]
+            election.election_timeout_min = {ShortElectionMs}
+            election.election_timeout_max = {2 * ShortElectionMs}
+            replication.rpc_append_entries_clock_in_ms = {ShortHeartbeatMs}
+            read_consistency.lease_duration_ms = {ShortElectionMs / 2}
+            """;
+        string config = ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, settings);
+
+        // A killed runtime leaves its diagnostic socket and pipes in TMPDIR. Turning them off would shorten the start that is measured.
+        var start = new ProcessStartInfo(executable, ["start", "--config", config])
+        {
+            Environment = { ["LOG_LEVEL"] = "error", ["TMPDIR"] = layout.Directory },
+        };
+        return new ServerProcess(start, layout.Endpoints[node]);
+    }
+
+    public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken)
+    {
+        using HttpClient http = OpenHttp();
+        return await ServerCluster.LeadsAsync(http, node.Endpoint, cancellationToken);
+    }
+
+    public override async Task HandOverAsync(ServerProcess leader, ServerProcess first, CancellationToken cancellationToken)
+    {
+        using HttpClient http = OpenHttp();
+        using var body = new StringContent("""{"node_id":1}""");
+        try
+        {
+            (await http.PostAsync(new Uri($"http://{leader.Endpoint}/transfer"), body, cancellationToken)).Dispose();
+        }
+        catch (Exception error) when (error is HttpRequestException or TaskCanceledException)
+        {
+            // As good as refused.
+        }
+    }
+
+    private static HttpClient OpenHttp() => new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(2) };
+}

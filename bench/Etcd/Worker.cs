@@ -1,0 +1,91 @@
+using System.Diagnostics;
+using System.Text.Json;
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Measuring;
+
+namespace DEngine.Bench.Etcd;
+
+/// <summary>What the bench asks of a <see cref="Worker"/>. An empty order only asks whether its engine leads.</summary>
+internal sealed record Order(LoadOrder? Load = null, uint? TransferTo = null);
+
+internal sealed record Reply(bool Leads, Sample? Sample);
+
+/// <summary>
+/// A child process of the bench: the load generator, or an embedded node with the callers in it.
+/// It answers each line of JSON with one line, and ends when its input ends.
+/// </summary>
+internal static class Worker
+{
+    public const string Command = "etcd-worker";
+
+    /// <summary>How long an answer may take beyond the load that was ordered.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    /// <summary>Without a configuration it has no engine.</summary>
+    public static ServerProcess Start(string? configPath, string endpoint)
+    {
+        var start = new ProcessStartInfo(Environment.ProcessPath!);
+        if (Path.GetFileName(start.FileName) == "dotnet") start.ArgumentList.Add(typeof(Worker).Assembly.Location);
+        start.ArgumentList.Add(Command);
+        if (configPath is not null) start.ArgumentList.Add(configPath);
+
+        // The runtime settings of the server's project: no profile-guided compilation, and 16 MiB for the youngest generation.
+        start.Environment.TryAdd("DOTNET_TieredPGO", "0");
+        start.Environment.TryAdd("DOTNET_GCgen0MaxBudget", "1000000");
+
+        // A killed runtime would leave its diagnostic socket and pipes in the temporary directory.
+        start.Environment.TryAdd("DOTNET_EnableDiagnostics", "0");
+        return new ServerProcess(start, endpoint, answers: true);
+    }
+
+    public static async Task<Reply> AskAsync(this ServerProcess worker, Order order, CancellationToken cancellationToken)
+    {
+        TimeSpan limit = Patience + (order.Load is { } load ? load.WarmUp + load.Window : TimeSpan.Zero);
+        try
+        {
+            string reply = await worker.AskAsync(JsonSerializer.Serialize(order), cancellationToken).WaitAsync(limit, cancellationToken);
+            return JsonSerializer.Deserialize<Reply>(reply)!;
+        }
+        catch (TimeoutException)
+        {
+            throw new TimeoutException(
+                $"The process of {worker.Endpoint} has not answered in {limit.TotalSeconds:0} s ({order.Load?.Case.Name ?? "no load"}).");
+        }
+    }
+
+    /// <summary>Blocks the main thread: waiting for input on the thread pool would take a thread from the load.</summary>
+    public static int Serve(string? configPath)
+    {
+        try
+        {
+            using EmbeddedEngine? engine = configPath is null ? null : EmbeddedEngine.StartAsync(configPath).GetAwaiter().GetResult();
+            while (Console.ReadLine() is { } line)
+            {
+                Order order = JsonSerializer.Deserialize<Order>(line)!;
+                if (order.TransferTo is { } node) TransferAsync(engine!, node).GetAwaiter().GetResult();
+                Sample? sample = order.Load?.RunAsync(engine?.Client).GetAwaiter().GetResult();
+                Console.WriteLine(JsonSerializer.Serialize(new Reply(engine?.IsLeader ?? false, sample)));
+            }
+
+            return 0;
+        }
+        catch (Exception error)
+        {
+            // Not left unhandled: that would dump core.
+            Console.Error.WriteLine($"{error.GetType().Name}: {error.Message}");
+            return 1;
+        }
+    }
+
+    private static async Task TransferAsync(EmbeddedEngine engine, uint node)
+    {
+        try
+        {
+            await engine.TransferLeadershipAsync(node);
+        }
+        catch (DEngineException)
+        {
+            // The bench looks for the leader again, and repeats the order.
+        }
+    }
+}
