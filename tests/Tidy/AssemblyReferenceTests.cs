@@ -34,7 +34,7 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Runtime"] = ["System."],
         ["DEngine.Network"] = ["System.", "Microsoft.Win32.Primitives"],
         ["DEngine.Simulation"] = ["System."],
-        ["DEngine.Hosting"] = ["System.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives"],
+        ["DEngine.Hosting"] = ["System.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Tomlyn"],
         ["dengine"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Spectre.Console"],
         ["dengine-sim"] = ["System.", "Spectre.Console"],
     };

@@ -31,8 +31,7 @@ public sealed partial class SourceTests
             from match in MachinePath().Matches(Repository.Read(path))
             select new Finding(path, match.Value),
             "The tree works wherever it is cloned.",
-            new Excepted("examples/deployment/README.md", "where the templates install the server"),
-            new Excepted("tests/Hosting.Tests/Toml/ValidScalars.cs", "backslashes that TOML must leave alone"));
+            new Excepted("examples/deployment/README.md", "where the templates install the server"));
     }
 
     [Fact]

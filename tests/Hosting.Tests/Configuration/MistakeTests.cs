@@ -22,7 +22,7 @@ public sealed class MistakeTests : IDisposable
             "n1.toml:11: raft.election.timeout_max: found an unknown name, allowed: the nearest known name is raft.election.election_timeout_max",
             "n1.toml:12: raft.read_consistency.default_policy: found \"Lease\", allowed: \"LinearizableRead\", \"LeaseRead\", \"EventualConsistency\"",
             "n1.toml:13: raft.backpressure.max_pending_reads: found \"many\", allowed: an integer, 1 to 10000000 requests",
-            "n1.toml:14: syntax: found word (column 12), allowed: a string in quotes, a number, true, false, a date, an array or a table: text needs quotes",
+            "n1.toml:14: syntax: found snapshot = word (column 12), allowed: TOML 1.1 (Unexpected token `word` for a value); text needs straight quotes",
             "n1.toml:16: storage.log: found \"fast\", allowed: \"wal\", \"memory\", \"faster\"",
         ],
         _place.Mistakes("""
@@ -89,7 +89,7 @@ public sealed class MistakeTests : IDisposable
     [InlineData("[raft.batching]\n\"max_batch_size \" = 500", "n1.toml:8: raft.batching.\"max_batch_size \": found an unknown name, allowed: the nearest known name is raft.batching.max_batch_size")]
     [InlineData("[raft.batching]\nmax_batch_size = 99999999999999", "n1.toml:8: raft.batching.max_batch_size: found 99999999999999, allowed: 1 to 100000 requests")]
     [InlineData("[raft.batching]\nmax_batch_size = 10.0", "n1.toml:8: raft.batching.max_batch_size: found 10.0, allowed: an integer, 1 to 100000 requests")]
-    [InlineData("[raft.batching]\nmax_batch_size = 07", "n1.toml:8: syntax: found 07 (column 18), allowed: a number without leading zeros")]
+    [InlineData("[raft.batching]\nmax_batch_size = 07", "n1.toml:8: syntax: found max_batch_size = 07 (column 18), allowed: TOML 1.1 (Unexpected leading zero (`0`) for integer `07`)")]
     public void One_slip_gives_one_line(string rest, string expected) => Assert.Equal([expected], _place.Mistakes(_place.Cluster(rest)));
 
     [Fact]

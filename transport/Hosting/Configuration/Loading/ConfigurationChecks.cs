@@ -142,7 +142,7 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
 
     private void CheckDirectory(string path, string directory)
     {
-        if (!ledger.IsBroken(path) && DirectoryProbe.FindFault(directory) is { } fault)
+        if (ledger.AreUsable(path) && DirectoryProbe.FindFault(directory) is { } fault)
             ledger.ReportAcross(path, $"\"{directory}\", {fault}", "a directory that this process can make and write");
     }
 

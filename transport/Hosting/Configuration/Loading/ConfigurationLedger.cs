@@ -36,11 +36,12 @@ internal sealed class ConfigurationLedger(ConfigurationOrigin whole)
     public bool IsBroken(string path) =>
         _broken.Any(b => b == path || (b.StartsWith(path, StringComparison.Ordinal) && b[path.Length] is '.' or '['));
 
+    /// <summary>Whether the fields have the values that were meant. A default may only stand in for a value in an unread part of the file.</summary>
     public bool AreUsable(params ReadOnlySpan<string> paths)
     {
         foreach (string path in paths)
         {
-            if (IsBroken(path))
+            if (IsBroken(path) || (IsIncomplete && !IsGiven(path)))
                 return false;
         }
         return true;

@@ -36,8 +36,8 @@ public static class ConfigurationLoader
             ledger.Report(new ConfigurationOrigin(mistake.Source, mistake.Line), mistake.Field, mistake.Found, mistake.Allowed);
         foreach (TomlError error in document.Errors)
         {
-            string found = $"{error.Found} (column {error.Position.Column})";
-            ledger.Report(new ConfigurationOrigin(file.Name, error.Position.Line), SyntaxField, found, error.Allowed);
+            string found = error.Position is { } at ? $"{error.Found} (column {at.Column})" : error.Found;
+            ledger.Report(new ConfigurationOrigin(file.Name, error.Position?.Line), SyntaxField, found, error.Allowed);
         }
 
         DEngineOptions options = new();

@@ -16,7 +16,8 @@ internal static class ConfigurationReference
 
         - Environment variables override the file: `DENGINE__CLUSTER__NODE_ID=2` sets `cluster.node_id`. Strings need no quotes.
         - Arguments of the command line override both: `dengine start --config n1.toml cluster.node_id=2`.
-        - A node with a mistake in its configuration does not start. It prints file, line, field and allowed values of each mistake, and ends with exit code 2.
+        - A node with a mistake in its configuration does not start. It prints file, line, field and allowed values of each mistake, and exits with code 2.
+          Of several syntax errors it prints the first.
         - Names such as `"LeaseRead"` may be written in any case, with or without `_`.
 
         A complete file for the first of three nodes:
@@ -56,13 +57,12 @@ internal static class ConfigurationReference
     private static void AppendTable<T>(
         StringBuilder page, string title, IEnumerable<ConfigurationField<T>> fields, T defaults, Func<ConfigurationField<T>, string> name)
     {
-        _ = page.Append(CultureInfo.InvariantCulture, $"\n{title}\n\n| field | kind | default | unit | allowed | meaning |\n|---|---|---|---|---|---|\n");
+        _ = page.Append(CultureInfo.InvariantCulture, $"\n{title}\n\n| field | default | allowed | meaning |\n|---|---|---|---|\n");
         foreach (ConfigurationField<T> field in fields)
         {
             string shownDefault = field.IsRequired ? "required" : field.Show(defaults) is "none" ? "none" : $"`{field.Show(defaults)}`";
             string effect = field.WithoutEffect is { } reason ? $" *No effect in this version: {reason}.*" : "";
-            _ = page.Append(CultureInfo.InvariantCulture,
-                $"| `{name(field)}` | {field.Kind} | {shownDefault} | {field.Unit} | {field.Range} | {field.Summary}{effect} |\n");
+            _ = page.Append(CultureInfo.InvariantCulture, $"| `{name(field)}` | {shownDefault} | {field.Allowed} | {field.Summary}{effect} |\n");
         }
     }
 

@@ -22,11 +22,10 @@ internal abstract class ConfigurationField<TTarget>(string path, string option, 
     /// <summary>Null: it does what its summary says. Otherwise what is missing in this version for it to do so.</summary>
     public string? WithoutEffect { get; init; }
 
-    public abstract string Kind { get; }
-
-    public abstract string Unit { get; }
-
     public abstract string Range { get; }
+
+    /// <summary>The range with its unit.</summary>
+    public abstract string Allowed { get; }
 
     public abstract bool IsText { get; }
 
@@ -50,11 +49,9 @@ internal sealed class ConfigurationField<TTarget, TValue>(
     [CallerArgumentExpression(nameof(get))] string getter = "")
     : ConfigurationField<TTarget>(path, getter[(getter.IndexOf('.', StringComparison.Ordinal) + 1)..], summary)
 {
-    public override string Kind => type.Kind;
-
-    public override string Unit => type.Unit;
-
     public override string Range => type.Range;
+
+    public override string Allowed => type.Allowed;
 
     public override bool IsText => type.IsText;
 

@@ -7,9 +7,6 @@ namespace DEngine.Configuration.Schema;
 /// <summary>What a field's values are: how one is read, which are allowed, how it is shown.</summary>
 internal abstract class FieldType<T>
 {
-    /// <summary>One or two words for the reference page.</summary>
-    public abstract string Kind { get; }
-
     public virtual string Unit => "";
 
     /// <summary>What is allowed, without the unit.</summary>

@@ -8,8 +8,6 @@ namespace DEngine.Configuration.Schema;
 internal sealed class IntegerType<T>(long min, long max, string unit) : ScalarType<T>
     where T : struct, IBinaryInteger<T>
 {
-    public override string Kind => "integer";
-
     public override string Unit => unit;
 
     public override string Range => string.Create(CultureInfo.InvariantCulture, $"{min} to {max}");
@@ -31,8 +29,6 @@ internal sealed class IntegerType<T>(long min, long max, string unit) : ScalarTy
 
 internal sealed class BooleanType : ScalarType<bool>
 {
-    public override string Kind => "boolean";
-
     public override string Range => "true or false";
 
     public override string Show(bool value) => value ? "true" : "false";
@@ -50,8 +46,6 @@ internal sealed class BooleanType : ScalarType<bool>
 internal sealed class NameType<T>(params (string Name, int? Number, T Value)[] names) : ScalarType<T>
     where T : struct, Enum
 {
-    public override string Kind => "name";
-
     public override string Range => string.Join(", ", names.Select(n => n.Number is { } number ? $"{number} or \"{n.Name}\"" : $"\"{n.Name}\""));
 
     public override bool IsText => true;
@@ -107,8 +101,6 @@ internal abstract class TextType(bool isRequired) : ScalarType<string?>
 
 internal sealed class AddressType(bool isRequired) : TextType(isRequired)
 {
-    public override string Kind => "address";
-
     public override string Range => "HOST:PORT or [IPv6]:PORT, port 1 to 65535";
 
     protected override bool IsFine(string value) => NodeAddress.TryParse(value, out _);
@@ -117,8 +109,6 @@ internal sealed class AddressType(bool isRequired) : TextType(isRequired)
 internal sealed class PathType(bool isRequired) : TextType(isRequired)
 {
     public const int CharactersMax = 4096;
-
-    public override string Kind => "path";
 
     public override string Range => "a path";
 
@@ -130,8 +120,6 @@ internal sealed class PathType(bool isRequired) : TextType(isRequired)
 internal sealed class IdentifierType() : TextType(isRequired: false)
 {
     public const int CharactersMax = 64;
-
-    public override string Kind => "string";
 
     public override string Range => "1 to 64 letters, digits, '_', '-' and '.'";
 

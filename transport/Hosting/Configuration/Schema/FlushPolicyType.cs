@@ -10,8 +10,6 @@ internal sealed class FlushPolicyType : FieldType<FlushPolicy>
     private const string ImmediateName = "Immediate";
     private const string BatchName = "Batch";
 
-    public override string Kind => "name or table";
-
     public override string Range => "\"Immediate\" or { Batch = { threshold = 100, interval_ms = 20 } }";
 
     public override string Show(FlushPolicy value) => value.Batch is { } batch

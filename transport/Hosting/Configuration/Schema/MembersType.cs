@@ -10,8 +10,6 @@ internal sealed class MembersType : FieldType<IReadOnlyList<ClusterMember>>
     /// <summary>More members than any quorum protocol is run with; a bound, not a recommendation.</summary>
     public const int MembersMax = 101;
 
-    public override string Kind => "array of tables";
-
     public override string Range => $"1 to {MembersMax} members such as {{ id = 1, address = \"127.0.0.1:9081\", role = 1, status = 2 }}";
 
     public override string Show(IReadOnlyList<ClusterMember> value) =>

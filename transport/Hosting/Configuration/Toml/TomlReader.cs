@@ -1,252 +1,210 @@
+using System.Buffers;
 using System.Text;
 using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using Tomlyn;
+using Tomlyn.Parsing;
+using Tomlyn.Syntax;
 
 namespace DEngine.Configuration.Toml;
 
 /// <summary>
-/// Reads TOML 1.1, strictly, and reports every error it can find rather than the first: after an error it goes on at the next line
-/// that can be the beginning of something.
+/// Turns Tomlyn's syntax tree into tables whose keys and values know their lines. Only Tomlyn's first error is reported, because the others mostly follow
+/// from it. Statements that no error touches are still read, so that their mistakes are reported too.
 /// </summary>
 internal sealed partial class TomlReader
 {
-    /// <summary>Arrays and inline tables may be this deep in one another; a bound on the reader's stack, far above any real file.</summary>
-    public const int NestingMax = 100;
+    /// <summary>With Tomlyn's limit on brackets, this bounds the depth of the tree, and so the stack. No field's name has a third as many.</summary>
+    private const int KeyPartsMax = 16;
 
-    /// <summary>Reading stops here: a file with more errors is not a TOML file, and more lines help no one.</summary>
-    public const int ErrorsMax = 100;
+    private const int ErrorsMax = 100;
+    private const int MessageCharactersMax = 160;
 
-    private readonly TomlCursor _cursor;
+    /// <summary>Tomlyn refuses U+FFFD, which TOML allows and editors leave in comments. It is given a noncharacter instead.</summary>
+    private const char Replacement = '\uFFFD', StandIn = '\uFDD0';
+
+    private readonly string _text;
+    private readonly bool _hasStandIns;
     private readonly List<TomlError> _errors = [];
     private readonly TomlTableBuilder _tables;
-    private TomlTable _current;
-    private int _nesting;
-    private bool _isTextOpen;
+    private HashSet<int> _brokenLines = [];
+    private TomlPosition _firstError;
+    private bool _isFirstErrorAhead = true;
     private bool _isIncomplete;
 
     private TomlReader(string text)
     {
-        _cursor = new TomlCursor(text);
+        _text = text;
+        _hasStandIns = text.Contains(Replacement, StringComparison.Ordinal);
         _tables = new TomlTableBuilder(_errors);
-        _current = _tables.Root;
     }
 
-    /// <summary>Reads UTF-8; a byte order mark at the very beginning is ignored.</summary>
+    /// <summary>Reads UTF-8, with or without a byte order mark.</summary>
     public static TomlDocument Read(ReadOnlySpan<byte> utf8)
     {
         if (utf8.StartsWith(Encoding.UTF8.Preamble))
             utf8 = utf8[Encoding.UTF8.Preamble.Length..];
 
-        List<TomlError> errors = FindBadEncoding(utf8);
-        return errors.Count > 0
-            ? new TomlDocument(new TomlTableBuilder([]).Root, errors, IsIncomplete: true)
-            : Read(Encoding.UTF8.GetString(utf8));
+        Span<char> text = new char[utf8.Length];
+        if (Utf8.ToUtf16(utf8, text, out int read, out int written, replaceInvalidSequences: false) == OperationStatus.Done)
+            return Read(text[..written].ToString());
+
+        TomlPosition position = new(text[..written].Count('\n') + 1, written - text[..written].LastIndexOf('\n'));
+        return Unreadable(new TomlError(position, $"the byte 0x{utf8[read]:X2}, which is not UTF-8 here", "UTF-8 text"));
     }
 
     public static TomlDocument Read(string text)
     {
-        TomlReader reader = new(text);
-        reader.ReadExpressions();
-        List<TomlError> errors = [.. reader._errors.OrderBy(e => e.Position).Take(ErrorsMax)];
-        return new TomlDocument(reader._tables.Root, errors, reader._isIncomplete);
+        // Tomlyn misreads a line continuation with blanks or CR behind it, and throws for a backslash at the very end.
+        text = ContinuedLine().Replace(text.Replace("\r\n", "\n", StringComparison.Ordinal), "\\\n") + (text.EndsWith('\n') ? "" : "\n");
+        try
+        {
+            // Tomlyn's validation quotes a whole table for each repetition of it: gigabytes for a hostile file. TomlTableBuilder finds repetitions instead.
+            return new TomlReader(text).ReadDocument(SyntaxParser.Parse(text.Replace(Replacement, StandIn), validate: false));
+        }
+        catch (TomlException)
+        {
+            return Unreadable(new TomlError(null, "brackets nested too deeply", "at most 64 arrays and tables in one another"));
+        }
     }
 
     /// <summary>Reads a lone value, as overrides give it: <c>[{ id = 1, address = "…" }]</c>. Null when it is not one.</summary>
-    public static TomlValue? ReadValue(string text)
+    public static TomlValue? ReadValue(string text) => Read($"value = {text}") is { Errors: [], Root.Entries: [var only] } ? only.Value : null;
+
+    private static TomlDocument Unreadable(TomlError error) => new(new TomlTableBuilder([]).Root, [error], IsIncomplete: true);
+
+    private static TomlPosition PositionOf(SourceSpan span) => new(span.Start.Line + 1, span.Start.Column + 1);
+
+    private TomlDocument ReadDocument(DocumentSyntax document)
     {
-        TomlReader reader = new(text);
-        reader._cursor.SkipBlanks();
-        TomlValue? value = reader.ReadValue();
-        reader._cursor.SkipBlanks();
-        return reader._errors.Count == 0 && reader._cursor.AtEnd ? value : null;
+        _brokenLines = [.. document.Diagnostics.Select(error => error.Span.Start.Line)];
+        if (document.Diagnostics.MinBy(error => PositionOf(error.Span)) is { } first)
+        {
+            _firstError = PositionOf(first.Span);
+            _errors.Add(Describe(first));
+        }
+
+        ReadSection(document.KeyValues, _tables.Root);
+        foreach (TableSyntaxBase section in document.Tables)
+        {
+            if (IsBroken(section.Span.Start.Line, section.Span.Start.Line) || ReadKey(section.Name) is not { } path)
+                (_isIncomplete, _isFirstErrorAhead) = (true, false);
+            else
+                ReadSection(section.Items, section is TableArraySyntax ? _tables.OpenElement(path) : _tables.OpenTable(path));
+        }
+
+        _isIncomplete |= _brokenLines.Count > (_isFirstErrorAhead ? 0 : 1);
+        return new TomlDocument(_tables.Root, [.. _errors.Take(ErrorsMax)], _isIncomplete);
     }
 
-    private static List<TomlError> FindBadEncoding(ReadOnlySpan<byte> utf8)
+    private void ReadSection(SyntaxList<KeyValueSyntax> statements, TomlTable table)
     {
-        List<TomlError> errors = [];
-        int line = 1, column = 1, lineOfLastError = 0;
-        while (!utf8.IsEmpty && errors.Count < ErrorsMax)
+        foreach (KeyValueSyntax statement in statements)
         {
-            bool isGood = Rune.DecodeFromUtf8(utf8, out Rune character, out int length) == System.Buffers.OperationStatus.Done;
-            if (!isGood && line != lineOfLastError)
+            if (!IsBroken(statement.Span.Start.Line, statement.Span.End.Line))
             {
-                errors.Add(new TomlError(new TomlPosition(line, column), $"the byte 0x{utf8[0]:X2}, which is not UTF-8 here", "UTF-8 text"));
-                lineOfLastError = line;
+                Define(table, statement);
+                continue;
             }
 
-            (line, column) = isGood && character.Value == '\n' ? (line + 1, 1) : (line, column + 1);
-            utf8 = utf8[length..];
+            // Behind the first error, what looks like a key may be a piece of a value.
+            if (_isFirstErrorAhead && PositionOf(statement.Span).CompareTo(_firstError) < 0 && ReadKey(statement.Key) is { } path)
+                _tables.Define(table, path, new TomlInvalid(path[^1].Position));
+            else if (_isFirstErrorAhead)
+                _isIncomplete = true;
+            _isFirstErrorAhead = false;
+
+            if (MayBeUnclosed(statement.Value))
+            {
+                _isIncomplete = true;
+                return;
+            }
         }
-        return errors;
     }
 
-    private void ReadExpressions()
+    /// <summary>Whether a broken value may have swallowed statements, or left lines behind that only look like statements.</summary>
+    private static bool MayBeUnclosed(ValueSyntax? value) => value switch
     {
-        while (!_cursor.AtEnd && _errors.Count < ErrorsMax)
+        ArraySyntax array => array.CloseBracket?.Text != "]",
+        StringValueSyntax text => text.Span.End.Line > text.Span.Start.Line,
+        _ => value is InlineTableSyntax,
+    };
+
+    private bool IsBroken(int firstLine, int lastLine) =>
+        _brokenLines.Count > 0 && Enumerable.Range(firstLine, Math.Max(1, lastLine - firstLine + 1)).Any(_brokenLines.Contains);
+
+    private void Define(TomlTable table, KeyValueSyntax statement)
+    {
+        if (ReadKey(statement.Key) is { } path)
+            _tables.Define(table, path, ReadValue(statement.Value, path[^1].Position));
+    }
+
+    private List<TomlKey>? ReadKey(KeySyntax? key)
+    {
+        List<TomlKey> path = [];
+        foreach (BareKeyOrStringValueSyntax? part in key?.DotKeys.Select(item => item.Key).Prepend(key.Key) ?? [null])
         {
-            int firstLine = _cursor.Line;
-            _nesting = 0;
-            _isTextOpen = false;
-            if (!TryReadExpression())
-                Resynchronise(firstLine);
+            string? name = part is StringValueSyntax quoted ? TextOf(quoted) : (part as BareKeySyntax)?.Key?.Text;
+            if (path.Count == KeyPartsMax)
+                _errors.Add(new TomlError(path[0].Position, "a key with too many dots", $"at most {KeyPartsMax} parts"));
+            if (part is null || name is null || path.Count == KeyPartsMax)
+            {
+                _isIncomplete = true;
+                return null;
+            }
+            path.Add(new TomlKey(name, PositionOf(part.Span)));
         }
-        _isIncomplete |= !_cursor.AtEnd;
+        return path;
     }
 
-    /// <summary>One line, or as many as its value takes. False: the error is recorded, and the cursor stands where reading broke off.</summary>
-    private bool TryReadExpression()
+    private TomlValue ReadValue(ValueSyntax? value, TomlPosition near)
     {
-        _cursor.SkipBlanks();
-        if (_cursor.Peek() == '[')
+        TomlPosition position = value is null ? near : PositionOf(value.Span);
+        switch (value)
         {
-            if (!TryReadHeader())
-                return false;
-        }
-        else if (_cursor.Peek() != '#' && !_cursor.AtNewline && !_cursor.AtEnd && !TryReadKeyValue())
-        {
-            return false;
-        }
-        return TryReadLineEnd();
-    }
-
-    private bool TryReadLineEnd()
-    {
-        _cursor.SkipBlanks();
-        SkipComment();
-        return _cursor.AtEnd || _cursor.TrySkipNewline() || Fail("the end of the line, or a comment");
-    }
-
-    /// <summary>A bad character in a comment is an error, but nothing is lost by it.</summary>
-    private void SkipComment()
-    {
-        if (_cursor.Peek() != '#')
-            return;
-
-        while (!_cursor.AtEnd && !_cursor.AtNewline)
-        {
-            if (IsForbiddenControl(_cursor.Peek()))
-                Report(_cursor.Position, _cursor.DescribeHere(), "comments without control characters, tab excepted");
-            _cursor.Skip(1);
+            case ArraySyntax items:
+                TomlArray array = new(position, isArrayOfTables: false);
+                foreach (ArrayItemSyntax item in items.Items)
+                    array.Add(ReadValue(item.Value, position));
+                return array;
+            case InlineTableSyntax inline:
+                TomlTable table = new(position, TomlTableOrigin.Inline);
+                foreach (KeyValueSyntax statement in inline.Items.Select(item => item.KeyValue).OfType<KeyValueSyntax>())
+                    Define(table, statement);
+                return table;
+            case StringValueSyntax text:
+                return new TomlString(position, TextOf(text));
+            case IntegerValueSyntax integer:
+                return new TomlInteger(position, integer.Value);
+            case BooleanValueSyntax boolean:
+                return new TomlBoolean(position, boolean.Value);
+            case FloatValueSyntax { Token.Text: { } written }:
+                return new TomlUnusedKind(position, "a float", written);
+            case DateTimeValueSyntax { Token.Text: { } written }:
+                return new TomlUnusedKind(position, "a date or time", written);
+            default:
+                return new TomlInvalid(position);
         }
     }
 
-    private bool TryReadHeader()
+    private string TextOf(StringValueSyntax text) => _hasStandIns ? (text.Value ?? "").Replace(StandIn, Replacement) : text.Value ?? "";
+
+    private TomlError Describe(DiagnosticMessage error)
     {
-        bool isElement = _cursor.StartsWith("[[");
-        _cursor.Skip(isElement ? 2 : 1);
-        string closing = isElement ? "]]" : "]";
+        string[] lines = _text.Split('\n');
+        string allowed = $"TOML 1.1 ({TomlText.Bare(error.Message, MessageCharactersMax)})";
+        if (error.Span.Start.Line >= lines.Length - 1)
+            return new TomlError(new TomlPosition(lines.Length - 1, lines[^2].Length + 1), "the end of the file", allowed);
 
-        if (ReadKey() is not { } path)
-        {
-            _current = TomlTableBuilder.Detached(_cursor.Position);
-            _isIncomplete = true;
-            return false;
-        }
-
-        // The name is known even if the bracket is missing, so the keys below find their table.
-        bool isClosed = _cursor.StartsWith(closing);
-        bool isFine = isClosed || Fail($"'{closing}' after {TomlKey.Show(path)}");
-        _current = isElement ? _tables.OpenElement(path) : _tables.OpenTable(path);
-        if (isClosed)
-            _cursor.Skip(closing.Length);
-        return isFine;
+        string line = lines[error.Span.Start.Line].Trim();
+        string hint = UnquotedText().IsMatch(line) ? "; text needs straight quotes" : "";
+        return new TomlError(PositionOf(error.Span), line.Length == 0 ? "an empty line" : TomlText.Bare(line), allowed + hint);
     }
 
-    private bool TryReadKeyValue()
-    {
-        if (ReadKey() is not { } path)
-        {
-            _isIncomplete = true;
-            return false;
-        }
+    [GeneratedRegex(@"\\[ \t]+\n")]
+    private static partial Regex ContinuedLine();
 
-        TomlPosition afterKey = _cursor.Position;
-        TomlValue? value = _cursor.TrySkip('=') ? ReadValueAfterEquals() : Missing($"'=' and a value after {TomlKey.Show(path)}");
-        _tables.Define(_current, path, value ?? new TomlInvalid(afterKey));
-        return value is not null;
-    }
-
-    private TomlValue? ReadValueAfterEquals()
-    {
-        _cursor.SkipBlanks();
-        return ReadValue();
-    }
-
-    /// <summary>
-    /// An error costs its line; one in brackets costs everything up to their end. Brackets that have none cost everything up to the next line that can be
-    /// a header or begin with <c>key =</c>: what is in between belongs to the broken value, and would only give errors that are none.
-    /// </summary>
-    private void Resynchronise(int firstLine)
-    {
-        if (!_isTextOpen && TrySkipBrackets())
-            return;
-
-        if (_cursor.Line > firstLine && !_isTextOpen)
-            _cursor.SeekLineStart();
-        else
-            _cursor.SkipLine();
-        SkipToExpression();
-    }
-
-    private void SkipToExpression()
-    {
-        while (!_cursor.AtEnd && !ExpressionStart().IsMatch(_cursor.CurrentLine))
-            _cursor.SkipLine();
-    }
-
-    /// <summary>Goes behind this line, or behind the one that closes all open brackets. False: none does, and the cursor stays.</summary>
-    private bool TrySkipBrackets()
-    {
-        TomlCursor.Mark start = _cursor.Here();
-        int open = _nesting;
-        while (!_cursor.AtEnd)
-        {
-            open = OpenAfter(_cursor.RestOfLine, open);
-            _cursor.SkipLine();
-            if (open == 0)
-                return true;
-        }
-        _cursor.Seek(start);
-        return false;
-    }
-
-    /// <summary>How many brackets are still open at the end of the line; 0 as soon as all are closed. A quote without its partner is skipped.</summary>
-    private static int OpenAfter(ReadOnlySpan<char> line, int open)
-    {
-        for (int i = 0; i < line.Length && open > 0 && line[i] != '#'; i++)
-        {
-            if (line[i] is '"' or '\'')
-                i += Math.Max(0, line[(i + 1)..].IndexOf(line[i]) + 1);
-            else if (line[i] is '[' or '{')
-                open++;
-            else if (line[i] is ']' or '}')
-                open--;
-        }
-        return open;
-    }
-
-    private static bool IsForbiddenControl(int c) => c is (>= 0 and < 0x20 and not '\t') or 0x7F;
-
-    private void Report(TomlPosition position, string found, string allowed)
-    {
-        if (_errors.Count < ErrorsMax)
-            _errors.Add(new TomlError(position, found, allowed));
-    }
-
-    private bool Fail(string allowed)
-    {
-        Report(_cursor.Position, _cursor.DescribeHere(), allowed);
-        return false;
-    }
-
-    private TomlValue? Missing(string allowed)
-    {
-        _ = Fail(allowed);
-        return null;
-    }
-
-    private const string KeyPart = """(?:[A-Za-z0-9_-]+|"[^"]*"|'[^']*')""";
-    private const string Key = KeyPart + @"(?:[ \t]*\.[ \t]*" + KeyPart + ")*";
-
-    [GeneratedRegex(@"^[ \t]*(?:" + Key + @"[ \t]*=|\[\[?[ \t]*" + Key + @"[ \t]*\]\]?[ \t]*(?:#.*)?\r?$)", RegexOptions.CultureInvariant)]
-    private static partial Regex ExpressionStart();
+    /// <summary>A word, a path, an address or typographic quotes after an equals sign.</summary>
+    [GeneratedRegex(@"^[^#]*?=[ \t]*(?!(?:true|false)\b)(?:[\p{L}./“”‘’]|[\d.]+:)", RegexOptions.IgnoreCase)]
+    private static partial Regex UnquotedText();
 }

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace DEngine.Configuration.Toml;
 
-/// <summary>How values and characters are shown in messages.</summary>
+/// <summary>How values are shown in messages.</summary>
 internal static class TomlText
 {
     private const int ShownCharactersMax = 80;
@@ -12,7 +12,7 @@ internal static class TomlText
     public static string Quote(string text)
     {
         StringBuilder quoted = new("\"");
-        foreach (char c in Shorten(text))
+        foreach (char c in Shorten(text, ShownCharactersMax))
         {
             _ = c switch
             {
@@ -29,21 +29,18 @@ internal static class TomlText
     }
 
     /// <summary>A token as it stands in the text: cut when long, control characters made visible.</summary>
-    public static string Bare(string text)
+    public static string Bare(string text, int charactersMax = ShownCharactersMax)
     {
-        string shown = Shorten(text);
+        string shown = Shorten(text, charactersMax);
         return shown.Any(char.IsControl) ? Quote(shown) : shown;
     }
 
-    public static string Describe(Rune character) =>
-        Rune.IsControl(character) ? $"the control character U+{character.Value:X4}" : $"'{character}'";
-
-    private static string Shorten(string text)
+    private static string Shorten(string text, int charactersMax)
     {
-        if (text.Length <= ShownCharactersMax)
+        if (text.Length <= charactersMax)
             return text;
 
-        int kept = char.IsHighSurrogate(text[ShownCharactersMax - 1]) ? ShownCharactersMax - 1 : ShownCharactersMax;
+        int kept = char.IsHighSurrogate(text[charactersMax - 1]) ? charactersMax - 1 : charactersMax;
         return string.Concat(text.AsSpan(0, kept), "…");
     }
 }

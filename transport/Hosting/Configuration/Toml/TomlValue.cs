@@ -29,22 +29,12 @@ internal sealed class TomlInteger(TomlPosition position, long value) : TomlValue
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 }
 
-internal sealed class TomlFloat(TomlPosition position, double value) : TomlValue(position)
+/// <summary>A value of a kind that no field takes. It is only ever shown, as it was written.</summary>
+internal sealed class TomlUnusedKind(TomlPosition position, string kindName, string written) : TomlValue(position)
 {
-    public double Value { get; } = value;
+    public override string KindName => kindName;
 
-    public override string KindName => "a float";
-
-    public override string ToString()
-    {
-        if (double.IsNaN(Value))
-            return "nan";
-        if (double.IsInfinity(Value))
-            return Value > 0 ? "inf" : "-inf";
-
-        string digits = Value.ToString("R", CultureInfo.InvariantCulture);
-        return digits.AsSpan().ContainsAny('.', 'E') ? digits : digits + ".0";
-    }
+    public override string ToString() => TomlText.Bare(written);
 }
 
 internal sealed class TomlBoolean(TomlPosition position, bool value) : TomlValue(position)
