@@ -9,7 +9,7 @@ namespace DEngine.Tidy;
 /// </summary>
 public sealed class PublicApiTests
 {
-    private static readonly string[] Names =
+    internal static readonly string[] Names =
     [
         "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster",
         "DEngine.Testing", "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.Simulation",
@@ -38,7 +38,7 @@ public sealed class PublicApiTests
     public void A_released_type_keeps_its_shape_and_demands_nothing_new(string assembly)
     {
         string path = $"docs/api/released/{assembly}/Shapes.txt";
-        Type[] types = Assembly.Load(assembly).GetExportedTypes();
+        Type[] types = ApiText.TypesOf(Assembly.Load(assembly));
         string[] demands = [.. types.SelectMany(TypeShape.Demands)];
         string[] now = [.. types.SelectMany(TypeShape.Offers).Union(demands).Order(StringComparer.Ordinal)];
         bool isRecording = Environment.GetEnvironmentVariable("DENGINE_RECORD_RELEASE") == "1";
@@ -47,7 +47,7 @@ public sealed class PublicApiTests
 
         Findings.MustBeExcepted(
             [
-                .. released.Except(now).Select(line => new Finding("no longer true", line)),
+                .. released.Except(now).Where(line => !TypeShape.IsDemand(line)).Select(line => new Finding("no longer true", line)),
                 .. demands.Except(released).Where(line => releasedTypes.Contains(TypeShape.NameIn(line))).Select(line => new Finding("new", line)),
             ],
             $"A program written against a release must still compile ({path}). Undo the change; give a new member of an interface a default body.");

@@ -5,7 +5,7 @@ using DEngine.Protocol.Messages;
 namespace DEngine;
 
 /// <summary>The same with text, as UTF-8.</summary>
-public static class KeyValueClientExtensions
+public static partial class KeyValueClientExtensions
 {
     /// <inheritdoc cref="IKeyValueClient.PutAsync"/>
     public static ValueTask<long> PutAsync(this IKeyValueClient client, string key, string value, CancellationToken cancellationToken = default)

@@ -16,7 +16,7 @@ namespace DEngine;
 /// <summary>
 /// Numbers about a running node, each as of the moment it is read; also published by the meter <see cref="MeterName"/>, tagged with the node. Any thread.
 /// </summary>
-public sealed class EngineMetrics : IDisposable
+public sealed partial class EngineMetrics : IDisposable
 {
     /// <summary>Of the System.Diagnostics.Metrics meter.</summary>
     public const string MeterName = "DEngine";
@@ -244,6 +244,7 @@ public sealed class EngineMetrics : IDisposable
     /// <summary>On the log's thread, which runs the application's listeners by this. What they throw is their own affair: the disk has not failed.</summary>
     internal void RecordSync(TimeSpan duration)
     {
+        CountSync(duration);
         try
         {
             _syncDurations.Record(duration.TotalSeconds);

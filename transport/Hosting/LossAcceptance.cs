@@ -1,6 +1,6 @@
 namespace DEngine;
 
-/// <summary>The answer to <see cref="EmbeddedEngine.AcceptLossAsync"/>.</summary>
+/// <summary>The answer to <see cref="EmbeddedEngine.AcceptLossAsync(IEnumerable{uint}, CancellationToken)"/>.</summary>
 public sealed record LossAcceptance
 {
     /// <summary>The node that goes on with what there is.</summary>

@@ -15,7 +15,7 @@ internal static class ApiText
     {
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"The public surface of {assembly.GetName().Name}, written by a test: DENGINE_REWRITE=1 rewrites it.\n");
-        foreach (Type type in assembly.GetExportedTypes().OrderBy(TypeText.FullName, StringComparer.Ordinal))
+        foreach (Type type in TypesOf(assembly).OrderBy(TypeText.FullName, StringComparer.Ordinal))
         {
             text.Append('\n').Append(Header(type)).Append('\n');
             foreach (string member in Members(type).Order(StringComparer.Ordinal)) text.Append("    ").Append(member).Append('\n');
@@ -23,6 +23,9 @@ internal static class ApiText
 
         return text.ToString();
     }
+
+    /// <summary>The public types, without those that the compiler makes for extension members.</summary>
+    public static Type[] TypesOf(Assembly assembly) => [.. assembly.GetExportedTypes().Where(type => !type.Name.StartsWith('<'))];
 
     private static string Header(Type type)
     {
@@ -103,10 +106,10 @@ internal static class ApiText
         return $"{(field.IsStatic ? "static " : "")}{(field.IsInitOnly ? "readonly " : "")}{TypeText.Name(field.FieldType)} {field.Name}";
     }
 
-    private static bool IsVisible(MethodBase? method) =>
+    public static bool IsVisible(MethodBase? method) =>
         method is not null && (method.IsPublic || ((method.IsFamily || method.IsFamilyOrAssembly) && !method.DeclaringType!.IsSealed));
 
-    private static bool IsVisible(FieldInfo field) =>
+    public static bool IsVisible(FieldInfo field) =>
         field.IsPublic || ((field.IsFamily || field.IsFamilyOrAssembly) && !field.DeclaringType!.IsSealed);
 
     public static string Signature(MethodInfo method)

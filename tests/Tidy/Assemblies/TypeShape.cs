@@ -8,6 +8,8 @@ internal static class TypeShape
 {
     public static string NameIn(string line) => line[..line.IndexOf(':', StringComparison.Ordinal)];
 
+    public static bool IsDemand(string line) => line.Contains(": demands ", StringComparison.Ordinal) || line.Contains(": requires ", StringComparison.Ordinal);
+
     /// <summary>A program breaks when one of these goes: the kind of type, what it converts to, and its constraints.</summary>
     public static IEnumerable<string> Offers(Type type)
     {

@@ -1,0 +1,55 @@
+using System.ComponentModel;
+using System.Runtime.CompilerServices;
+using DEngine.Configuration;
+using DEngine.Configuration.Loading;
+using DEngine.Core.Recovery;
+using DEngine.Engine;
+using DEngine.Protocol.Messages;
+
+namespace DEngine;
+
+// Members of c70f3e9. The low priority keeps every call that compiles without them on the member that it had.
+public sealed partial class EmbeddedEngine
+{
+    // C# cannot overload on a parameter's name, so "cancellation" is a nullable token.
+
+    /// <summary>Starts a node from a file.</summary>
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    public static Task<EmbeddedEngine> StartAsync(string configPath, EngineServices? services = null, CancellationToken? cancellation = null) =>
+        StartAsync(configPath, services, cancellation ?? default);
+
+    /// <summary>Starts a node from options.</summary>
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    public static Task<EmbeddedEngine> StartAsync(DEngineOptions options, EngineServices? services = null, CancellationToken? cancellation = null) =>
+        StartAsync(options, services, cancellation ?? default);
+
+    /// <summary>Starts a node from a loaded configuration.</summary>
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    public static Task<EmbeddedEngine> StartAsync(ConfigurationResult configuration, EngineServices? services = null, CancellationToken? cancellation = null) =>
+        StartAsync(configuration, services, cancellation ?? default);
+
+    /// <summary>The leader now, then every change of it.</summary>
+    [Obsolete("Use LeaderChanges.WithCancellation(token)."), EditorBrowsable(EditorBrowsableState.Never)]
+    public async IAsyncEnumerable<LeaderChange> WatchLeaderAsync([EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        await foreach (LeaderChange change in LeaderChanges.WithCancellation(cancellation).ConfigureAwait(false)) yield return change;
+    }
+
+    /// <summary>Writes a backup with every write that was acknowledged before the call.</summary>
+    [Obsolete("Use WriteSnapshotAsync(destination, cancellationToken: token)."), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    public Task<long> WriteSnapshotAsync(Stream destination, CancellationToken cancellation) =>
+        WriteSnapshotAsync(destination, ReadConsistency.Linearizable, cancellation);
+
+    /// <summary>Has a recovering node go on although acknowledged writes may be lost.</summary>
+    /// <returns>False when this node is not recovering: nothing has happened.</returns>
+    /// <exception cref="InvalidRequestException">Nothing has happened: another node may have a longer log.</exception>
+    /// <exception cref="NotReadyException">The node has stopped.</exception>
+    [Obsolete("Use AcceptLossAsync(cancellationToken: token). It throws InvalidRequestException where this returns false.")]
+    [EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    public async Task<bool> AcceptLossAsync(CancellationToken cancellation)
+    {
+        LossAnswer answer = await AskLoopAsync(static (node, now) => node.AcceptLoss(now), cancellation).ConfigureAwait(false);
+        if (answer.Outcome == LossOutcome.WouldGiveUpMore) throw new InvalidRequestException(NodeCondition.WhyNotGivenUp(answer.Longest.Value, answer.Last.Index));
+        return answer.Outcome == LossOutcome.Accepted;
+    }
+}

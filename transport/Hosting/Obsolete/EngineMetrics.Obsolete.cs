@@ -1,0 +1,33 @@
+using System.ComponentModel;
+
+namespace DEngine;
+
+// Members of c70f3e9.
+public sealed partial class EngineMetrics
+{
+    private const string UseTheMeter = "Listen to the histogram dengine_disk_sync_seconds of the meter DEngine.";
+
+    private static readonly double[] SyncBounds = [0.000_05, 0.000_1, 0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5];
+
+    private readonly long[] _syncCounts = new long[SyncBounds.Length + 1];
+    private long _syncTicks;
+
+    /// <summary>Upper bounds in seconds of the buckets of <see cref="DiskSyncCountOf"/>, ascending; one more bucket has no bound.</summary>
+    [Obsolete(UseTheMeter), EditorBrowsable(EditorBrowsableState.Never)]
+    public static ReadOnlySpan<double> DiskSyncBoundsSeconds => SyncBounds;
+
+    /// <summary>Sum of the durations of all group commits, in seconds.</summary>
+    [Obsolete(UseTheMeter), EditorBrowsable(EditorBrowsableState.Never)]
+    public double DiskSyncSumSeconds => TimeSpan.FromTicks(Interlocked.Read(ref _syncTicks)).TotalSeconds;
+
+    /// <summary>How many group commits fell into a bucket, and into no earlier one.</summary>
+    [Obsolete(UseTheMeter), EditorBrowsable(EditorBrowsableState.Never)]
+    public long DiskSyncCountOf(int bucket) => Interlocked.Read(ref _syncCounts[bucket]);
+
+    private void CountSync(TimeSpan duration)
+    {
+        int found = Array.BinarySearch(SyncBounds, duration.TotalSeconds);
+        Interlocked.Increment(ref _syncCounts[found < 0 ? ~found : found]);
+        Interlocked.Add(ref _syncTicks, duration.Ticks);
+    }
+}

@@ -1,0 +1,20 @@
+using System.Runtime.CompilerServices;
+using DEngine;
+
+// These types were in this assembly in c70f3e9, and are in DEngine.Client now. Programs compiled then still find them.
+[assembly: TypeForwardedTo(typeof(ConditionalResult))]
+[assembly: TypeForwardedTo(typeof(DEngineClient))]
+[assembly: TypeForwardedTo(typeof(DEngineClientOptions))]
+[assembly: TypeForwardedTo(typeof(DEngineException))]
+[assembly: TypeForwardedTo(typeof(ErrorCodes))]
+[assembly: TypeForwardedTo(typeof(IKeyValueClient))]
+[assembly: TypeForwardedTo(typeof(InvalidRequestException))]
+[assembly: TypeForwardedTo(typeof(KeyValueClientExtensions))]
+[assembly: TypeForwardedTo(typeof(KeyValueEntry))]
+[assembly: TypeForwardedTo(typeof(LeaderInfo))]
+[assembly: TypeForwardedTo(typeof(NoLeaderException))]
+[assembly: TypeForwardedTo(typeof(NotReadyException))]
+[assembly: TypeForwardedTo(typeof(OverloadedException))]
+[assembly: TypeForwardedTo(typeof(ScanPage))]
+[assembly: TypeForwardedTo(typeof(StorageFullException))]
+[assembly: TypeForwardedTo(typeof(UnknownOutcomeException))]
