@@ -4,9 +4,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Replication;
 
 /// <summary>
-/// How long the cluster has been led. A leader stamps entries with it, so that leases and expiry are the same on every replica. It follows the newest stamp
-/// that is known here and goes on by the node's own monotonic clock, so it does not depend on the date of any machine. It never goes back, and may stand still
-/// while there is no leader (L1).
+/// The cluster's time. A leader stamps entries with it, so that leases and expiry are the same on every replica. It follows the newest stamp
+/// that is known here and goes on by the node's own monotonic clock, so it does not depend on the date of any machine. It never goes back, and runs on without
+/// a leader, but not while all nodes are stopped (L1).
 /// </summary>
 /// <param name="start">The monotonic instant of the node's start.</param>
 internal sealed class ClusterClock(TimeSpan start)

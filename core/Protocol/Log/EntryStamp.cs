@@ -24,7 +24,7 @@ public readonly record struct EntryStamp(ulong Value)
         Invariant.Holds(time.Ticks >= 0 && time.Ticks / TimeSpan.TicksPerMillisecond <= (long)TimeMask, "a cluster's time is from 0 to 2^48 ms");
     }
 
-    /// <summary>How long the cluster had been led when the leader appended the entry: never less than of the entry before.</summary>
+    /// <summary>The cluster's time when the leader appended the entry: never less than of the entry before.</summary>
     public TimeSpan Time => new((long)(Value & TimeMask) * TimeSpan.TicksPerMillisecond);
 
     public FeatureLevel Level => FeatureLevel.From((ushort)(Value >> TimeBits));
