@@ -53,6 +53,10 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
         Member? known = raft.Membership.Find(node);
         if (known is not null && order.Address is null) return IsHeard(node) ? Done : new OrderAnswer(OrderStatus.NotHeard, node);
         if (known is { Address: var present } && order.Address == present) return Done;
+
+        // A migrated log has no addresses, so the directory tells a learner that starts again from another node with its number.
+        bool isMigratedLearner = known is { Address: null, Identity: var directory } && (directory.IsNone || directory == raft.SaidBy(node).Directory);
+        if (order.Kind == OrderKind.JoinSelf && isMigratedLearner) return Done;
         var taken = new OrderAnswer(OrderStatus.NumberTaken, node, known?.Address);
         if (order.Kind == OrderKind.JoinSelf && known is not null) return taken;
         if (order.Kind == OrderKind.JoinSelf && raft.Membership.WasRemoved(node)) return new OrderAnswer(OrderStatus.WasRemoved, node);

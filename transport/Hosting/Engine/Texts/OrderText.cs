@@ -32,7 +32,7 @@ internal static class OrderText
             OrderStatus.LastVoter => "Too few voters with data would be left: add and promote another one first.",
             OrderStatus.Witness => $"Node {node} is a witness, and cannot lead: name a voter with data.",
             OrderStatus.NumberTaken =>
-                $"Node {node} is a member already, at {answer.Address}. Give a new node a node_id of its own. If the member has moved with its data, stop it at the old address, start it at the new one, and say "
+                $"Node {node} is a member already, at {answer.Address ?? "the address in initial_cluster"}. Give a new node a node_id of its own. If the member has moved with its data, stop it at the old address, start it at the new one, and say "
                 + $"`dengine join {node} --address HOST:PORT`; if it has lost its data, say `dengine replace {node}`.",
             OrderStatus.AddressTaken => $"{answer.Address} is the address of node {node}. Use another one, or move or remove that node first.",
             OrderStatus.OtherAddress => $"The initial_cluster of node {node} gives it the address {answer.Address}, not {order.Address}: correct one of the two.",
