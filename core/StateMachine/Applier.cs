@@ -17,6 +17,9 @@ namespace DEngine.Core.StateMachine;
 /// </summary>
 public sealed class Applier
 {
+    /// <summary>The branch of a history that was migrated from release c70f3e9. No cluster draws it: a drawn branch is at most 2^63.</summary>
+    internal const ulong MigratedBranch = ulong.MaxValue;
+
     private readonly IStateMachine _stateMachine;
     private readonly SessionOptions _sessionOptions;
     private SessionTable _sessions;
@@ -78,13 +81,19 @@ public sealed class Applier
         if (entry.Stamp.Time > Time) Time = entry.Stamp.Time;
         _reply.ResetWrittenCount();
         ApplyStatus status = Execute(entry, out reply);
-        _digests.Add(Chain(entry, status, reply));
+        _digests.Add(IsMigratedEntry ? 0 : Chain(entry, status, reply));
         return status;
     }
 
     /// <summary>Whether this node could apply a command, if it were committed.</summary>
     internal bool CanApply(ReadOnlySpan<byte> payload) =>
         !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) || envelope.Closes || _stateMachine.CanApply(envelope.Command);
+
+    /// <summary>
+    /// Migrated entries have no time. Nodes migrate from snapshots at different indexes and cannot compute one chain over them, so the chain begins with the
+    /// first entry that has a time. It covers the state's digest, so a difference from before is still found.
+    /// </summary>
+    private bool IsMigratedEntry => Time == TimeSpan.Zero && _sessions.Branch == MigratedBranch;
 
     private ApplyContext Context => new(Applied.Index, Applied.Term, Time);
 

@@ -3,6 +3,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Log;
 using DEngine.Storage.Disk;
+using DEngine.Storage.Migration;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine.Storage.Backups;
@@ -19,7 +20,7 @@ internal static class BackupRestore
     private const string Changed = "The backup has changed while it was read.";
 
     /// <summary>As a node takes a leader's snapshot in: every byte is checked on its way, and the name comes when all of it is durable. Blocks.</summary>
-    /// <param name="source">The backup, at its beginning.</param>
+    /// <param name="source">The backup, at its beginning; seekable. One of release c70f3e9 is translated.</param>
     /// <param name="snapshot">What a first reading has found it to be.</param>
     /// <param name="disk">Empty; empty again after a failure.</param>
     /// <param name="directory">What people call the disk.</param>
@@ -44,16 +45,30 @@ internal static class BackupRestore
     {
         using SnapshotFiles files = new(disk);
         _ = files.Open();
+        using SnapshotRestore restore = new Applier(machine, new SessionOptions()).BeginRestore();
+        if (IsOld(source))
+        {
+            _ = files.Load(OldSnapshot.Translate("the backup", (_, bytes) => source.Read(bytes), new OldContent(), files), restore);
+            return restore.Membership is null ? null : OfNode;
+        }
+
         _ = files.BeginReceive(snapshot);
         byte[] buffer = new byte[64 << 10];
         long left = snapshot.Bytes;
         for (int count = source.Read(buffer); count > 0 && (left -= count) >= 0; count = source.Read(buffer)) files.Receive(buffer.AsSpan(0, count));
         if (left != 0) return Changed;
 
-        using SnapshotRestore restore = new Applier(machine, new SessionOptions()).BeginRestore();
         SnapshotCheck check;
         do check = files.FinishReceive(restore);
         while (check == SnapshotCheck.GoesOn);
         return restore.LacksData ? OfWitness : check == SnapshotCheck.Wrong ? restore.Problem ?? Changed : restore.Membership is null ? null : OfNode;
+    }
+
+    private static bool IsOld(Stream source)
+    {
+        Span<byte> header = stackalloc byte[SnapshotFormat.HeaderBytes];
+        int count = source.ReadAtLeast(header, header.Length, throwOnEndOfStream: false);
+        source.Position -= count;
+        return OldSnapshot.TryReadHeader(header[..count], out _, out _);
     }
 }

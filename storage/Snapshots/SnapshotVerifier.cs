@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Storage.Migration;
 
 namespace DEngine.Storage.Snapshots;
 
@@ -38,6 +39,9 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
 
     /// <summary>The name of the whole; meaningful when <see cref="IsWhole"/>.</summary>
     public SnapshotId Id => new(Last, Math.Max(1, Bytes), _checksum);
+
+    /// <summary>It is of format 1, whose chunks are framed alike: <see cref="OldContent"/> translates them.</summary>
+    internal bool IsOld { get; private set; }
 
     private bool HasEnded { get; set; }
 
@@ -90,7 +94,9 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
 
     private void TakeHeader()
     {
-        if (!SnapshotFormat.TryReadHeader(_pending.AsSpan(0, _count), out LogPosition last, out _checksum) || last == LogPosition.Origin)
+        ReadOnlySpan<byte> header = _pending.AsSpan(0, _count);
+        IsOld = OldSnapshot.TryReadHeader(header, out LogPosition last, out _checksum);
+        if (!(IsOld || SnapshotFormat.TryReadHeader(header, out last, out _checksum)) || last == LogPosition.Origin)
         {
             Lose("This is no snapshot: it does not begin with a header of one (ENGSNAP1)");
             return;

@@ -2,6 +2,7 @@ using DEngine.Core.Log;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Messages;
 using DEngine.Storage.Disk;
+using DEngine.Storage.Migration;
 using DEngine.Storage.Wal.Format;
 using DEngine.Storage.Wal.Recovery;
 
@@ -53,6 +54,13 @@ public sealed record LogInspection
     public static LogInspection Read(IDisk disk, LoggedRecordReader? onRecord = null)
     {
         ArgumentNullException.ThrowIfNull(disk);
+        if (WriteAheadLog.IsIn(disk) && DirectoryMigration.IsDue(disk, hasLog: true))
+        {
+            throw new IOException(
+                "This directory is of release c70f3e9, and its migration is not done. Start the node, which migrates it, and inspect it then. "
+                + "To inspect it as it is, use 'dengine wal inspect' of that release.");
+        }
+
         if (disk.List().FirstOrDefault(name => SegmentName.TryParseAgain(name, out _)) is { } renamed)
         {
             throw new IOException(

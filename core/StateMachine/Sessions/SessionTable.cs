@@ -27,6 +27,8 @@ internal sealed partial class SessionTable
 
     internal int Count => _byId.Count;
 
+    internal ulong Branch => _branch;
+
     /// <summary>
     /// Index at which the least recently used session was last used; null without sessions. A session that is not known was last used before, if ever: it was
     /// the least recent one when it went. Or it was closed, and then no caller waits for its commands.

@@ -17,6 +17,7 @@ using DEngine.Storage.Faster.Log;
 using DEngine.Storage.Identity;
 using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Engine;
 
@@ -89,8 +90,8 @@ internal sealed class EngineStorage : IDisposable
         string directory = DirectoryOf(options);
         var machines = new HostedMachines(services);
         EngineStorage storage = options.Storage.Log == LogStorageKind.Memory
-            ? InMemory(options, directory, machines)
-            : OnDisk(options, directory, services.MachineRun, machines);
+            ? InMemory(options, directory, services, machines)
+            : OnDisk(options, directory, services, machines);
         try
         {
             NodeRecovery found = NodeRecovery.Read(
@@ -128,12 +129,18 @@ internal sealed class EngineStorage : IDisposable
         _remembered = binding;
     }
 
-    /// <summary>Before anything in the directory is used (Z8).</summary>
-    private static DirectoryLife BeginLife(IDisk disk, DEngineOptions options, string directory)
+    /// <summary>Before anything in the directory is used (Z8). A directory of release c70f3e9 is migrated first.</summary>
+    private static DirectoryLife BeginLife(IDisk disk, DEngineOptions options, string directory, EngineServices services)
     {
         var owner = new DirectoryOwner(options.Cluster.ClusterId ?? EngineSettings.DefaultClusterId, new NodeId(options.Cluster.NodeId));
         try
         {
+            if (disk is RealDisk real)
+            {
+                using var loggers = new ForgivingLoggers(services.LoggerFactory ?? NullLoggerFactory.Instance);
+                OldDirectory.Migrate(real, owner, EngineSettings.ToLog(options, services.MachineRun), loggers.CreateLogger(EngineLog.EngineCategory));
+            }
+
             bool hasLog = WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk);
             return DirectoryIdentity.Begin(disk, owner, hasLog, Draw, (uint)Draw(), IsOnlyVoter(options.Cluster));
         }
@@ -174,14 +181,14 @@ internal sealed class EngineStorage : IDisposable
     }
 
     /// <summary>Nothing of it outlives the process; snapshots keep the log from growing all the same.</summary>
-    private static EngineStorage InMemory(DEngineOptions options, string directory, HostedMachines machines)
+    private static EngineStorage InMemory(DEngineOptions options, string directory, EngineServices services, HostedMachines machines)
     {
         var disk = new MemoryDisk();
         return new EngineStorage(
-            disk, BeginLife(disk, options, directory), new MemoryLog(), Describe(options, "log in memory"), MakeStore(options, directory), machines);
+            disk, BeginLife(disk, options, directory, services), new MemoryLog(), Describe(options, "log in memory"), MakeStore(options, directory), machines);
     }
 
-    private static EngineStorage OnDisk(DEngineOptions options, string directory, long machineRun, HostedMachines machines)
+    private static EngineStorage OnDisk(DEngineOptions options, string directory, EngineServices services, HostedMachines machines)
     {
         var disk = new RealDisk(directory);
         try
@@ -189,10 +196,10 @@ internal sealed class EngineStorage : IDisposable
             bool isFaster = options.Storage.Log == LogStorageKind.Faster;
             if (isFaster && WriteAheadLog.IsIn(disk)) throw OtherKind(disk, "a write-ahead log", "wal", "faster");
             if (!isFaster && FasterLogStorage.IsIn(disk)) throw OtherKind(disk, "a log on FASTER", "faster", "wal");
-            DirectoryLife life = BeginLife(disk, options, directory);
+            DirectoryLife life = BeginLife(disk, options, directory, services);
             ILogStorage log = isFaster
                 ? new FasterLogStorage(disk, new FasterLogOptions { Owner = life.Directory, Life = life.Incarnation.Starts, LifeKnown = life.InLog })
-                : new WriteAheadLog(disk, EngineSettings.ToLog(options, machineRun) with
+                : new WriteAheadLog(disk, EngineSettings.ToLog(options, services.MachineRun) with
                 {
                     Owner = life.Directory,
                     Life = life.Incarnation.Starts,

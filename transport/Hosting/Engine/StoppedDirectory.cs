@@ -2,11 +2,15 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
 using DEngine.StateMachines;
 using DEngine.Storage.Backups;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Faster.Log;
+using DEngine.Storage.Identity;
+using DEngine.Storage.Migration;
 using DEngine.Storage.Wal;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Engine;
 
@@ -16,14 +20,14 @@ namespace DEngine.Engine;
 /// </summary>
 internal static class StoppedDirectory
 {
-    private static readonly string[] Prefixes = ["identity", HardStateFile.Name, "wal-", "snapshot-", "faster-log.", LostLogNote.Name];
+    private static readonly string[] Prefixes = ["identity", HardStateFile.Name, "wal-", "snapshot-", "faster-log.", StagedFiles.Prefix, LostLogNote.Name];
 
     /// <summary>Whether a node makes files or directories of such a name in its directory.</summary>
     public static bool IsOfNode(string name) => name == "state" || Prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>Reads the newest snapshot and the whole log behind it. The last entries may not have been committed: no other node is left to say so.</summary>
     /// <param name="directory">The node's: db_root_dir and its id.</param>
-    /// <param name="beside">A path beside which the copy is made, under a new name, and removed; needs as much room as the directory takes.</param>
+    /// <param name="beside">A path beside which the copy is made, under a new name, and removed; needs as much room as the directory takes, twice if it has to be migrated.</param>
     /// <param name="receive">Told the bytes of the snapshot, in order; valid during the call.</param>
     /// <param name="services">With the application's state machines; null: there are none.</param>
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
@@ -46,6 +50,7 @@ internal static class StoppedDirectory
             }
 
             using RealDisk copy = new(scratch);
+            OldDirectory.Migrate(copy, new DirectoryOwner("", NodeId.None), new WriteAheadLogOptions { BootId = MachineRun.Id }, NullLogger.Instance);
             return Read(copy, receive, services);
         }
         finally

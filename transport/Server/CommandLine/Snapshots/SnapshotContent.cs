@@ -2,6 +2,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Storage.Migration;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine.Server.CommandLine.Snapshots;
@@ -42,11 +43,13 @@ internal sealed class SnapshotContent
         using SnapshotRestore restore = applier.BeginRestore();
         List<SnapshotChunkFound> chunks = [];
         string wrong = "";
-        var verifier = new SnapshotVerifier((in SnapshotChunkFound chunk, ReadOnlySpan<byte> payload) =>
+        var old = new OldContent();
+        SnapshotVerifier verifier = null!;
+        verifier = new SnapshotVerifier((in SnapshotChunkFound chunk, ReadOnlySpan<byte> payload) =>
         {
             chunks.Add(chunk);
             if (wrong.Length == 0 && chunk.IsSound && chunk.Section != SnapshotSection.End)
-                wrong = TryRead(restore, chunk, payload);
+                wrong = TryRead(restore, verifier.IsOld ? old : null, chunk, payload);
         });
         try
         {
@@ -84,11 +87,14 @@ internal sealed class SnapshotContent
         }
     }
 
-    private static string TryRead(SnapshotRestore restore, in SnapshotChunkFound chunk, ReadOnlySpan<byte> payload)
+    private static string TryRead(SnapshotRestore restore, OldContent? old, in SnapshotChunkFound chunk, ReadOnlySpan<byte> payload)
     {
         try
         {
-            restore.Read(chunk.Section, payload);
+            if (old is null)
+                restore.Read(chunk.Section, payload);
+            else
+                old.Translate(chunk.Section, payload, restore.Read);
             return "";
         }
         catch (InvalidDataException unusable)

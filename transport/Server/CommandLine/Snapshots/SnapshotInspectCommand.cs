@@ -46,6 +46,8 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
             terminal.Out.WriteLine($"{path}: everything up to entry {verifier.Last.Index} of term {verifier.Last.Term}, {verifier.Bytes} bytes, {verifier.Chunks} chunks");
         if (content.Digest is { } digest)
             terminal.Out.WriteLine($"{content.Keys} keys, {content.Sessions} sessions, digest {digest:x16}, checksum {verifier.Id.Checksum:x8}");
+        if (verifier.IsOld)
+            terminal.Out.WriteLine("format 1, of release c70f3e9: a restore translates it, and its sessions end");
         SnapshotChunkFound[] listed = [.. content.Chunks.Where(chunk => all || !chunk.IsSound)];
         if (listed.Length > 0)
             terminal.Out.WriteLine($"{"offset",12}  {"section",-10}{"bytes",12}  checksum");

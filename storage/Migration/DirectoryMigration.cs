@@ -1,0 +1,166 @@
+using System.Buffers.Binary;
+using DEngine.Core.Members;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Identity;
+using DEngine.Storage.Snapshots;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+
+namespace DEngine.Storage.Migration;
+
+/// <summary>
+/// Rewrites a data directory of release c70f3e9 in today's formats (docs/wal-format.md): its newest snapshot, the entries behind that, term, vote and identity.
+/// The old files stay untouched until the new ones are durable, and a crash at any step leaves a directory on which the next run succeeds.
+/// </summary>
+internal static class DirectoryMigration
+{
+    private const int BatchBytes = 1 << 20;
+
+    /// <summary>Whether the directory is of that release, or its migration is half done. Changes nothing.</summary>
+    /// <param name="disk">The directory.</param>
+    /// <param name="hasLog">False for a directory that was restored from a backup and never started: it has a snapshot and nothing else.</param>
+    public static bool IsDue(IDisk disk, bool hasLog)
+    {
+        if (new StagedFiles(disk).ReadCommitted() is not null) return true;
+        if (hasLog) return !ReadOldIdentity(disk).IsNone;
+        if (FindNewestSnapshot(disk) is not { } name) return false;
+        using IDiskFile file = disk.Open(name);
+        Span<byte> header = stackalloc byte[64];
+        return OldSnapshot.TryReadHeader(header[..file.Read(0, header)], out _, out _);
+    }
+
+    /// <summary>Migrates a directory for which that <see cref="IsDue"/>. Blocks.</summary>
+    /// <param name="disk">The directory, locked.</param>
+    /// <param name="owner">The node that it belongs to from now on, which that release did not store.</param>
+    /// <param name="log">The directory's log; null: it has none.</param>
+    /// <exception cref="StorageDamagedException">The old files cannot be read whole. They are unchanged.</exception>
+    /// <exception cref="DiskFullException">There is no room for the new files beside the old ones, which are unchanged.</exception>
+    /// <exception cref="WrongDirectoryException">The members know the directory as another node's. It is unchanged.</exception>
+    /// <exception cref="IOException">The device failed.</exception>
+    public static void Run(IDisk disk, DirectoryOwner owner, IOldLog? log)
+    {
+        using var staged = new StagedFiles(disk);
+        if (staged.ReadCommitted() is null) Stage(disk, staged, owner, log);
+        staged.Install(staged.ReadCommitted() ?? throw new IOException("The list of migrated files does not read back as it was written."), IsOfOldRelease);
+    }
+
+    private static void Stage(IDisk disk, StagedFiles staged, DirectoryOwner owner, IOldLog? log)
+    {
+        // The old release may have run since an earlier attempt.
+        staged.Clear();
+        try
+        {
+            Write(disk, staged, owner, log);
+            staged.Commit();
+        }
+        catch (InvalidDataException damage)
+        {
+            staged.Clear();
+            throw new StorageDamagedException(
+                $"This directory of release c70f3e9 cannot be migrated: {damage.Message}. Its files are unchanged. Run the cluster with that release, which repairs "
+                + $"damage, until this node has saved a new snapshot; then update again. Or: {ResetAdvice.Text}");
+        }
+        catch (IOException full) when (full is DiskFullException || full.InnerException is DiskFullException)
+        {
+            staged.Clear();
+            throw new DiskFullException(
+                "This directory of release c70f3e9 cannot be migrated: the disk is full. Its files are unchanged. Free as much room as the newest snapshot and the "
+                + "log take, and some to spare; then start again.", full);
+        }
+        catch (WrongDirectoryException)
+        {
+            staged.Clear();
+            throw;
+        }
+    }
+
+    private static void Write(IDisk disk, StagedFiles staged, DirectoryOwner owner, IOldLog? log)
+    {
+        NodeIdentity identity = ReadOldIdentity(disk);
+        var content = new OldContent();
+        LogPosition snapshot = LogPosition.Origin;
+        if (FindNewestSnapshot(disk) is { } name)
+        {
+            using IDiskFile file = disk.Open(name);
+            using var snapshots = new SnapshotFiles(staged) { MayUseReserve = true };
+            snapshot = OldSnapshot.Translate(name, file.Read, content, snapshots).Last;
+        }
+
+        if (log is not null)
+        {
+            var entries = new SurvivingEntries(log);
+            using ILogStorage successor = log.CreateSuccessor(staged, identity);
+            WriteLog(entries, snapshot, content, successor);
+        }
+
+        ThrowIfOfOtherNode(content.Members, identity, owner);
+        byte[] record = new byte[IdentityRecord.Bytes];
+        new IdentityRecord(owner, identity, Incarnation.None, default).Write(record);
+        using IDiskFile target = staged.Create(DirectoryIdentity.FileName);
+        target.Write(0, [.. record, .. record]);
+        target.Sync();
+    }
+
+    private static void WriteLog(SurvivingEntries entries, LogPosition snapshot, OldContent content, ILogStorage log)
+    {
+        log.Open(_ => { });
+        var batch = new PersistBatch { HardState = entries.End.HardState, TruncateFrom = snapshot.Index > 0 ? 1 : null, RestartsBehind = snapshot.Index };
+        long bytes = 0;
+        Flush();
+        entries.ReadBehind(snapshot, entry =>
+        {
+            batch.Add(content.Translate(entry));
+            if ((bytes += entry.Size) >= BatchBytes) Flush();
+        });
+        if (entries.End.Recovery != RecoveryReason.None) batch.Recovery = entries.End.Recovery;
+        Flush();
+        log.Finish();
+
+        void Flush()
+        {
+            log.Write(batch);
+            batch.Reset();
+            bytes = 0;
+        }
+    }
+
+    /// <summary>The owner is stored for good, so a directory that was put in another node's place must not get that node as its owner.</summary>
+    private static void ThrowIfOfOtherNode(Membership? members, NodeIdentity identity, DirectoryOwner owner)
+    {
+        if (members is null || identity.IsNone || owner.Node.IsNone) return;
+        foreach (Member member in members.Members)
+        {
+            if (member.Identity != identity || member.Id == owner.Node) continue;
+            DirectoryOwner found = owner with { Node = member.Id };
+            throw new WrongDirectoryException($"The directory belongs to {found}, and {owner} was to use it. Nothing has been changed.", found, owner);
+        }
+    }
+
+    /// <summary>Two copies, 512 bytes apart: magic, u64 identity, CRC-32C. None: neither is there in that format.</summary>
+    private static NodeIdentity ReadOldIdentity(IDisk disk)
+    {
+        if (!disk.Exists(DirectoryIdentity.FileName)) return NodeIdentity.None;
+        using IDiskFile file = disk.Open(DirectoryIdentity.FileName);
+        Span<byte> copy = stackalloc byte[20];
+        foreach (int offset in (ReadOnlySpan<int>)[0, 512])
+        {
+            if (file.Read(offset, copy) == copy.Length && copy.StartsWith("DENGIID1"u8) && BinaryPrimitives.ReadUInt32LittleEndian(copy[16..]) == Crc32C.Compute(copy[..16]))
+                return new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(copy[8..]));
+        }
+
+        return NodeIdentity.None;
+    }
+
+    /// <summary>Names sort by index.</summary>
+    private static string? FindNewestSnapshot(IDisk disk) => disk.List().LastOrDefault(IsWholeSnapshot);
+
+    private static bool IsWholeSnapshot(string name) => SnapshotName.TryParse(name, out _) || SnapshotName.TryParseAgain(name, out _);
+
+    private static bool IsOfOldRelease(string name) =>
+        IsWholeSnapshot(name) || SnapshotName.IsPart(name) || SegmentName.TryParse(name, out _) || SegmentName.IsLeftover(name)
+        || name is SnapshotName.New or HardStateFile.Name || name.StartsWith("faster-log.", StringComparison.Ordinal);
+}

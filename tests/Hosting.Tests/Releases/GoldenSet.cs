@@ -1,0 +1,83 @@
+using System.Buffers;
+using System.Formats.Tar;
+using System.IO.Compression;
+using System.Text;
+using DEngine.Core.Members;
+using DEngine.Core.Snapshots;
+using DEngine.Hosting.Tests.Engine;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Storage.Snapshots;
+
+namespace DEngine.Hosting.Tests.Releases;
+
+/// <summary>One archive of tests/golden, unpacked into a temporary directory.</summary>
+internal sealed class GoldenSet : IDisposable
+{
+    private const string Suffix = ".tar.gz";
+
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-golden-");
+
+    public GoldenSet(string name)
+    {
+        using var archive = new GZipStream(File.OpenRead(Path.Combine(Folder(), name + Suffix)), CompressionMode.Decompress);
+        TarFile.ExtractToDirectory(archive, _directory.FullName, overwriteFiles: false);
+    }
+
+    /// <summary>Release and log, such as c70f3e9-wal.</summary>
+    public static IEnumerable<string> Names => Directory.GetFiles(Folder(), "*" + Suffix).Select(path => Path.GetFileName(path)[..^Suffix.Length]).Order(StringComparer.Ordinal);
+
+    public string PathOf(string name) => Path.Combine(_directory.FullName, name);
+
+    /// <summary>Gives a node of the cluster the directory <c>set/node</c>.</summary>
+    public void MoveTo(EngineCluster cluster, string set, int node)
+    {
+        string directory = cluster.DirectoryOf(node);
+        Directory.CreateDirectory(Path.GetDirectoryName(directory)!);
+        Directory.Move(PathOf($"{set}/{node}"), directory);
+        foreach (string snapshot in Directory.GetFiles(directory, "*.snap")) Readdress(snapshot, cluster);
+    }
+
+    /// <summary>Asserts that the node's own state has the keys, values and revisions that the release served, and no other keys than these and the ignored.</summary>
+    public async Task AssertServedAsync(string set, EmbeddedEngine engine, params string[] ignored)
+    {
+        ScanPage page = await engine.Client.ScanAsync("", limit: 1000, consistency: ReadConsistency.Eventual);
+        IEnumerable<string> served = page.Entries.Select(entry => (Key: Encoding.UTF8.GetString(entry.Key.Span), entry.Value, entry.Revision))
+            .Where(entry => !ignored.Contains(entry.Key)).Select(entry => $"{entry.Key}\t{Convert.ToBase64String(entry.Value.Span)}\t{entry.Revision}");
+        Assert.Equal(await File.ReadAllLinesAsync(PathOf($"{set}.tsv")), served);
+    }
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    /// <summary>
+    /// Replaces the stored addresses of the members, whose ports may be anyone's by now. No log of a set names the members behind its snapshot, and no digest
+    /// covers them. Format 1 stores no addresses.
+    /// </summary>
+    private static void Readdress(string path, EngineCluster cluster)
+    {
+        byte[] bytes = File.ReadAllBytes(path);
+        if (bytes[8] == 1) return;
+        Assert.True(SnapshotFormat.TryReadHeader(bytes, out Protocol.Primitives.LogPosition last, out _));
+        var output = new ArrayBufferWriter<byte>();
+        var encoder = new SnapshotEncoder(last, FeatureLevel.From(BitConverter.ToUInt16(bytes, 12)));
+        encoder.Begin(output);
+        new SnapshotVerifier((in SnapshotChunkFound chunk, ReadOnlySpan<byte> piece) =>
+        {
+            Assert.True(chunk.IsSound);
+            if (chunk.Section == SnapshotSection.End) encoder.End(output);
+            else encoder.Write(output, chunk.Section, chunk.Section == SnapshotSection.Membership ? Readdress(MembershipFormat.TryRead(piece)!, cluster) : piece);
+        }).Add(bytes);
+        File.WriteAllBytes(path, output.WrittenSpan);
+    }
+
+    private static byte[] Readdress(Membership stored, EngineCluster cluster) => MembershipFormat.Write(new Membership(
+        stored.Members.ToArray().Select(member => member with { Address = cluster.EndpointOf((int)member.Id.Value) }),
+        history: stored.History, level: stored.Level, losses: stored.Losses, removed: stored.Removed.ToArray()));
+
+    private static string Folder()
+    {
+        var directory = new DirectoryInfo(AppContext.BaseDirectory);
+        while (directory.GetFiles("DEngine.sln").Length == 0) directory = directory.Parent!;
+        return Path.Combine(directory.FullName, "tests", "golden");
+    }
+}

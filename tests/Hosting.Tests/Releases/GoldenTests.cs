@@ -1,0 +1,113 @@
+using DEngine.Configuration;
+using DEngine.Engine;
+using DEngine.Hosting.Tests.Engine;
+
+namespace DEngine.Hosting.Tests.Releases;
+
+/// <summary>The data that each release has stored opens whole (tests/golden/README.md).</summary>
+public sealed class GoldenTests
+{
+    private const string NewKey = "new";
+    private const int Learner = 4;
+
+    public static TheoryData<string> Sets => [.. GoldenSet.Names];
+
+    [Theory]
+    [MemberData(nameof(Sets))]
+    public async Task A_killed_cluster_serves_every_key_takes_writes_and_survives_a_snapshot_and_a_restart(string name)
+    {
+        using var golden = new GoldenSet(name);
+        await using var cluster = new EngineCluster(4, options =>
+        {
+            Configure(options, name, isStateOnFaster: IsFaster(name));
+            options.Cluster.InitialCluster[Learner - 1].Role = MemberRole.Learner;
+            options.Cluster.InitialCluster[Learner - 1].Status = MemberStatus.ReadOnly;
+            options.Snapshot.MaxLogEntriesBeforeSnapshot = 60;
+        });
+        for (int node = 1; node <= 4; node++) golden.MoveTo(cluster, "cluster", node);
+        long first = await StartAndWriteAsync();
+        await Task.WhenAll(Enumerable.Range(0, 70).Select(_ => cluster.Any.Client.PutAsync(NewKey, "again").AsTask()));
+        foreach (EmbeddedEngine engine in cluster.Running) await EngineCluster.UntilAsync(async () => (await engine.GetStatusAsync()).SnapshotIndex > first);
+        await Task.WhenAll(Enumerable.Range(1, 4).Select(cluster.StopNodeAsync));
+        await StartAndWriteAsync();
+        int migrations = cluster.Loggers.LinesOf(EngineLog.EngineCategory).Count(line => line.Contains("Migrated", StringComparison.Ordinal));
+        Assert.Equal(name.StartsWith("c70f3e9", StringComparison.Ordinal) ? 4 : 0, migrations);
+        Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("one of them is wrong", StringComparison.Ordinal));
+        Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("is a member already", StringComparison.Ordinal));
+        Assert.Empty(cluster.Fatal);
+
+        async Task<long> StartAndWriteAsync()
+        {
+            await Task.WhenAll(Enumerable.Range(1, 4).Select(node => cluster.StartNodeAsync(node)));
+            long revision = await (await cluster.LeaderAsync()).Client.PutAsync(NewKey, "value");
+            foreach (EmbeddedEngine engine in cluster.Running)
+            {
+                await EngineCluster.UntilAsync(async () => (await engine.GetStatusAsync()).ConfirmedDigestIndex >= revision);
+                await golden.AssertServedAsync("cluster", engine, NewKey, "unacknowledged");
+                EngineStatus status = await engine.GetStatusAsync();
+                Assert.Equal((EngineStatus.MemberStanding, null, 0), (status.Standing, status.Recovering, status.DoubtIndex));
+                Assert.NotEqual(0UL, status.Digest);
+                Assert.Equal([(1u, true), (2u, true), (3u, true), (4u, false)], status.Members.Select(member => (member.Id, member.IsVoter)));
+            }
+
+            return revision;
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Sets))]
+    public async Task A_node_that_was_stopped_cleanly_serves_every_key(string name)
+    {
+        using var golden = new GoldenSet(name);
+        await using var cluster = new EngineCluster(1, options => Configure(options, name, isStateOnFaster: !IsFaster(name)));
+        golden.MoveTo(cluster, "single", 1);
+        await AssertStartsWithAsync(golden, "single", cluster);
+    }
+
+    [Theory]
+    [MemberData(nameof(Sets))]
+    public async Task A_backup_begins_one_cluster_whether_its_release_or_this_one_restores_it(string name)
+    {
+        using var golden = new GoldenSet(name);
+        await using var cluster = new EngineCluster(2, options => Configure(options, name, isStateOnFaster: false));
+        golden.MoveTo(cluster, "restored", 1);
+        using (FileStream backup = File.OpenRead(golden.PathOf("backup.snap"))) await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(2).Cluster.DbRootDir, 2);
+        await AssertStartsWithAsync(golden, "backup", cluster);
+    }
+
+    [Theory]
+    [MemberData(nameof(Sets))]
+    public async Task A_stopped_directory_is_saved_as_a_backup_and_stays_as_it_is(string name)
+    {
+        using var golden = new GoldenSet(name);
+        string directory = golden.PathOf("cluster/2");
+        Dictionary<string, byte[]> before = Directory.GetFiles(directory).ToDictionary(path => path, File.ReadAllBytes);
+        using var backup = new MemoryStream();
+        Assert.Equal("", await EmbeddedEngine.SaveDirectoryAsync(directory, backup));
+        Assert.All(before, file => Assert.True(File.ReadAllBytes(file.Key).AsSpan().SequenceEqual(file.Value)));
+
+        await using var cluster = new EngineCluster(1);
+        backup.Position = 0;
+        await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
+        await AssertStartsWithAsync(golden, "cluster", cluster);
+    }
+
+    private static async Task AssertStartsWithAsync(GoldenSet golden, string set, EngineCluster cluster)
+    {
+        await Task.WhenAll(Enumerable.Range(1, cluster.Engines.Length).Select(node => cluster.StartNodeAsync(node)));
+        long revision = await (await cluster.LeaderAsync()).Client.PutAsync(NewKey, "value");
+        foreach (EmbeddedEngine engine in cluster.Running)
+        {
+            await EngineCluster.UntilAsync(async () => (await engine.GetStatusAsync()).AppliedIndex >= revision);
+            await golden.AssertServedAsync(set, engine, NewKey, "unacknowledged");
+        }
+    }
+
+    private static bool IsFaster(string name) => name.EndsWith("-faster", StringComparison.Ordinal);
+
+    private static void Configure(DEngineOptions options, string name, bool isStateOnFaster)
+    {
+        options.Storage.Log = IsFaster(name) ? LogStorageKind.Faster : LogStorageKind.Wal;
+        options.Storage.StateMachine = isStateOnFaster ? StateMachineKind.Faster : StateMachineKind.Memory;
+    }
+}

@@ -1,0 +1,82 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using DEngine.Server.Tests.CommandLine;
+
+namespace DEngine.Server.Tests.Releases;
+
+/// <summary>The commands that need no node, on backups and unmigrated directories of release c70f3e9 (tests/golden).</summary>
+public sealed class OldDataCommandTests : IDisposable
+{
+    private readonly string _work = Directory.CreateTempSubdirectory("dengine-old-").FullName;
+
+    public OldDataCommandTests()
+    {
+        string golden = Path.Combine("tests", "golden", "c70f3e9-wal.tar.gz");
+        string from = AppContext.BaseDirectory;
+        while (!File.Exists(Path.Combine(from, golden))) from = Path.GetDirectoryName(from)!;
+        using var tar = new GZipStream(File.OpenRead(Path.Combine(from, golden)), CompressionMode.Decompress);
+        TarFile.ExtractToDirectory(tar, _work, overwriteFiles: true);
+    }
+
+    public void Dispose() => Directory.Delete(_work, recursive: true);
+
+    [Fact]
+    public async Task A_backup_is_inspected_and_restored_with_all_its_keys()
+    {
+        await AssertHoldsAsync(At("backup.snap"), "backup.tsv");
+        Assert.Equal(0, (await Session.Run("snapshot", "restore", At("backup.snap"), "--data-dir", At("new/1"))).ExitCode);
+        await AssertHoldsAsync(Directory.GetFiles(At("new/1"), "*.snap").Single(), "backup.tsv");
+    }
+
+    [Fact]
+    public async Task A_damaged_backup_is_refused_with_the_place()
+    {
+        byte[] bytes = await File.ReadAllBytesAsync(At("backup.snap"));
+        bytes[bytes.Length / 2] ^= 1;
+        await File.WriteAllBytesAsync(At("backup.snap"), bytes);
+        Session restored = await Session.Run("snapshot", "restore", At("backup.snap"), "--data-dir", At("new/1"));
+        Assert.Equal(1, restored.ExitCode);
+        Assert.Contains("The chunk at offset", restored.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_nodes_own_snapshot_is_not_taken_for_a_backup()
+    {
+        Session restored = await Session.Run("snapshot", "restore", Directory.GetFiles(At("cluster/1"), "*.snap")[0], "--data-dir", At("new/1"));
+        Assert.Contains("a node's own snapshot", restored.Error, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(At("new/1"), "snapshot-*"));
+    }
+
+    [Fact]
+    public async Task A_stopped_directory_is_saved()
+    {
+        Session saved = await Session.Run("snapshot", "save", At("saved.snap"), "--data-dir", At("single/1"));
+        Assert.Equal((0, ""), (saved.ExitCode, saved.Error));
+        await AssertHoldsAsync(At("saved.snap"), "single.tsv");
+    }
+
+    [Fact]
+    public async Task Wal_inspect_says_what_to_do()
+    {
+        Session inspected = await Session.Run("wal", "inspect", At("single/1"));
+        Assert.Equal(2, inspected.ExitCode);
+        Assert.Contains("Start the node, which migrates it", inspected.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Reset_also_removes_what_an_interrupted_migration_has_left()
+    {
+        await File.WriteAllTextAsync(At("cluster/1/migrated-snapshot-new"), "half");
+        Assert.Equal(0, (await Session.Run("reset", "--data-dir", At("cluster/1"), "--yes")).ExitCode);
+        Assert.DoesNotContain(Directory.GetFileSystemEntries(At("cluster/1")), path => Path.GetFileName(path) != "LOCK");
+    }
+
+    private async Task AssertHoldsAsync(string snapshot, string keys)
+    {
+        Session inspected = await Session.Run("snapshot", "inspect", snapshot);
+        Assert.Equal((0, ""), (inspected.ExitCode, inspected.Error));
+        Assert.Contains($"\n{(await File.ReadAllLinesAsync(At(keys))).Length} keys,", inspected.Out, StringComparison.Ordinal);
+    }
+
+    private string At(string name) => Path.Combine(_work, name);
+}

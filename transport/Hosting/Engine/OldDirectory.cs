@@ -1,0 +1,32 @@
+using DEngine.Storage.Disk;
+using DEngine.Storage.Faster.Log;
+using DEngine.Storage.Faster.Migration;
+using DEngine.Storage.Identity;
+using DEngine.Storage.Migration;
+using DEngine.Storage.Wal;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Engine;
+
+/// <summary>Migrates a data directory of release c70f3e9, with whichever log it has.</summary>
+internal static partial class OldDirectory
+{
+    /// <summary>Does nothing to a directory in today's formats.</summary>
+    /// <exception cref="IOException">The old files are damaged or another node's, the disk is full, or the device failed. Nothing is lost.</exception>
+    public static void Migrate(RealDisk disk, DirectoryOwner owner, WriteAheadLogOptions options, ILogger logger)
+    {
+        IOldLog? log = FasterLogStorage.IsIn(disk) ? new OldFasterLog(disk, new FasterLogOptions())
+            : WriteAheadLog.IsIn(disk) ? new OldWriteAheadLog(disk, options)
+            : null;
+        if (!DirectoryMigration.IsDue(disk, hasLog: log is not null)) return;
+        Migrating(logger, owner.Node.Value, disk.DirectoryPath);
+        DirectoryMigration.Run(disk, owner, log);
+        Migrated(logger, owner.Node.Value, disk.DirectoryPath);
+    }
+
+    [LoggerMessage(110, LogLevel.Warning, "[Node {Node}] Migrating {Directory} from the formats of release c70f3e9. If this is interrupted, start the node again")]
+    private static partial void Migrating(ILogger logger, uint node, string directory);
+
+    [LoggerMessage(111, LogLevel.Warning, "[Node {Node}] Migrated {Directory}. Release c70f3e9 cannot use it any more")]
+    private static partial void Migrated(ILogger logger, uint node, string directory);
+}
