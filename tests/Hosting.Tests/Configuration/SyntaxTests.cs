@@ -39,6 +39,7 @@ public sealed class SyntaxTests : IDisposable
     [InlineData("\"127.0.0.1:9081\"\n", "\"127.0.0.1:9081\n", 3)]
     [InlineData("node_id = 1", "node_id: 1", 2)]
     [InlineData("node_id = 1", "node_id = 1\nnode_id = 1", 3)]
+    [InlineData("node_id = 1\n", "node_id = 1\r", 2)]
     [InlineData("[cluster]", "[cluster", 1)]
     [InlineData("db_root_dir", "[cluster]\ndb_root_dir", 5)]
     public void One_slip_of_syntax_gives_one_mistake_on_its_line(string from, string to, int line)

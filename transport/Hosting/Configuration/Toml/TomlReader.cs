@@ -110,7 +110,7 @@ internal sealed partial class TomlReader
             // Behind the first error, what looks like a key may be a piece of a value.
             if (_isFirstErrorAhead && PositionOf(statement.Span).CompareTo(_firstError) < 0 && ReadKey(statement.Key) is { } path)
                 _tables.Define(table, path, new TomlInvalid(path[^1].Position));
-            else if (_isFirstErrorAhead)
+            else
                 _isIncomplete = true;
             _isFirstErrorAhead = false;
 
