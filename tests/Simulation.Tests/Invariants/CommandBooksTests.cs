@@ -108,5 +108,5 @@ public sealed class CommandBooksTests
         _books.OnCommitted(entry);
     }
 
-    private static void AssertNoticed(Action told) => Assert.StartsWith("OWN ", Assert.Throws<ViolationException>(told).Message, StringComparison.Ordinal);
+    private static void AssertNoticed(Action told) => Assert.StartsWith("CMD ", Assert.Throws<ViolationException>(told).Message, StringComparison.Ordinal);
 }
