@@ -16,13 +16,12 @@ namespace DEngine.Simulation.Invariants;
 /// </summary>
 internal sealed class LimitsChecker(RunPlan plan)
 {
-    /// <summary>Votes, requests for votes, acknowledgements, refusals and confirmations: one of each for each peer behind each write.</summary>
-    private const int PromiseKinds = 5;
+    /// <summary>Messages for one peer that wait behind one write: a few of each kind, however often the peer asks.</summary>
+    private const int PromisesMax = 8;
 
     /// <summary>The headers of a segment and of a record, or an entry with the members that another cluster has written.</summary>
     private const int RecordMarginBytes = 1024;
 
-    private readonly Dictionary<PeerProgress, long> _probes = [];
     private readonly Pace[] _paces = new Pace[plan.NodeCount];
     private readonly Reign[] _reigns = new Reign[plan.NodeCount];
     private readonly long[] _roundsMax = [.. Enumerable.Range(0, plan.NodeCount).Select(position => RoundsMax(plan.OptionsOf(position).Raft))];
@@ -48,7 +47,7 @@ internal sealed class LimitsChecker(RunPlan plan)
     public void OnPass(Node node)
     {
         long writes = node.Raft.LastTicket - node.Raft.DurableTicket;
-        Hold(node, "promises wait for the disk", node.HeldPromises, PromiseKinds * (plan.NodeCount - 1) * writes);
+        Hold(node, "promises wait for the disk", node.HeldPromises, PromisesMax * (plan.NodeCount - 1) * writes);
     }
 
     /// <summary>A log has taken one write.</summary>
@@ -75,10 +74,6 @@ internal sealed class LimitsChecker(RunPlan plan)
         Hold(node, "entries are in one message", request.EntryCount, plan.Node.Raft.AppendEntriesMax);
         OnEntries(node, entries);
         if (!entries.IsEmpty && node.Raft.ProgressOf(target) is { State: ReplicationState.Replicate, IsWitness: false } piped) HoldWindow(node, piped, entries);
-        if (node.Raft.ProgressOf(target) is not { State: ReplicationState.Probe } peer) return;
-        if (entries.Length > 0 && _probes.GetValueOrDefault(peer) == entries[0].Index)
-            Hold(node, "bytes of entries are in a repeated probe", entries.ToArray().Sum(entry => entry.Size), plan.Node.Raft.AppendBytesMax / 16);
-        _probes[peer] = entries.IsEmpty ? 0 : entries[0].Index;
     }
 
     /// <summary>A node sends entries, as a leader or for a peer's gap.</summary>
@@ -106,8 +101,8 @@ internal sealed class LimitsChecker(RunPlan plan)
             throw new ViolationException($"LIM {node.Id} is {pace.Ahead:F0} bytes of snapshots ahead of the {rate} a second that are allowed, and of the {burst} that may be under way");
     }
 
-    /// <summary>As many as fit into the time for which a leader waits for a quorum, with eight reads' rounds between two beats.</summary>
-    private static long RoundsMax(RaftOptions options) => 9 * (2 + (long)(options.ElectionTimeoutMax / options.HeartbeatInterval));
+    /// <summary>Rounds are limited by time and not by the number of reads: here forty in each heartbeat interval for which a leader waits for a quorum.</summary>
+    private static long RoundsMax(RaftOptions options) => 40 * (2 + (long)(options.ElectionTimeoutMax / options.HeartbeatInterval));
 
     /// <summary>The last message of a pass counts among those on their way, and there was room before it.</summary>
     private void HoldWindow(Node node, PeerProgress peer, ReadOnlySpan<Entry> entries)

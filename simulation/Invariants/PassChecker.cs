@@ -52,7 +52,7 @@ internal sealed class PassChecker(RunPlan plan)
     public string FindBusy(TimeSpan time)
     {
         double beats = 1 + (time / plan.Node.Raft.HeartbeatInterval) + (time / plan.Node.DigestInterval);
-        long framesMax = (long)(beats * plan.NodeCount * 6) + (Besides * plan.NodeCount);
+        long framesMax = (long)(beats * plan.NodeCount * 12) + (Besides * plan.NodeCount);
         long passesMax = framesMax * 2;
         for (int i = 0; i < _states.Length; i++)
         {

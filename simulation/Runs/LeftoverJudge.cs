@@ -50,11 +50,19 @@ internal static class LeftoverJudge
         if (!policy.IsEnabled) return "";
         RaftNode raft = node.Raft;
         long since = node.AppliedIndex - raft.Snapshot.Last.Index;
-        if (since >= policy.EntriesMax) return $"has applied {since} entries since its last snapshot; {policy.EntriesMax} call for one";
+        if (since >= policy.EntriesMax && OutweighsSnapshot(node)) return $"has applied {since} entries since its last snapshot; {policy.EntriesMax} call for one";
         long kept = raft.Snapshot.Last.Index - raft.Log.Base.Index;
         bool isSending = false;
         foreach (PeerProgress peer in raft.Peers) isSending |= peer.Transfer is not null;
         return kept > policy.RetainedEntries && !isSending ? $"keeps {kept} entries that are in {raft.Snapshot}; {policy.RetainedEntries} are wanted" : "";
+    }
+
+    /// <summary>A node may put a snapshot off while the entries since the last one are small beside it.</summary>
+    private static bool OutweighsSnapshot(Node node)
+    {
+        long bytes = 0;
+        for (long index = node.Raft.Snapshot.Last.Index + 1; index <= node.AppliedIndex; index++) bytes += node.Raft.Log[index].Size;
+        return bytes >= 4 * node.Raft.Snapshot.Bytes;
     }
 
     /// <summary>What was acknowledged before it was synced is synced when its time has come, and there is always time at the end.</summary>

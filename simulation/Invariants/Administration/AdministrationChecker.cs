@@ -24,11 +24,11 @@ internal sealed class AdministrationChecker(Node node, RaftOptions options, Func
 {
     private readonly RaftNode _raft = node.Raft;
     private readonly OrderServerChecker _server = new(node.Raft, options);
-    private readonly OrderClientChecker _client = new(node, options);
+    private readonly OrderClientChecker _client = new(node.Raft, options);
     private readonly PromotionChecker _promotions = new(node.Raft, options);
-    private readonly StandingChecker _standing = new(node.Raft, options, startedAt);
+    private readonly StandingChecker _standing = new(node.Raft, options);
     private readonly RouteChecker? _routes = routes is null ? null : new RouteChecker(node.Raft, options, routes);
-    private TimeSpan _now;
+    private TimeSpan _now = startedAt;
     private int _eventsBefore;
     private bool _isPlain;
 
@@ -52,11 +52,11 @@ internal sealed class AdministrationChecker(Node node, RaftOptions options, Func
         if (_isPlain) return;
         var heard = new Heard(from, frame, sender, _standing.IsAdmitted(from, sender));
         List<NodeEvent> told = _raft.Effects.Events[_eventsBefore..];
-        _standing.OnFrame(heard, told, _now);
+        _standing.OnFrame(heard, told);
         if (!heard.IsValid) return;
         if (heard.Kind == MessageKind.OrderRequest) _server.OnRequest(heard.As<OrderRequest>(), told, _now);
         if (heard.Kind == MessageKind.OrderRequest) _routes?.AfterOrder(heard.As<OrderRequest>().Order);
-        if (heard.Kind == MessageKind.OrderResponse) _client.OnResponse(from, heard.As<OrderResponse>(), told, _now);
+        if (heard.Kind == MessageKind.OrderResponse) _client.OnResponse(from, heard.As<OrderResponse>(), told);
         if (heard.Kind == MessageKind.JoinProbe) _server.OnProbe(heard.As<JoinProbe>(), sender.Directory);
     }
 
@@ -74,9 +74,8 @@ internal sealed class AdministrationChecker(Node node, RaftOptions options, Func
 
     public void OnEvent(NodeEvent happened)
     {
-        _client.OnEvent(happened);
         _promotions.OnEvent(happened, _now);
-        _standing.OnEvent(happened, _now);
+        _standing.OnEvent(happened);
     }
 
     public void BeforePass(TimeSpan now)
@@ -91,7 +90,7 @@ internal sealed class AdministrationChecker(Node node, RaftOptions options, Func
     {
         _client.OnPass(_now);
         _promotions.OnPass(_now);
-        _standing.OnPass();
+        _standing.OnPass(_now);
         _routes?.OnPass(_now);
         Changes.OnPass(_now);
     }

@@ -15,7 +15,8 @@ namespace DEngine.Simulation.Invariants.Administration;
 /// </summary>
 internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
 {
-    private const ulong TokensKept = 256;
+    /// <summary>A token expires no sooner than so many others have been given.</summary>
+    private const ulong TokensKept = 16;
 
     private readonly Dictionary<ulong, Served> _served = [];
     private Membership _members = raft.Membership;

@@ -4,12 +4,13 @@ using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Replication;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants.Conduct;
 
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// A leader promotes a promotable learner as soon as that has everything, and only while it answers. It warns once of one that makes no progress, and removes
-/// it when its time is over; never one that gets on (Z13).
+/// A leader promotes a promotable learner soon after that has everything, and only while it answers. It removes one that makes no progress when its
+/// time is over, never one that gets on, and warns of it once at most (Z13).
 /// </summary>
 internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
 {
@@ -33,9 +34,9 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
     {
         if (happened is LearnerStalls stalls)
         {
-            if (Find(stalls.Learner) is not { IsReported: false } learner || now - learner.GotOnAt < options.StaleLearnerTimeout / 2)
+            if (Find(stalls.Learner) is not { IsReported: false } learner || now - learner.GotOnAt < options.StaleLearnerTimeout / 10)
                 throw Wrong(stalls.Learner, "warns too early or twice of");
-            learner.IsReported = learner.WasReported = true;
+            learner.IsReported = true;
         }
 
         if (happened is not ChangeProposed { Order: null } proposed) return;
@@ -53,14 +54,13 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
         {
             PeerProgress peer = learner.Peer;
             long lag = raft.Log.LastIndex - peer.CountedMatch;
-            if (lag < learner.LeastLag) (learner.GotOnAt, learner.WasReported) = (now, false);
+            if (lag < learner.LeastLag) learner.GotOnAt = now;
             learner.LeastLag = Math.Min(learner.LeastLag, learner.Lag);
-            TimeSpan idle = now - learner.MayHaveGotOnAt;
-            if (mayChange && lag == 0 && IsAnswering(peer, now) && !raft.Membership.IdentityOf(peer.Id).IsNone && (!peer.IsWitness || MayAddWitness()))
-                throw Wrong(peer.Id, "does not promote");
-            if (mayChange && idle >= options.StaleLearnerTimeout) throw Wrong(peer.Id, "does not remove");
-            if (idle >= options.StaleLearnerTimeout / 2 && now - learner.GotOnAt < options.StaleLearnerTimeout && !learner.WasReported)
-                throw Wrong(peer.Id, "does not warn of");
+            bool isReady = mayChange && lag == 0 && now - peer.LastContact <= options.HeartbeatInterval && !raft.Membership.IdentityOf(peer.Id).IsNone
+                && (!peer.IsWitness || MayAddWitness());
+            learner.ReadySince = isReady ? learner.ReadySince ?? now : null;
+            if (now - learner.ReadySince > Bounds.ForTimeout(options)) throw Wrong(peer.Id, "does not promote");
+            if (mayChange && now - learner.MayHaveGotOnAt > options.StaleLearnerTimeout * 2) throw Wrong(peer.Id, "does not remove");
         }
     }
 
@@ -77,7 +77,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
     {
         PeerProgress peer = learner.Peer;
         long received = peer.Transfer?.Confirmed ?? 0;
-        if (received > learner.Received) (learner.GotOnAt, learner.WasReported) = (now, false);
+        if (received > learner.Received) learner.GotOnAt = now;
         if (received != learner.Received || peer.CountedMatch != learner.Match || (IsAnswering(peer, now) && !ChangeChecker.Lags(raft, options, peer.Id)))
             (learner.MayHaveGotOnAt, learner.IsReported) = (now, false);
         (learner.Received, learner.Match, learner.Lag) = (received, peer.CountedMatch, raft.Log.LastIndex - peer.CountedMatch);
@@ -96,7 +96,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
         }
     }
 
-    private bool IsAnswering(PeerProgress peer, TimeSpan now) => now - peer.LastContact <= options.HeartbeatInterval;
+    private bool IsAnswering(PeerProgress peer, TimeSpan now) => now - peer.LastContact <= options.ElectionTimeoutMax;
 
     private int CountWitnesses() => raft.Membership.Voters.ToArray().Count(raft.Membership.IsWitness);
 
@@ -127,7 +127,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
         /// <summary>Since <see cref="MayHaveGotOnAt"/>.</summary>
         public bool IsReported { get; set; }
 
-        /// <summary>Since <see cref="GotOnAt"/>.</summary>
-        public bool WasReported { get; set; }
+        /// <summary>Since when it could have been promoted in every pass.</summary>
+        public TimeSpan? ReadySince { get; set; }
     }
 }

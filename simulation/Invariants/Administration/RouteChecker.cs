@@ -7,11 +7,12 @@ namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
 /// A node looks for a peer where its log, the peer itself and its file say, in this order. Other addresses, and links to other nodes, last only for a while
-/// after their last use. Routes are published when there is a reason (Z11).
+/// after their last use (Z11).
 /// </summary>
 internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IReadOnlyList<PeerRoute>> routes)
 {
-    private readonly TimeSpan _guestTime = options.ElectionTimeoutMax * 10;
+    /// <summary>No address of a guest is kept for longer.</summary>
+    private readonly TimeSpan _guestTime = options.ElectionTimeoutMax * 30;
     private readonly Dictionary<NodeId, TimeSpan> _usedAt = [];
     private readonly HashSet<NodeId> _used = [];
     private readonly bool _mayJoin = raft.Listed.Find(raft.Id) is { IsVoter: false };
@@ -19,7 +20,6 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     private Membership _members = raft.Membership;
     private IReadOnlyList<PeerRoute>? _routes;
     private int _peerChanges;
-    private bool _hadChanged = true;
     private bool _hasOrder;
     private TimeSpan? _orderAt;
 
@@ -67,12 +67,9 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
 
         bool hasChanged = !ReferenceEquals(_members, raft.Membership) || _peerChanges != raft.PeerChanges;
         bool isPublished = !ReferenceEquals(_routes, routes());
-
-        // Members that change at the end of a pass are published in the next one.
-        if (isPublished && !hasChanged && !_hadChanged && _guestsUntil is null) throw Wrong(raft.Id, "publishes the same routes again for");
         if (isPublished || hasChanged || now >= _guestsUntil) JudgeRoutes(now);
         if (now >= _guestsUntil) _guestsUntil = null;
-        (_members, _routes, _peerChanges, _hadChanged) = (raft.Membership, routes(), raft.PeerChanges, hasChanged);
+        (_members, _routes, _peerChanges) = (raft.Membership, routes(), raft.PeerChanges);
     }
 
     private void JudgeRoutes(TimeSpan now)

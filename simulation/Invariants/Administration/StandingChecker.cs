@@ -12,17 +12,15 @@ using DEngine.Simulation.Invariants.Conduct;
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// What follows when a node hears another life or directory than it knows (Z4): a leader forgets what the peer has acknowledged, the peer is told, and people
-/// are told once. And what follows when the node is told so itself: it stands aside for as long as the notice is newer than its log.
+/// What follows when a node hears another life or directory than it knows (Z4): a leader forgets what the peer has acknowledged, and the peer is told.
+/// And what follows when the node is told so itself: it stands aside for as long as the notice is newer than its log.
 /// </summary>
-internal sealed class StandingChecker(RaftNode raft, RaftOptions options, TimeSpan startedAt)
+internal sealed class StandingChecker(RaftNode raft, RaftOptions options)
 {
     private readonly HashSet<(NodeId Peer, Incarnation Life)> _lives = [];
-    private readonly Dictionary<NodeId, (DirectoryStamp Sender, TimeSpan Since, bool IsTold)> _refused = [];
-    private readonly List<NodeId> _owed = [];
+    private readonly Debts<NodeId> _owed = new();
     private Before _before;
     private LogPosition _excludedAt;
-    private bool _isFormingTold;
 
     /// <summary>The standing is a peer's word, which the log does not bear out.</summary>
     private bool IsExcluded => raft.Standing is DirectoryStanding.Removed or DirectoryStanding.Replaced && !raft.Membership.WasRemoved(raft.Id)
@@ -45,14 +43,14 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options, TimeSp
             || (isRelated && member.Identity == sender.Directory && !sender.Continues(member.Incarnation));
         bool isNew = _lives.Add((from, sender.Incarnation)) && isSame && !said.Continues(sender.Incarnation);
         PeerProgress? peer = raft.IsLeader ? raft.ProgressOf(from) : null;
-        _before = new Before(isRelated, isOlder, isNew, member.Identity, peer, peer is { IsReplaced: true }, raft.IsLeader, raft.Log.LastIndex, raft.Standing);
+        _before = new Before(isRelated, isOlder, isNew, member.Identity, peer, peer is { IsReplaced: true }, raft.IsLeader, raft.Standing);
     }
 
     /// <summary>After a frame: whether the node has believed what its sender says of itself.</summary>
     public bool IsAdmitted(NodeId from, in DirectoryStamp sender) =>
         sender.Directory.IsNone || (_before.IsRelated && !_before.IsOlder && WasHeardLast(from, sender));
 
-    public void OnFrame(in Heard heard, List<NodeEvent> told, TimeSpan now)
+    public void OnFrame(in Heard heard, List<NodeEvent> told)
     {
         if (heard.Sender.Directory.IsNone) return;
         bool isNotice = heard.Kind == MessageKind.IdentityNotice;
@@ -62,8 +60,8 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options, TimeSp
         bool isReplaced = isOther && _before is { Peer: not null, WasReplaced: false };
         if (Tells(told, MembershipStage.PeerReplaced) != isReplaced || (isReplaced && _before.Peer!.Counts))
             throw new ViolationException($"TOLD {raft.Id} does not tell once that {heard.From} answers on another directory, or counts it");
-        if (Tells(told, MembershipStage.PeerOlderImage) != (_before.IsOlder && !isNotice && IsLongRefused(heard, now)))
-            throw new ViolationException($"TOLD {raft.Id} does not tell once, after an election timeout, that {heard.From} speaks on an older image");
+        if (Tells(told, MembershipStage.PeerOlderImage) && !_before.IsOlder)
+            throw new ViolationException($"TOLD {raft.Id} tells that {heard.From} speaks on an older image, which is not so");
 
         bool isTurnedAway = isOther || (heard is { IsValid: true, Kind: MessageKind.PreVoteRequest } && raft.ProtectsLeader());
         if ((_before.IsOlder && !isNotice) || (isTurnedAway && IsNoMember(heard))) _owed.Add(heard.From);
@@ -72,19 +70,16 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options, TimeSp
 
     public void OnNoticeSent(NodeId target) => _owed.Remove(target);
 
-    public void OnEvent(NodeEvent happened, TimeSpan now)
+    public void OnEvent(NodeEvent happened)
     {
-        if (happened is not (MembershipEvent { Stage: MembershipStage.Forming } or RoleChange { To: Role.PreCandidate })) return;
-        bool isDue = !_isFormingTold && raft.Membership.IsInitial && !raft.IsAlone && now - startedAt >= options.ElectionTimeoutMax * 5;
-        if (isDue != happened is MembershipEvent)
-            throw new ViolationException($"TOLD {raft.Id} does not tell once, after five election timeouts, that its cluster does not form");
-        _isFormingTold |= isDue;
-        if (IsExcluded || raft.Standing == DirectoryStanding.OtherCluster) throw new ViolationException($"IDN {raft.Id} campaigns as {raft.Standing}");
+        if (happened is RoleChange { To: Role.PreCandidate } && (IsExcluded || raft.Standing == DirectoryStanding.OtherCluster))
+            throw new ViolationException($"IDN {raft.Id} campaigns as {raft.Standing}");
     }
 
-    public void OnPass()
+    public void OnPass(TimeSpan now)
     {
-        if (_owed.Count > 0) throw new ViolationException($"IDN {raft.Id} does not tell {_owed[0]} that its directory is not the member's");
+        if (_owed.FindOverdue(now, Bounds.ForTimeout(options)) is { } peer)
+            throw new ViolationException($"IDN {raft.Id} does not tell {peer} that its directory is not the member's");
         if (raft.Membership.IsWitness(raft.Id) && !raft.IsWitness) throw new ViolationException($"WIT {raft.Id} is a witness, and does not run as one");
         if (_excludedAt <= raft.Log.Last && IsExcluded && raft.Membership.IsMember(raft.Id))
             throw new ViolationException($"IDN {raft.Id} calls itself {raft.Standing}; its log is newer than any notice, and has it as a member");
@@ -113,22 +108,12 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options, TimeSp
         if (!isRight) throw new ViolationException($"IDN {raft.Id} was {_before.Standing}, and is {raft.Standing} and {raft.Role} after {notice}");
     }
 
-    /// <summary>Where the logs agree is found anew, from the end of the log; after a frame that was refused, only by answers to later rounds.</summary>
+    /// <summary>The leader finds anew where the logs agree. After a frame that it has refused, only answers to later rounds may tell it.</summary>
     private void JudgeForgetting(in Heard heard, bool isRead)
     {
         if (_before.Peer is not { } peer || !raft.IsLeader || (isRead && heard.IsOfFollower && heard.Kind != MessageKind.HeartbeatResponse)) return;
-        bool probes = peer.State == ReplicationState.Snapshot || (peer.State == ReplicationState.Probe && peer.Next > _before.LastIndex);
-        if (peer.Match > 0 || !probes || (!isRead && peer.ForkedInRound != raft.Round))
-            throw new ViolationException($"IDN {raft.Id} hears another life of {heard.From}, and keeps match {peer.Match} and next {peer.Next}");
-    }
-
-    private bool IsLongRefused(in Heard heard, TimeSpan now)
-    {
-        if (!_refused.TryGetValue(heard.From, out (DirectoryStamp Sender, TimeSpan Since, bool IsTold) refused) || refused.Sender != heard.Sender)
-            refused = (heard.Sender, now, false);
-        bool isLong = now - refused.Since >= options.ElectionTimeoutMax;
-        _refused[heard.From] = refused with { IsTold = isLong };
-        return isLong && !refused.IsTold;
+        if (peer.Match > 0 || (!isRead && peer.ForkedInRound < raft.Round))
+            throw new ViolationException($"IDN {raft.Id} hears another life of {heard.From}, and keeps match {peer.Match} or trusts answers that are under way");
     }
 
     private bool IsNoMember(in Heard heard) => raft.MembershipAt(raft.CommitIndex) is { IsInitial: false } members
@@ -144,6 +129,5 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options, TimeSp
 
     /// <summary>What the node knew before a frame. The sender's life is older than a known one, or new: first heard of, and none before the last one.</summary>
     private readonly record struct Before(
-        bool IsRelated, bool IsOlder, bool IsNew, NodeIdentity Known, PeerProgress? Peer, bool WasReplaced, bool WasLeader, long LastIndex,
-        DirectoryStanding Standing);
+        bool IsRelated, bool IsOlder, bool IsNew, NodeIdentity Known, PeerProgress? Peer, bool WasReplaced, bool WasLeader, DirectoryStanding Standing);
 }

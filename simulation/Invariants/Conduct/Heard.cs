@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
@@ -27,6 +28,15 @@ internal readonly record struct Heard(NodeId From, byte[] Frame, DirectoryStamp 
 
     public bool IsOfFollower =>
         Kind is MessageKind.AppendAccepted or MessageKind.AppendRejected or MessageKind.HeartbeatResponse or MessageKind.SnapshotProgress;
+
+    /// <summary>The leader's round that a follower's answer repeats; 0 for other frames.</summary>
+    public long Round => Kind switch
+    {
+        MessageKind.AppendAccepted => As<AppendAccepted>().Round,
+        MessageKind.AppendRejected => As<AppendRejected>().Round,
+        MessageKind.HeartbeatResponse => As<HeartbeatResponse>().Round,
+        _ => 0,
+    };
 
     public static TMessage Read<TMessage>(ReadOnlySpan<byte> frame)
         where TMessage : struct, IPeerMessage<TMessage>

@@ -44,50 +44,20 @@ internal sealed class PeerViews(RaftNode raft)
         peer.HeardAt = now;
         bool isKnown = heard.IsValid && raft.Membership.IdentityOf(heard.From) == heard.Sender.Directory;
         bool isSameLife = peer.Life.IsNone || peer.Life == heard.Sender.Incarnation;
-        if (!isKnown || !isSameLife || heard.Kind == MessageKind.RecoveryNotice) Doubt(peer);
-
-        // Its first frame may be of another life than its last one to this node in an earlier term.
-        peer.MayRewind |= peer.Life.IsNone;
+        peer.IsDoubtful |= !isKnown || !isSameLife || heard.Kind == MessageKind.RecoveryNotice;
         if (heard.IsValid) peer.Life = heard.Sender.Incarnation;
         if (!heard.IsOfFollower || heard.Term != raft.Term) return;
-        long round = heard.Kind switch
-        {
-            MessageKind.AppendAccepted => OnAccepted(peer, heard.As<AppendAccepted>()),
-            MessageKind.AppendRejected => OnRejected(peer, heard.As<AppendRejected>()),
-            MessageKind.HeartbeatResponse => heard.As<HeartbeatResponse>().Round,
-            _ => OnProgress(peer, heard.As<SnapshotProgress>()),
-        };
+        if (heard.Kind == MessageKind.AppendAccepted) OnAccepted(peer, heard.As<AppendAccepted>());
 
         // A leader on an older image of its directory is answered for rounds that it has forgotten.
-        if (round < 0 || round > raft.Round || !peer.Progress.Counts) Doubt(peer);
-        if (!isKnown || Math.Abs(round) > raft.Round || !peer.Progress.Counts) return;
-        peer.AnsweredAt = now;
-        if (!peer.IsDoubtful) peer.Confirmed = Math.Max(peer.Confirmed, round);
+        long round = heard.Round;
+        peer.IsDoubtful |= round < 0 || round > raft.Round || !peer.Progress.Counts;
+        if (isKnown && Math.Abs(round) <= raft.Round && peer.Progress.Counts) peer.AnsweredAt = now;
     }
 
-    private static void Doubt(PeerView peer) => peer.IsDoubtful = peer.MayRewind = true;
-
-    private long OnAccepted(PeerView peer, in AppendAccepted answer)
+    private void OnAccepted(PeerView peer, in AppendAccepted answer)
     {
-        if (answer.Recovery != 0) Doubt(peer);
+        peer.IsDoubtful |= answer.Recovery != 0;
         if (raft.Log.Contains(answer.Match)) peer.Acknowledged = Math.Max(peer.Acknowledged, answer.Match.Index);
-        peer.MayRewind |= peer.WasProbed;
-        peer.MayChangeSnapshot = true;
-        return answer.Round;
-    }
-
-    /// <summary>A refusal of what the peer has acknowledged is a late one.</summary>
-    private static long OnRejected(PeerView peer, in AppendRejected answer)
-    {
-        peer.MayRewind |= peer.IsDoubtful || answer.PreviousIndex > peer.Acknowledged;
-        return answer.Round;
-    }
-
-    private static long OnProgress(PeerView peer, in SnapshotProgress answer)
-    {
-        if (answer.Snapshot != peer.Snapshot) return 0;
-        peer.SnapshotReported = answer.NextOffset;
-        peer.SnapshotReports.Add(answer.NextOffset);
-        return 0;
     }
 }

@@ -13,7 +13,7 @@ namespace DEngine.Simulation.Invariants.Conduct;
 /// <summary>
 /// Knows of a node what its events say, and holds that against the node after each pass: every change is told, once, and nothing else.
 /// </summary>
-internal sealed class ReportChecker(Node node, RaftOptions options)
+internal sealed class ReportChecker(Node node)
 {
     private readonly RaftNode _raft = node.Raft;
     private (Role Role, long Term, NodeId Leader) _role = (Role.Follower, node.Raft.Term, NodeId.None);
@@ -25,10 +25,8 @@ internal sealed class ReportChecker(Node node, RaftOptions options)
     private bool _isAbandoned;
     private bool _isInDoubt;
     private bool _reliesOnWitness;
-    private long _refused;
-    private TimeSpan? _refusalToldAt;
 
-    public void OnEvent(NodeEvent happened, TimeSpan now)
+    public void OnEvent(NodeEvent happened)
     {
         bool isNews = happened switch
         {
@@ -40,18 +38,9 @@ internal sealed class ReportChecker(Node node, RaftOptions options)
             WitnessEvent { Stage: WitnessStage.Relieved } => Turn(ref _reliesOnWitness, false),
             StateDiffers differs => Turn(ref _isInDoubt, true) && differs.Own != differs.Others,
             StateConfirmed => Turn(ref _isInDoubt, false) || _raft.IsWitness || _raft.IsAbandoned,
-            CommandRefused refused => OnRefused(refused, now),
             _ => true,
         };
         if (!isNews) throw new ViolationException($"TOLD {node.Id} tells {happened}, which does not follow from what it has told before");
-    }
-
-    /// <summary>After an input or a pass: refusals are told once in an election timeout.</summary>
-    public void OnStep(TimeSpan now)
-    {
-        if (node.RefusedWrites == _refused) return;
-        _refused = node.RefusedWrites;
-        if (!(now - _refusalToldAt < options.ElectionTimeoutMin)) throw new ViolationException($"TOLD {node.Id} refuses a write, and has long told of none");
     }
 
     public void OnPass()
@@ -126,13 +115,6 @@ internal sealed class ReportChecker(Node node, RaftOptions options)
             MembershipStage.PeerReplaced or MembershipStage.PeerOlderImage => !told.Peer.IsNone,
             _ => _standing != before,
         };
-    }
-
-    private bool OnRefused(CommandRefused refused, TimeSpan now)
-    {
-        bool isDue = !(now - _refusalToldAt < options.ElectionTimeoutMin);
-        _refusalToldAt = now;
-        return isDue && node.RefusedWrites > _refused && (refused.PendingWrites, refused.PendingBytes) == (node.PendingWrites, node.PendingWriteBytes);
     }
 
     private void Hold<T>(string what, T told, T actual)

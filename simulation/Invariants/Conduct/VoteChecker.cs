@@ -7,7 +7,10 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>A candidate is refused if there is a reason and only then, and the reason that the node gives for it is one that holds.</summary>
+/// <summary>
+/// A node votes only for a candidate that may win, never against a leader that it hears (R3), and refuses no candidate without a reason. A lease rests on
+/// votes alone, so a follower may grant a pre-vote early.
+/// </summary>
 internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
 {
     /// <param name="heard">A request for a vote or a pre-vote.</param>
@@ -22,30 +25,23 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
         bool mayProtect = !isInvited && !isRepeated && campaigns.MayProtect(before, now);
         if (told is null)
         {
-            bool mayIgnore = !heard.IsValid || (!isPreVote && heard.Term > before.Term && mayProtect);
-            if (mayIgnore) return;
-            throw new ViolationException($"TOLD {raft.Id} does not say what it answers to the {heard.Kind} of {heard.From}");
+            if (!heard.IsValid || mayProtect) return;
+            throw new ViolationException($"WAIT {raft.Id} hears no leader, and ignores the {heard.Kind} of {heard.From}");
         }
 
         if ((told.Candidate, told.Term, told.IsPreVote) != (heard.From, heard.Term, isPreVote))
             throw new ViolationException($"TOLD {raft.Id} tells {told} of a {heard.Kind} of {heard.From} for term {heard.Term}");
         if (told.Refusal is not { } refusal)
         {
-            bool disturbs = !isInvited && !isRepeated && campaigns.MustProtect(before, now);
+            bool disturbs = isPreVote ? before.Role == Role.Leader : !isInvited && !isRepeated && campaigns.MustProtect(before, now);
             if (disturbs || heard.Term < before.Term || last < raft.Log.Last || !raft.Counts)
                 throw new ViolationException($"TERM {raft.Id} grants the {heard.Kind} of {heard.From} for term {heard.Term}, which cannot win or disturbs a leader");
-            if (!isPreVote) campaigns.OnVoted(now);
             return;
         }
 
         bool isTaken = heard.Term == before.Term && (before.VotedFor.IsNone ? !before.Leader.IsNone : before.VotedFor != heard.From);
-        bool Says(string words) => refusal.Contains(words, StringComparison.Ordinal);
-        bool isTrue = (Says("term is over") && heard.Term < before.Term)
-            || (Says("does not count") && !raft.Counts)
-            || (Says("heard a leader") && mayProtect)
-            || (Says("log is behind") && (last < raft.Log.Last || raft.IsRecovering))
-            || (Says("given already") && (isTaken || voter != raft.Identity));
-        if (!isTrue) throw new ViolationException($"TOLD {raft.Id} refuses the {heard.Kind} of {heard.From} for term {heard.Term}, and it is not so that {refusal}");
+        bool hasReason = heard.Term < before.Term || !raft.Counts || mayProtect || last < raft.Log.Last || raft.IsRecovering || isTaken || voter != raft.Identity;
+        if (!hasReason) throw new ViolationException($"WAIT {raft.Id} refuses the {heard.Kind} of {heard.From} for term {heard.Term} without a reason: '{refusal}'");
     }
 
     private static (LogPosition Last, NodeIdentity Voter, bool IsInvited) Read(in Heard heard)

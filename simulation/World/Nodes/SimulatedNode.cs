@@ -212,8 +212,9 @@ internal sealed partial class SimulatedNode
         _worker.Start(watched);
         NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), machine, life.Stamp) with { Listed = _world.FileOf(this) };
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
+        var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
         _conduct = new ConductChecker(
-            Node, _plan.OptionsOf(Position), this, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.Rotten.WasHit(last), Now);
+            Node, _plan.OptionsOf(Position), this, reads, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.Rotten.WasHit(last), Now);
         _administration = new AdministrationChecker(Node, _plan.OptionsOf(Position).Raft, _world.Addresses.RoutesOf(Position), Now);
         BeginPasses();
         _hasRun = true;
@@ -349,6 +350,13 @@ internal sealed partial class SimulatedNode
     {
         _wakeAt = TimeSpan.MaxValue;
         if (Node is not null) ScheduleWake();
+    }
+
+    /// <summary>What this node has just committed may begin a new branch, so that is looked at first.</summary>
+    private bool IsStillCommitted(LogPosition entry)
+    {
+        Home.Checker.Check(Position, Running);
+        return Home.States.Contains(entry);
     }
 
     private IStateMachine MachineOver(OnceOnlyStore store) => Home.Machine is { } books ? new WatchedMachine(Id, store, books, IsWitness) : store;

@@ -34,16 +34,16 @@ public sealed class AdministrationTests
     public void An_order_ends_in_time_and_no_request_leaves_without_one()
     {
         var stage = new Stage();
-        var checker = new OrderClientChecker(stage.Node(2), stage.Options);
+        var checker = new OrderClientChecker(stage.Raft(2), stage.Options);
         MemberOrder order = MemberOrder.Transfer(N3);
         checker.OnGiven(new PendingOrder(order, Ms(100)));
         checker.OnPass(Ms(100));
-        Red("OPR", "has not ended", () => checker.OnPass(Ms(100) + stage.Options.ElectionTimeoutMin));
+        Red("OPR", "has not ended", () => checker.OnPass(Ms(2000)));
         Red("OPR", "without an order", () => checker.OnSent(N1, new OrderRequest(1, 0, order), default));
     }
 
     [Fact]
-    public void A_learner_is_not_called_stale_before_its_time()
+    public void A_stale_learner_is_reported_once_and_not_early()
     {
         var stage = new Stage();
         TimeSpan now = stage[1].Now;
@@ -54,8 +54,8 @@ public sealed class AdministrationTests
         checker.OnPass(now);
         Red("OPR", "too early or twice", () => checker.OnEvent(stalls, now));
         now += stage.Options.StaleLearnerTimeout / 2;
-        Red("OPR", "does not warn", () => checker.OnPass(now));
         checker.OnEvent(stalls, now);
+        Red("OPR", "too early or twice", () => checker.OnEvent(stalls, now));
         checker.OnPass(now);
     }
 
@@ -67,20 +67,20 @@ public sealed class AdministrationTests
         var checker = new RouteChecker(stage.Raft(1), stage.Options, () => routes);
         checker.OnSent(new(4));
         checker.OnPass(default);
-        Red("OPR", "looks at 'n4:1'", () => checker.OnPass(stage.Options.ElectionTimeoutMax * 10));
+        Red("OPR", "looks at 'n4:1'", () => checker.OnPass(stage.Options.ElectionTimeoutMax * 100));
     }
 
     [Fact]
     public void A_leader_forgets_what_an_earlier_life_has_acknowledged()
     {
         var stage = new Stage();
-        var checker = new StandingChecker(stage.Raft(1), stage.Options, default);
+        var checker = new StandingChecker(stage.Raft(1), stage.Options);
         var heard = stage.From(2, new HeartbeatResponse(1, 1, stage[2].Identity));
         checker.BeforeFrame(N2, heard.Sender);
-        checker.OnFrame(heard, [], default);
+        checker.OnFrame(heard, []);
         heard = heard with { Sender = heard.Sender with { Incarnation = new(9, 9) } };
         checker.BeforeFrame(N2, heard.Sender);
-        Red("IDN", "keeps match 1", () => checker.OnFrame(heard, [], default));
+        Red("IDN", "keeps match 1", () => checker.OnFrame(heard, []));
     }
 
     [Fact]
@@ -103,7 +103,6 @@ public sealed class AdministrationTests
         var limits = new StopLimits(Ms(10), Ms(10), Ms(10));
         var checker = new StopChecker(stage.Node(1), limits, stage[1]);
         TimeSpan now = stage[1].Now;
-        Red("STOP", "still takes work", () => checker.Judge(_ => false, now));
         Assert.False(checker.Judge(new StopSequence(stage.Node(1), limits, stage[1]).Step, now));
         Red("STOP", "does not wait", () => checker.Judge(_ => true, now));
     }

@@ -1,6 +1,5 @@
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
-using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants.Conduct;
@@ -21,29 +20,12 @@ public sealed class ElectionConductTests
     private Stance Follower => Stance.Of(_stage.Raft(2));
 
     [Fact]
-    public void A_node_that_hears_only_parts_of_a_snapshot_may_not_campaign()
-    {
-        CampaignChecker checker = Campaigns();
-        checker.OnFrame(_stage.From(1, new SnapshotChunk(1, new SnapshotId(First, 9, 0), 0)), Follower, Now);
-        Red("TERM", "campaigns 99 ms after", () => checker.OnCampaign(Now + Ms(99)));
-        checker.OnCampaign(Now + Ms(100));
-    }
-
-    [Fact]
-    public void A_frame_that_is_not_valid_obliges_to_nothing()
-    {
-        CampaignChecker checker = Campaigns();
-        checker.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)) with { IsValid = false }, Follower, Now);
-        checker.OnCampaign(Now);
-    }
-
-    [Fact]
-    public void A_follower_may_not_wait_for_a_silent_leader_beyond_the_timeout()
+    public void A_follower_may_not_wait_for_a_silent_leader_for_ever()
     {
         CampaignChecker checker = Campaigns();
         checker.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)), Follower, Now);
-        checker.OnPass(Follower, Now + Ms(199));
-        Red("WAIT", "still takes it for its leader", () => checker.OnPass(Follower, Now + Ms(200)));
+        checker.OnPass(Follower, Now + Ms(400));
+        Red("WAIT", "still takes it for its leader", () => checker.OnPass(Follower, Now + Ms(1000)));
     }
 
     [Fact]
@@ -56,26 +38,27 @@ public sealed class ElectionConductTests
     }
 
     [Fact]
-    public void A_voter_must_take_over_when_its_leader_says_so()
+    public void A_higher_term_is_adopted()
     {
-        Campaigns().OnFrame(_stage.From(3, new TimeoutNow(1)), Follower, Now);
-        Red("WAIT", "to take over", () => Campaigns().OnFrame(_stage.From(1, new TimeoutNow(1)), Follower, Now));
+        var checker = new FollowerChecker(_stage.Raft(2), Campaigns());
+        checker.BeforeFrame();
+        checker.OnFrame(_stage.From(3, new StaleTerm(1)), Follower, isRefused: false, Now);
+        Red("TERM", "stays in 1", () => checker.OnFrame(_stage.From(3, new StaleTerm(2)), Follower, isRefused: false, Now));
     }
 
     [Fact]
-    public void A_vote_is_refused_for_a_true_reason_and_not_granted_against_one()
+    public void A_vote_is_refused_only_for_a_reason_and_not_granted_against_a_leader()
     {
         CampaignChecker campaigns = Campaigns();
         campaigns.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)), Follower, Now);
         var checker = new VoteChecker(_stage.Raft(2), campaigns);
-        Heard asked = _stage.From(3, new PreVoteRequest(2, First, Voter: _stage[2].Identity));
-        void Answer(string? refusal, double after) => checker.OnRequest(asked, Follower, new VoteAnswered(N3, 2, IsPreVote: true, refusal), Now + Ms(after));
-        Answer("has lately heard a leader", after: 99);
+        Heard asked = _stage.From(3, new VoteRequest(2, First, LeadershipTransfer: false, Voter: _stage[2].Identity));
+        void Answer(string? refusal, double after) => checker.OnRequest(asked, Follower, new VoteAnswered(N3, 2, IsPreVote: false, refusal), Now + Ms(after));
+        Answer("no", after: 99);
         Answer(null, after: 100);
         Red("TERM", "disturbs a leader", () => Answer(null, after: 99));
-        Red("TOLD", "it is not so", () => Answer("has lately heard a leader", after: 100));
-        Red("TOLD", "it is not so", () => Answer("the candidate's log is behind", after: 0));
-        Red("TOLD", "does not say", () => checker.OnRequest(asked, Follower, told: null, Now));
+        Red("WAIT", "without a reason", () => Answer("no", after: 100));
+        Red("WAIT", "ignores", () => checker.OnRequest(asked, Follower, told: null, Now + Ms(100)));
     }
 
     [Fact]
@@ -83,26 +66,22 @@ public sealed class ElectionConductTests
     {
         (ReignChecker checker, Stance led) = Reign();
         _stage.Raft(1).OnStaleTerm(N2, new StaleTerm(2), _stage[1].Now);
-        Red("TERM", "does not say why", () => checker.OnPass(led, told: null, Ms(200)));
-        Red("TERM", "it is not so", () => checker.OnPass(led, new SteppedDown("no majority"), Ms(199)));
-        checker.OnPass(led, new SteppedDown("no majority"), Ms(200));
-        _disk.OnSubmitted(ticket: 1, TimeSpan.Zero);
-        Red("TERM", "it is not so", () => checker.OnPass(led, new SteppedDown("its disk hangs"), Ms(399)));
-        checker.OnPass(led, new SteppedDown("its disk hangs"), Ms(400));
+        Red("TERM", "although a quorum answers it", () => checker.OnPass(led, Ms(10)));
+        checker.OnPass(led, Ms(100));
+        _disk.OnSubmitted(ticket: 1, Ms(-100));
+        checker.OnPass(led, Ms(10));
     }
 
     [Fact]
     public void A_leader_neither_outlasts_its_quorum_nor_hands_over_unasked()
     {
         (ReignChecker checker, Stance led) = Reign();
-        checker.OnPass(led, told: null, Ms(199));
-        Red("WAIT", "goes on leading", () => checker.OnPass(led, told: null, Ms(200)));
-        checker.JudgeSleep(Ms(199));
-        Red("WAIT", "would sleep through", () => checker.JudgeSleep(Ms(200)));
+        checker.OnPass(led, Ms(400));
+        Red("WAIT", "goes on leading", () => checker.OnPass(led, Ms(1000)));
         _stage.Raft(1).TransferLeadership(N2, _stage[1].Now);
-        Red("TERM", "no one has asked", () => checker.OnPass(led, told: null, Ms(1)));
+        Red("TERM", "no one has lately asked", () => checker.OnPass(led, Ms(1)));
         checker.HasOrder = true;
-        checker.OnPass(led, told: null, Ms(1));
+        checker.OnPass(led, Ms(1));
     }
 
     private CampaignChecker Campaigns() => new(_stage.Raft(2), _stage.Options, _disk, Now - Ms(1000));

@@ -16,16 +16,16 @@ public sealed class ReportConductTests
     public void Each_change_is_told_once_and_nothing_else()
     {
         var stage = new Stage();
-        var checker = new ReportChecker(stage.Node(2), stage.Options);
+        var checker = new ReportChecker(stage.Node(2));
         var follows = new RoleChange(Role.Follower, Role.Follower, 1, N1);
         Red("TOLD", "its role, term and leader", checker.OnPass);
-        checker.OnEvent(follows, default);
+        checker.OnEvent(follows);
         Red("TOLD", "the committed members", checker.OnPass);
-        checker.OnEvent(new MembersCommitted(stage.Raft(2).Membership), default);
+        checker.OnEvent(new MembersCommitted(stage.Raft(2).Membership));
         checker.OnPass();
-        Red("TOLD", "does not follow", () => checker.OnEvent(follows, default));
-        Red("TOLD", "does not follow", () => checker.OnEvent(new StateConfirmed(1), default));
-        checker.OnEvent(new RecoveryEvent(RecoveryStage.Began, RecoveryReason.Damaged, default, default), default);
+        Red("TOLD", "does not follow", () => checker.OnEvent(follows));
+        Red("TOLD", "does not follow", () => checker.OnEvent(new StateConfirmed(1)));
+        checker.OnEvent(new RecoveryEvent(RecoveryStage.Began, RecoveryReason.Damaged, default, default));
         Red("TOLD", "whether it recovers", checker.OnPass);
     }
 
@@ -45,7 +45,7 @@ public sealed class ReportConductTests
     public void A_node_whose_term_changes_by_neither_frame_nor_pass_is_found_out()
     {
         var stage = new Stage();
-        var checker = new ConductChecker(stage.Node(2), stage.Plan.Node, stage[2], _ => false, stage[2].Now);
+        var checker = new ConductChecker(stage.Node(2), stage.Plan.Node, stage[2], stage.ReadIndexes(2), _ => false, stage[2].Now);
         checker.OnInput(stage[2].Now);
         stage.Raft(2).OnStaleTerm(N3, new StaleTerm(2), stage[2].Now);
         Red("TERM", "by neither", () => checker.OnInput(stage[2].Now));

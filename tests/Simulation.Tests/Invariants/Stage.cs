@@ -74,6 +74,8 @@ internal sealed class Stage
 
     public RaftNode Raft(int number) => Node(number).Raft;
 
+    public ReadIndexChecker ReadIndexes(int number) => new(Node(number), () => World.States.Last, World.States.Contains);
+
     /// <summary>A valid frame of a node.</summary>
     public Heard From<TMessage>(int number, in TMessage message)
         where TMessage : struct, IPeerMessage<TMessage> => new(this[number].Id, Frame(message), Raft(number).Stamp, IsValid: true);

@@ -1,7 +1,7 @@
 using DEngine.Core.Raft;
 using DEngine.Protocol.Log;
 
-namespace DEngine.Simulation.Invariants.Exchanges;
+namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>Between two entries of a leader the cluster's time goes on as that leader's clock does, to a millisecond.</summary>
 internal sealed class StampChecker(RaftNode raft)

@@ -1,0 +1,37 @@
+using DEngine.Core.Raft;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+
+namespace DEngine.Simulation.Invariants.Conduct;
+
+/// <summary>A node adopts each higher term that it is told of, and does nothing for a leader of an older term or for one that it does not believe.</summary>
+internal sealed class FollowerChecker(RaftNode raft, CampaignChecker campaigns)
+{
+    private (LogPosition Last, long Committed, int SnapshotRequests) _before;
+
+    private (LogPosition Last, long Committed, int SnapshotRequests) Held => (raft.Log.Last, raft.CommitIndex, raft.Effects.Snapshots.Count);
+
+    public void BeforeFrame() => _before = Held;
+
+    /// <param name="heard">A frame that has been taken in.</param>
+    /// <param name="stance">The node before it.</param>
+    /// <param name="isRefused">The node has said that it does not believe it.</param>
+    /// <param name="now">By the node's clock.</param>
+    public void OnFrame(in Heard heard, in Stance stance, bool isRefused, TimeSpan now)
+    {
+        if (heard.Term > raft.Term && heard.IsValid && TellsTerm(heard, stance, now))
+            throw new ViolationException($"TERM {raft.Id} hears of term {heard.Term} by a {heard.Kind} of {heard.From}, and stays in {raft.Term}");
+        if (heard.IsOfLeader && Held != _before && (isRefused || heard.Term < stance.Term || raft.IsAbandoned))
+            throw new ViolationException($"TERM {raft.Id} acts on a {heard.Kind} of {heard.From}, which it has no reason to obey");
+    }
+
+    private bool TellsTerm(in Heard heard, in Stance stance, TimeSpan now) => heard.IsOfFollower || heard.Kind switch
+    {
+        MessageKind.VoteResponse or MessageKind.StaleTerm => true,
+        MessageKind.PreVoteResponse => !heard.As<PreVoteResponse>().Granted,
+        MessageKind.VoteRequest => heard.As<VoteRequest>().LeadershipTransfer || !campaigns.MayProtect(stance, now),
+        MessageKind.RecoveryNotice => heard.As<RecoveryNotice>().Step is RecoveryStep.Request or RecoveryStep.Over or RecoveryStep.Abandoned,
+        _ => false,
+    };
+}

@@ -1,0 +1,24 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Simulation.Invariants.Conduct;
+
+/// <summary>At the start and after each pass, the gate lets threads read no more than the loop would serve them without asking a peer (R7).</summary>
+internal static class GateChecker
+{
+    public static void Judge(Node node, TimeSpan now)
+    {
+        RaftNode raft = node.Raft;
+        bool shows = node.DoubtIndex == 0 && !raft.IsAbandoned && !raft.IsWitness && raft.MayShow(node.AppliedIndex);
+        if (!shows) MustRefuse(node, ReadConsistency.Eventual, now);
+        bool isCurrent = raft.IsLeader && shows && node.AppliedIndex == raft.CommitIndex && raft.IsMember && raft.HoldsLeaseAt(now);
+        if (!isCurrent) MustRefuse(node, ReadConsistency.Lease, now);
+        else if (!raft.IsAlone && raft.LeaseUntil is { } end) MustRefuse(node, ReadConsistency.Lease, end);
+    }
+
+    private static void MustRefuse(Node node, ReadConsistency consistency, TimeSpan at)
+    {
+        if (node.Gate.Admits(consistency, at)) throw new ViolationException($"READ the gate of {node.Id} admits a {consistency} read at {at}, unlike its loop");
+    }
+}

@@ -1,0 +1,54 @@
+using DEngine.Core.Members;
+using DEngine.Core.Raft;
+using DEngine.Core.Recovery;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Invariants.Conduct;
+
+/// <summary>
+/// A leader brings a recovering node as far as all that earlier leaders may have committed (Y1). What a recovering node concludes without a leader follows
+/// from answers to its recent questions (Y3).
+/// </summary>
+internal sealed class RecoveryNoticeChecker(RaftNode raft)
+{
+    /// <summary>An answer to a question further back says nothing about now.</summary>
+    private const ulong QuestionsRecent = 10;
+
+    private readonly List<(NodeId From, RecoveryNotice Answer)> _answers = [];
+    private ulong _question;
+
+    public void OnSent(NodeId target, in RecoveryNotice notice)
+    {
+        if (notice.Step == RecoveryStep.Target && notice.Last.Term != notice.Term)
+            throw new ViolationException($"REC {raft.Id} leads term {notice.Term}, and lets {target} end its recovery at {notice.Last}, before that term");
+        if (notice.Step != RecoveryStep.Report) return;
+        _question = notice.Id;
+        _answers.RemoveAll(heard => !IsRecent(heard.Answer));
+    }
+
+    public void OnHeard(NodeId from, in RecoveryNotice notice)
+    {
+        if (notice.Step == RecoveryStep.Answer && IsRecent(notice)) _answers.Add((from, notice));
+    }
+
+    /// <summary>An answer has led the node to this.</summary>
+    public void OnConcluded(RecoveryEvent told)
+    {
+        // An older image numbers its questions anew.
+        if (told.Stage is not (RecoveryStage.MajorityLost or RecoveryStage.LossAccepted) || told.Reason == RecoveryReason.Superseded) return;
+        if (Majorities.Agree(raft.Membership, member => member.Id != raft.Id && !HasSaid(member.Id, answer => answer.Reason != RecoveryReason.None)))
+            throw Untrue(told, "has not heard that a majority is recovering");
+        foreach (Member member in told.Stage == RecoveryStage.LossAccepted ? raft.Membership.Members : [])
+        {
+            bool isSound = HasSaid(member.Id, answer => answer is { KnowsLeader: false, Reason: RecoveryReason.None or RecoveryReason.UnsyncedLost });
+            if (member.Id != raft.Id && !isSound) throw Untrue(told, $"has not heard that {member.Id} is without leader and damage");
+        }
+    }
+
+    private bool IsRecent(in RecoveryNotice answer) => _question - answer.Id < QuestionsRecent;
+
+    private bool HasSaid(NodeId member, Func<RecoveryNotice, bool> fits) => _answers.Exists(heard => heard.From == member && fits(heard.Answer));
+
+    private ViolationException Untrue(RecoveryEvent told, string why) => new($"REC {raft.Id} concludes {told.Stage}, and {why}");
+}

@@ -1,0 +1,91 @@
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants.Conduct;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+/// <summary>n1 leads and has committed five entries with n2. n3 has missed all but the first.</summary>
+public sealed class ReadIndexTests
+{
+    private const string Unconfirmed = "sent after the";
+
+    private readonly Stage _stage = new("drop n1>n3 AppendRequest; propose n1 x4; wait 9ms");
+
+    [Fact]
+    public void A_follower_serves_a_read_under_an_index_that_covers_all_that_was_committed()
+    {
+        void Serve(int node, long index, bool isKept = true)
+        {
+            var checker = new ReadIndexChecker(_stage.Node(node), () => _stage.World.States.Last, _ => isKept);
+            checker.OnRead(token: 1, mayUseLease: false);
+            Ask(checker, id: 9);
+            checker.BeforeFrame(_stage.From(1, new ReadIndexResponse(9, index)));
+            checker.OnAnswered(token: 1, isServed: true);
+        }
+
+        Serve(node: 2, index: 5);
+        Red("RIDX", "index of its leader: index 4", () => Serve(node: 2, index: 4));
+        Red("RIDX", "from its state: index 1", () => Serve(node: 3, index: 5));
+        Serve(node: 3, index: 1, isKept: false);
+    }
+
+    [Fact]
+    public void A_read_shares_only_a_request_that_left_after_it_and_only_the_asked_node_answers()
+    {
+        ReadIndexChecker checker = _stage.ReadIndexes(2);
+        checker.OnRead(token: 1, mayUseLease: false);
+        checker.OnRead(token: 2, mayUseLease: false);
+        Ask(checker, id: 9);
+        checker.OnRead(token: 3, mayUseLease: false);
+        checker.BeforeFrame(_stage.From(3, new ReadIndexResponse(9, 5)));
+        Red("RIDX", Unconfirmed, () => checker.OnAnswered(token: 1, isServed: true));
+        checker.BeforeFrame(_stage.From(1, new ReadIndexResponse(9, 5)));
+        checker.OnAnswered(token: 2, isServed: true);
+        Red("RIDX", Unconfirmed, () => checker.OnAnswered(token: 3, isServed: true));
+    }
+
+    [Fact]
+    public void A_read_at_the_leader_shares_only_a_round_that_left_after_it()
+    {
+        ReadIndexChecker checker = _stage.ReadIndexes(1);
+        checker.OnRead(token: 1, mayUseLease: false);
+        checker.OnSent(N2, Frame(new Heartbeat(1, 5, Round: 7)));
+        checker.OnRead(token: 2, mayUseLease: false);
+        checker.OnRead(token: 3, mayUseLease: true);
+        checker.BeforeFrame(_stage.From(2, new HeartbeatResponse(1, 7, _stage[2].Identity)));
+        checker.OnAnswered(token: 1, isServed: true);
+        Red("RIDX", Unconfirmed, () => checker.OnAnswered(token: 2, isServed: true));
+        checker.OnAnswered(token: 3, isServed: true);
+    }
+
+    [Fact]
+    public void A_leader_gives_a_follower_a_current_index_after_a_quorum_has_confirmed_it()
+    {
+        ReadIndexChecker checker = _stage.ReadIndexes(1);
+        void Give(long index) => checker.OnSent(N3, Frame(new ReadIndexResponse(9, index)));
+        checker.BeforeFrame(_stage.From(3, new ReadIndexRequest(9, ReadConsistency.Linearizable)));
+        Give(index: -1);
+        Red("RIDX", Unconfirmed, () => Give(index: 5));
+        checker.OnSent(N2, Frame(new Heartbeat(1, 5, Round: 7)));
+        checker.BeforeFrame(_stage.From(2, new HeartbeatResponse(1, 7, _stage[2].Identity)));
+        Give(index: 5);
+        Red("RIDX", "index 4, although entry 1:5 was committed", () => Give(index: 4));
+    }
+
+    [Fact]
+    public void A_lease_read_covers_its_own_term_and_leaves_a_later_one_to_the_checkers_of_leases()
+    {
+        void Serve(long term)
+        {
+            var checker = new ReadIndexChecker(_stage.Node(1), () => new LogPosition(term, 6), _ => true);
+            checker.OnRead(token: 1, mayUseLease: true);
+            checker.OnAnswered(token: 1, isServed: true);
+        }
+
+        Red("RIDX", "from its state: index 5", () => Serve(term: 1));
+        Serve(term: 2);
+    }
+
+    private static void Ask(ReadIndexChecker checker, ulong id) => checker.OnSent(N1, Frame(new ReadIndexRequest(id, ReadConsistency.Linearizable)));
+}
