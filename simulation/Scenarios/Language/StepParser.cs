@@ -162,7 +162,9 @@ internal sealed class StepParser(RunPlan plan)
     private Step ReadDisk(Words words)
     {
         int node = words.Node(plan);
-        if (words.Skip("damages")) return ReadDamage(node, words);
+
+        // Released scenario files say 'rots at' for 'damages at'.
+        if (words.Skip("damages") || words.Skip("rots")) return ReadDamage(node, words);
         if (words.Skip("resumes")) return new DiskResumeStep(node, ReadPart(words));
         if (words.Skip("advances")) return new DiskAdvanceStep(node, ReadPart(words));
         if (words.Skip("hangs")) return ReadHang(node, words);
