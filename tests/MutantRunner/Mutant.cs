@@ -3,7 +3,7 @@ namespace DEngine.Mutants;
 /// <summary>One known mistake, ready to be put into a copy of the tree: a file of tests/mutants.</summary>
 internal sealed record Mutant
 {
-    /// <summary>The row of the bank, with a letter when the row has several: <c>E1a</c>.</summary>
+    /// <summary>Letters and a number, and another letter for variants of one bug: <c>E1a</c>.</summary>
     public required string Id { get; init; }
 
     /// <summary>The rest of the file's name, with spaces.</summary>
@@ -18,17 +18,11 @@ internal sealed record Mutant
     /// <summary>Which system has had it.</summary>
     public required string Seen { get; init; }
 
-    /// <summary>Why the simulator does not find it; empty when it does.</summary>
-    public required string Survives { get; init; }
-
     /// <summary>Null: the simulator sweeps seeds. Otherwise the test that has to fail: for code that the simulator does not run.</summary>
     public MutantTest? Test { get; init; }
 
     /// <summary>At least one.</summary>
     public required IReadOnlyList<Edit> Edits { get; init; }
-
-    /// <summary>One that a program has made, and that has no file.</summary>
-    public static Mutant Unnamed(string id, IReadOnlyList<Edit> edits) => new() { Id = id, Name = "", Bug = "", Notices = "", Seen = "", Survives = "", Edits = edits };
 
     /// <summary>Whether a row such as <c>E1</c> or <c>E1a</c> means this one.</summary>
     public bool IsMeantBy(string row) =>

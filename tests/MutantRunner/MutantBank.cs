@@ -4,9 +4,8 @@ namespace DEngine.Mutants;
 internal static class MutantBank
 {
     private const string Directory = "tests/mutants";
-    private const string NotApplicableFile = "not-applicable.txt";
 
-    /// <summary>Every mutant, in order of row and letter.</summary>
+    /// <summary>Every mutant, in the order of their ids.</summary>
     /// <exception cref="MutantException">One cannot be read, or two have the same id.</exception>
     public static IReadOnlyList<Mutant> Load(string root)
     {
@@ -14,8 +13,8 @@ internal static class MutantBank
         [
             .. System.IO.Directory.EnumerateFiles(Path.Combine(root, Directory), "*.mutant")
                 .Select(path => MutantText.Parse(Path.GetFileName(path), File.ReadAllText(path)))
-                .OrderBy(mutant => mutant.Id[0])
-                .ThenBy(mutant => RowNumber(mutant.Id))
+                .OrderBy(mutant => string.Concat(mutant.Id.TakeWhile(char.IsAsciiLetter)), StringComparer.Ordinal)
+                .ThenBy(mutant => NumberOf(mutant.Id))
                 .ThenBy(mutant => mutant.Id, StringComparer.Ordinal),
         ];
         foreach (IGrouping<string, Mutant> same in mutants.GroupBy(mutant => mutant.Id).Where(group => group.Count() > 1))
@@ -23,14 +22,20 @@ internal static class MutantBank
         return mutants;
     }
 
-    /// <summary>Rows of the bank without a mutant, each with the reason: lines <c>id: reason</c>.</summary>
-    public static IReadOnlyList<(string Id, string Reason)> LoadNotApplicable(string root) =>
-    [
-        .. from line in File.ReadLines(Path.Combine(root, Directory, NotApplicableFile))
-           let colon = line.IndexOf(':', StringComparison.Ordinal)
-           where colon > 0
-           select (line[..colon], line[(colon + 1)..].Trim()),
-    ];
+    /// <summary>Why the mutant no longer applies to the tree, as far as the files show; null: it applies.</summary>
+    public static string? WhyStale(Mutant mutant, string root)
+    {
+        if (mutant.Test is { } test && !System.IO.Directory.Exists(Path.Combine(root, test.Project))) return $"there is no {test.Project}";
+        try
+        {
+            Mutate(mutant, root);
+            return null;
+        }
+        catch (MutantException stale)
+        {
+            return stale.Message;
+        }
+    }
 
     /// <summary>The files of a tree as a mutant leaves them.</summary>
     /// <exception cref="MutantException">It does not apply.</exception>
@@ -42,22 +47,15 @@ internal static class MutantBank
             string full = Path.Combine(root, edit.Path);
             if (!files.TryGetValue(edit.Path, out string? content))
             {
-                if (!File.Exists(full)) throw new MutantException($"{mutant.Id}: there is no {edit.Path}");
+                if (!File.Exists(full)) throw new MutantException($"there is no {edit.Path}");
                 content = File.ReadAllText(full).ReplaceLineEndings("\n");
             }
 
-            try
-            {
-                files[edit.Path] = edit.ApplyTo(content);
-            }
-            catch (MutantException e)
-            {
-                throw new MutantException($"{mutant.Id} no longer applies: {e.Message}");
-            }
+            files[edit.Path] = edit.ApplyTo(content);
         }
 
         return files;
     }
 
-    private static int RowNumber(string id) => int.TryParse(id[1..].TrimEnd([.. "abcdefghijklmnopqrstuvwxyz"]), out int number) ? number : 0;
+    private static int NumberOf(string id) => int.TryParse(string.Concat(id.Where(char.IsAsciiDigit)), out int number) ? number : 0;
 }

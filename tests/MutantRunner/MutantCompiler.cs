@@ -25,14 +25,13 @@ internal sealed class MutantCompiler
         _compiler = Path.Combine(line[(line.IndexOf('[', StringComparison.Ordinal) + 1)..line.LastIndexOf(']')], version.Trim(), "Roslyn/bincore/csc.dll");
     }
 
-    /// <param name="mutant">Applies to the tree.</param>
-    /// <param name="source">The tree.</param>
+    /// <param name="files">The new contents of files, by their paths from the root.</param>
     /// <param name="directory">Empty; gets the mutated files and the assemblies.</param>
     /// <param name="more">More arguments for the compiler.</param>
     /// <returns>Paths of the assemblies; or why there are none: the compiler's first error.</returns>
-    public (IReadOnlyList<string> Assemblies, string Error) Compile(Mutant mutant, string source, string directory, params string[] more)
+    public (IReadOnlyList<string> Assemblies, string Error) Compile(Dictionary<string, string> files, string directory, params string[] more)
     {
-        Dictionary<string, string> sources = WriteSources(mutant, source, directory);
+        Dictionary<string, string> sources = WriteSources(files, directory);
         Directory.CreateDirectory(Path.Combine(directory, "ref"));
         var references = new Dictionary<string, string>();
         var assemblies = new List<string>();
@@ -57,12 +56,13 @@ internal sealed class MutantCompiler
         return foreign is null ? (assemblies, "") : ([], $"{Path.GetRelativePath(_root, foreign)} is in no project that was built: it needs a line \"test:\"");
     }
 
-    private Dictionary<string, string> WriteSources(Mutant mutant, string source, string directory)
+    private Dictionary<string, string> WriteSources(Dictionary<string, string> files, string directory)
     {
         var sources = new Dictionary<string, string>();
-        foreach ((string path, string content) in MutantBank.Mutate(mutant, source))
+        foreach ((string path, string content) in files)
         {
-            string mutated = Path.Combine(directory, $"{sources.Count}-{Path.GetFileName(path)}");
+            string mutated = Path.Combine(directory, path);
+            Directory.CreateDirectory(Path.GetDirectoryName(mutated)!);
             File.WriteAllText(mutated, content);
             sources.Add(Path.GetFullPath(Path.Combine(_root, path)), mutated);
         }

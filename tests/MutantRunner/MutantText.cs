@@ -7,7 +7,7 @@ namespace DEngine.Mutants;
 internal static class MutantText
 {
     private const string HunkMark = "@@ ";
-    private static readonly string[] Keys = ["bug", "notices", "seen", "survives", "test"];
+    private static readonly string[] Keys = ["bug", "notices", "seen", "test"];
 
     /// <param name="fileName">Such as <c>E1a-vote-before-sync.mutant</c>.</param>
     /// <param name="text">The file's content.</param>
@@ -28,7 +28,6 @@ internal static class MutantText
             Bug = Required(fileName, header, "bug"),
             Notices = Required(fileName, header, "notices"),
             Seen = Required(fileName, header, "seen"),
-            Survives = header.GetValueOrDefault("survives", ""),
             Test = ReadTest(fileName, header.GetValueOrDefault("test")),
             Edits = ReadHunks(fileName, lines[hunks..]),
         };

@@ -1,59 +1,41 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text.RegularExpressions;
-using DEngine.Mutants.Bank;
-using DEngine.Mutants.Blind;
 using DEngine.Mutants.Switching;
 
 namespace DEngine.Mutants;
 
-/// <summary>The command line, and the course of the whole.</summary>
+/// <summary>The command line.</summary>
 internal static class MutantsCommand
 {
-    private const int Done = 0;
-    private const int Unexplained = 1;
-    private const int Broken = 2;
+    private const int AllFound = 0, SomeMissed = 1, Broken = 2;
 
     public static RootCommand Create()
     {
-        var only = new Option<string?>("--only") { Description = "Only these rows, or those whose file's name begins so, such as C1,D1a,L16-acknow; writes no page.", HelpName = "IDS" };
-        var seeds = new Option<int>("--seeds") { Description = "Seeds for each mutant, from 1 on.", DefaultValueFactory = _ => 2000 };
+        var only = new Option<string?>("--only") { Description = "Only these ids, or files whose name begins so, such as C1,D1a,RI; writes no page.", HelpName = "IDS" };
+        var seeds = new Option<int>("--seeds") { Description = "Seeds for each mutant, from 1 on.", DefaultValueFactory = _ => 300 };
         var jobs = new Option<int>("--jobs") { Description = "Mutants at the same time.", DefaultValueFactory = _ => Environment.ProcessorCount };
-        var limit = new Option<int>("--limit") { Description = "Seconds of wall clock for one sweep.", DefaultValueFactory = _ => 1800 };
+        var limit = new Option<int>("--limit") { Description = "Seconds of wall clock for one sweep or test.", DefaultValueFactory = _ => 600 };
         var copy = new Option<string?>("--copy") { Description = "Where the copy of the tree is made, and kept for the next time.", HelpName = "DIR" };
         var shrink = new Option<string?>("--shrink") { Description = "Shrink the first seed of each mutant found to a scenario in this directory.", HelpName = "DIR" };
-        var check = new Option<bool>("--check") { Description = "Only check that every mutant applies, and every line of unreached.txt." };
-        var resume = new Option<bool>("--resume") { Description = "Go on with the last run of the whole bank: what it has found is not tried again." };
-        var blind = new Option<int>("--blind") { Description = "Instead of the bank, try so many changes that a script makes.", HelpName = "N" };
-        var set = new Option<int>("--set") { Description = "Which blind changes; each release takes the next number.", DefaultValueFactory = _ => 1 };
-        var otherKinds = new Option<bool>("--other-kinds") { Description = "The blind changes are wrong values, which no check was written for." };
-        var branches = new Option<bool>("--branches") { Description = "Instead of the bank, find the branches that no seed executes." };
-        var page = new Option<bool>("--page") { Description = "Write the blind set's page from its last results, as after a change of equivalent.txt." };
-        var census = new Option<string?>("--census") { Description = "Instead of the bank, try every change of the script with these paths or ids.", HelpName = "PATHS" };
-        var tests = new Option<string?>("--tests") { Description = "The census runs the tests whose names match, and not all quick ones.", HelpName = "REGEX" };
-        var noTests = new Option<bool>("--no-tests") { Description = "The census runs seeds alone." };
-        var command = new RootCommand("Puts known bugs into a copy of the tree, one at a time, and counts how many a sweep finds.")
+        var check = new Option<bool>("--check") { Description = "Only list the mutants whose lines or files are gone." };
+        var command = new RootCommand("Puts known bugs into a copy of the tree, one at a time, and checks that a seed or a test finds each.")
         {
-            only, seeds, jobs, limit, copy, shrink, check, resume, blind, set, otherKinds, branches, page, census, tests, noTests, Worker.CreateCommand(),
+            only, seeds, jobs, limit, copy, shrink, check, Worker.CreateCommand(),
         };
         command.SetAction(parsed =>
         {
-            var options = new TrialOptions(parsed.GetValue(seeds), parsed.GetValue(jobs), TimeSpan.FromSeconds(parsed.GetValue(limit)))
+            var options = new RunOptions(parsed.GetValue(seeds), parsed.GetValue(jobs), TimeSpan.FromSeconds(parsed.GetValue(limit)))
             {
                 ScenarioDirectory = parsed.GetValue(shrink) is { } directory ? Path.GetFullPath(directory) : null,
             };
-            var draw = new BlindDraw(parsed.GetValue(set), parsed.GetValue(blind), parsed.GetValue(only)) { HasOtherKinds = parsed.GetValue(otherKinds) };
             try
             {
+                if (options.Seeds < 1 || options.Jobs < 1 || options.Limit <= TimeSpan.Zero) throw new MutantException("--seeds, --jobs and --limit must be 1 or more");
                 string root = FindRoot();
-                if (parsed.GetValue(check)) return Check(root);
-                if (parsed.GetValue(page)) BlindPage.Write(root, BlindResults.Load(root));
-                else if (parsed.GetValue(census) is { } files && parsed.GetValue(noTests)) SeedCensus.Run(root, files, options, parsed.GetValue(copy));
-                else if (parsed.GetValue(census) is { } paths) Census.Run(root, paths, Pattern(parsed.GetValue(tests)), options, parsed.GetValue(copy));
-                else if (parsed.GetValue(branches)) return BranchPage.Write(root, options, parsed.GetValue(copy)) ? Done : Unexplained;
-                else if (parsed.GetValue(blind) <= 0) return Run(root, parsed.GetValue(only), options, parsed.GetValue(copy), parsed.GetValue(resume));
-                else BlindSet.Run(root, draw, options, parsed.GetValue(copy));
-                return Done;
+                Mutant[] mutants = Select(MutantBank.Load(root), parsed.GetValue(only));
+                if (parsed.GetValue(check)) return Check(root, mutants);
+                (Mutant, Outcome)[] results = [.. mutants.Zip(new BankRun(root, mutants, options).Run(parsed.GetValue(copy)))];
+                if (parsed.GetValue(only) is null) File.WriteAllText(Path.Combine(root, ResultPage.Path), ResultPage.Write(results, options.Seeds));
+                return Report(results);
             }
             catch (MutantException e)
             {
@@ -64,77 +46,22 @@ internal static class MutantsCommand
         return command;
     }
 
-    private static Regex? Pattern(string? text)
+    private static int Check(string root, Mutant[] mutants)
     {
-        try
-        {
-            return text is null ? null : new Regex(text);
-        }
-        catch (RegexParseException e)
-        {
-            throw new MutantException($"--tests: {e.Message}");
-        }
+        string[] stale =
+            [.. from mutant in mutants let why = MutantBank.WhyStale(mutant, root) where why is not null select $"{mutant.FileName} no longer applies: {why}"];
+        foreach (string line in stale) Console.WriteLine(line);
+        Console.WriteLine($"{mutants.Length - stale.Length} of {mutants.Length} mutants apply");
+        return stale.Length == 0 ? AllFound : SomeMissed;
     }
 
-    private static int Check(string root)
+    private static int Report((Mutant Mutant, Outcome Outcome)[] results)
     {
-        IReadOnlyList<Mutant> mutants = MutantBank.Load(root);
-        if (!AllApply(mutants, root)) return Broken;
-        UnreachedBranches.Load(root, [.. SourceFile.Load(root).SelectMany(Probe.Of)]);
-        Console.WriteLine($"{mutants.Count} mutants apply");
-        return Done;
-    }
-
-    private static bool AllApply(IReadOnlyList<Mutant> mutants, string root)
-    {
-        bool apply = true;
-        foreach (Mutant mutant in mutants)
-        {
-            try
-            {
-                MutantBank.Mutate(mutant, root);
-            }
-            catch (MutantException e)
-            {
-                apply = false;
-                Console.Error.WriteLine(e.Message);
-            }
-        }
-
-        return apply;
-    }
-
-    private static int Run(string root, string? only, TrialOptions options, string? copyDirectory, bool resumes)
-    {
-        Mutant[] mutants = Select(MutantBank.Load(root), only);
-        if (!AllApply(mutants, root)) return Broken;
-        KeptOutcomes? kept = only is null ? new KeptOutcomes(root, resumes) : null;
-        Outcome[] outcomes = new BankRun(root, mutants, options, copyDirectory, kept).Run();
-
-        // A mutant that cannot be tried says nothing of the simulator: no score then.
-        (Mutant Mutant, Outcome Outcome)[] broken = [.. mutants.Zip(outcomes).Where(result => result.Second.Checker == Outcome.NotTried)];
-        foreach ((Mutant mutant, Outcome outcome) in broken) Console.Error.WriteLine($"{mutant.Id} {mutant.Name} cannot be tried: {outcome.Reason}");
-        return broken.Length > 0 ? Broken : Report(root, new Score([.. mutants.Zip(outcomes)]), options, isWhole: only is null);
-    }
-
-    private static int Report(string root, Score score, TrialOptions options, bool isWhole)
-    {
-        foreach ((Mutant mutant, _) in score.Survivors)
-            Console.WriteLine($"survives: {mutant.Id} {mutant.Name}: {(mutant.Survives.Length > 0 ? mutant.Survives : "not known why")}");
-        foreach ((Mutant mutant, Outcome outcome) in score.Results)
-        {
-            if (outcome.IsFound && mutant.Survives.Length > 0) Console.WriteLine($"{mutant.Id} is found now: its line \"survives:\" can go");
-        }
-
-        if (isWhole)
-        {
-            File.WriteAllText(Path.Combine(root, ScorePage.Path), ScorePage.Write(score, options, MutantBank.LoadNotApplicable(root)));
-            Console.WriteLine($"{ScorePage.Path} is written");
-        }
-
-        Console.WriteLine(Invariant($"{score.Found} of {score.Results.Count} found ({score.Percent:F1} %), median first seed {score.MedianSeeds}"));
-        Console.WriteLine($"not found: {(score.Survivors.Any() ? string.Join(", ", score.Survivors.Select(result => result.Mutant.Id)) : "none")}");
-        return score.Unexplained.Any() ? Unexplained : Done;
+        foreach ((Mutant mutant, Outcome outcome) in results.Where(result => !result.Outcome.IsFound))
+            Console.WriteLine($"{mutant.FileName} {(outcome.IsStale ? "no longer applies; update or delete it" : "survives")}: {outcome.Reason}");
+        int found = results.Count(result => result.Outcome.IsFound), stale = results.Count(result => result.Outcome.IsStale);
+        Console.WriteLine($"{found} of {results.Length} found, {results.Length - found - stale} survive, {stale} no longer apply");
+        return found == results.Length ? AllFound : SomeMissed;
     }
 
     private static Mutant[] Select(IReadOnlyList<Mutant> all, string? only)
@@ -152,8 +79,6 @@ internal static class MutantsCommand
 
         return [.. all.Where(selected.Contains)];
     }
-
-    private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>The nearest directory above the program with a global.json.</summary>
     private static string FindRoot()

@@ -8,8 +8,7 @@ internal static partial class SweepOutput
 {
     /// <param name="exitCode">Null: stopped at the limit of time.</param>
     /// <param name="output">Everything printed.</param>
-    /// <param name="seconds">How long it took.</param>
-    public static Outcome Read(int? exitCode, string output, double seconds)
+    public static Outcome Read(int? exitCode, string output)
     {
         string[] lines = output.Split('\n');
         int first = Array.FindIndex(lines, line => FailedSeed().IsMatch(line));
@@ -17,14 +16,14 @@ internal static partial class SweepOutput
         {
             long seed = long.Parse(FailedSeed().Match(lines[first]).Groups["seed"].Value, CultureInfo.InvariantCulture);
             string reason = first + 1 < lines.Length ? lines[first + 1].Trim() : "";
-            return new Outcome(true, CheckerOf(reason), seed, reason, seconds);
+            return new Outcome(true, CheckerOf(reason), seed, reason);
         }
 
         return exitCode switch
         {
-            0 => new Outcome(false, "", 0, "every seed passed", seconds),
-            null => new Outcome(false, "TIME", 0, "the sweep was stopped at its limit of time", seconds),
-            _ => new Outcome(true, "CRASH", 1, FirstError(lines), seconds),
+            0 => new Outcome(false, "", 0, "every seed passed"),
+            null => new Outcome(false, "TIME", 0, "the sweep was stopped at its limit of time"),
+            _ => new Outcome(true, "CRASH", 1, FirstError(lines)),
         };
     }
 

@@ -3,6 +3,8 @@ namespace DEngine.Mutants;
 /// <summary>A copy of the tree, built once without a mutant. Builds are incremental: only files that differ are written.</summary>
 internal sealed class WorkingCopy : IDisposable
 {
+    public const string SimulatorProject = "simulation/CommandLine";
+
     private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(20);
 
     private const string Mark = ".copy-of-the-tree";
@@ -29,21 +31,29 @@ internal sealed class WorkingCopy : IDisposable
 
     public string Root { get; }
 
-    /// <summary>Of one directory for each mutant under trial.</summary>
-    public string TrialsDirectory => Path.Combine(Root, "trials");
+    /// <summary>Has a directory for each mutant that is being run.</summary>
+    public string MutantsDirectory => Path.Combine(Root, "mutated");
 
     /// <summary>From the root.</summary>
     public IEnumerable<string> ProjectDirectories =>
         _files.Where(path => path.EndsWith(".csproj", StringComparison.Ordinal)).Select(path => Path.GetDirectoryName(path)!);
 
-    /// <exception cref="MutantException">It does not compile.</exception>
-    public void Build(string project)
+    public string ProjectFileOf(string project) => Directory.EnumerateFiles(Path.Combine(Root, project), "*.csproj").Single();
+
+    public string OutputOf(string project) => Path.Combine(Root, project, "bin/Release/net10.0");
+
+    /// <summary>Builds the projects as one solution, so that what they share is looked at once.</summary>
+    /// <exception cref="MutantException">One does not compile.</exception>
+    public void Build(IEnumerable<string> projects)
     {
+        string solution = Path.Combine(Root, "mutants.slnx");
+        File.WriteAllText(solution, $"<Solution>{string.Concat(projects.Select(project => $"<Project Path=\"{ProjectFileOf(project)}\" />"))}</Solution>");
         string[] arguments =
         [
-            "build", project, "-c", "Release", "--nologo", "-v", "quiet", "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false",
+            "build", solution, "-c", "Release", "--nologo", "-v", "quiet", "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false",
             "-p:MSBuildTreatWarningsAsErrors=false", "-p:GenerateDocumentationFile=false", "-p:RestoreIgnoreFailedSources=true",
-            "-p:ProvideCommandLineArgs=true", $"-p:CustomAfterMicrosoftCommonTargets={Path.Combine(Root, "tests/MutantRunner/Compiler.targets")}",
+            "-p:ShouldUnsetParentConfigurationAndPlatform=false", "-p:ProvideCommandLineArgs=true",
+            $"-p:CustomAfterMicrosoftCommonTargets={Path.Combine(Root, "tests/MutantRunner/Compiler.targets")}",
         ];
         (int? code, string output) = Tool.Run("dotnet", arguments, Root, BuildLimit);
         if (code == 0) return;
@@ -63,7 +73,7 @@ internal sealed class WorkingCopy : IDisposable
         Directory.CreateDirectory(Root);
         if (!File.Exists(mark) && Directory.EnumerateFileSystemEntries(Root).Any()) throw new MutantException($"{Root} is neither empty nor a copy of the tree");
         File.WriteAllText(mark, "");
-        if (Directory.Exists(TrialsDirectory)) Directory.Delete(TrialsDirectory, recursive: true);
+        if (Directory.Exists(MutantsDirectory)) Directory.Delete(MutantsDirectory, recursive: true);
         HashSet<string> kept = [.. _files];
         foreach (string path in Directory.EnumerateFiles(Root, "*.cs", SearchOption.AllDirectories))
         {

@@ -6,38 +6,47 @@ using Microsoft.CodeAnalysis.Text;
 namespace DEngine.Mutants.Switching;
 
 /// <summary>A mutant of the bank behind a switch: each method that it changes has both bodies.</summary>
-internal sealed class SwitchedMutant : ISite
+internal sealed class SwitchedMutant
 {
-    private const string SharedPool = "ArrayPool<byte>.Shared";
+    private readonly List<(SourceFile File, SyntaxNode Old, SyntaxNode New)> _bodies = [];
 
-    private readonly (SyntaxNode Old, SyntaxNode New)[] _bodies;
-
-    private SwitchedMutant(Mutant mutant, SourceFile file, (SyntaxNode, SyntaxNode)[] bodies) => (Mutant, File, _bodies) = (mutant, file, bodies);
+    private SwitchedMutant(Mutant mutant) => Mutant = mutant;
 
     public Mutant Mutant { get; }
 
-    public SourceFile File { get; }
+    public IEnumerable<string> Paths => _bodies.Select(body => body.File.Path);
 
-    /// <returns>Null if it is tried by a test, or changes more than bodies, or more than one of the files.</returns>
-    public static SwitchedMutant? Of(Mutant mutant, IEnumerable<SourceFile> files)
+    /// <returns>Null if the mutant changes more than bodies.</returns>
+    public static SwitchedMutant? Of(Mutant mutant, Func<string, SourceFile> read)
     {
-        if (mutant.Test is not null || files.FirstOrDefault(file => mutant.Edits.All(edit => edit.Path == file.Path)) is not { } file) return null;
-        SyntaxNode mutated = CSharpSyntaxTree.ParseText(mutant.Edits.Aggregate(file.Text, (text, edit) => edit.ApplyTo(text))).GetRoot();
-        if (!Outline(file.Root).SequenceEqual(Outline(mutated))) return null;
-        return new(mutant, file, [.. Bodies(file.Root).Zip(Bodies(mutated)).Where(pair => !SyntaxFactory.AreEquivalent(pair.First, pair.Second))]);
+        var switched = new SwitchedMutant(mutant);
+        foreach (IGrouping<string, Edit> edits in mutant.Edits.GroupBy(edit => edit.Path))
+        {
+            SourceFile file = read(edits.Key);
+            SyntaxNode old = CSharpSyntaxTree.ParseText(file.Text).GetRoot();
+            SyntaxNode mutated = CSharpSyntaxTree.ParseText(edits.Aggregate(file.Text, (text, edit) => edit.ApplyTo(text))).GetRoot();
+            if (!Outline(old).SequenceEqual(Outline(mutated))) return null;
+            switched._bodies.AddRange(
+                from pair in Bodies(old).Zip(Bodies(mutated))
+                where !SyntaxFactory.AreEquivalent(pair.First, pair.Second)
+                select (file, pair.First, pair.Second));
+        }
+
+        return switched;
     }
 
-    /// <summary>Of two that change the same body, only one can be on.</summary>
-    public bool Excludes(SwitchedMutant other) => _bodies.Any(body => other._bodies.Any(others => others.Old == body.Old));
+    /// <summary>The changed files by their paths. The number of a mutant's switch is its place in the list.</summary>
+    public static Dictionary<string, string> Sources(IReadOnlyList<SwitchedMutant> mutants) => mutants
+        .SelectMany((mutant, number) => mutant._bodies.Select(body => (body.File, Wraps: Wraps(body.Old, body.New, number))))
+        .GroupBy(body => body.File)
+        .ToDictionary(file => file.Key.Path, file => file.Key.With(file.SelectMany(body => body.Wraps)));
 
-    public IEnumerable<Wrap> Wraps(int number) => _bodies.SelectMany(body =>
+    private static Wrap[] Wraps(SyntaxNode old, SyntaxNode mutated, int number)
     {
-        string mutated = body.New is ArrowExpressionClauseSyntax arrow ? $"{{ {Return(arrow)}{arrow.Expression}; }}" : body.New.ToString();
-        mutated = mutated.Replace($"System.Buffers.{SharedPool}", SharedPool, StringComparison.Ordinal)
-            .Replace(SharedPool, $"Switches.InPlaceOf(System.Buffers.{SharedPool})", StringComparison.Ordinal);
-        string before = $"{{ if (Switches.Acts({number}) && Switches.On({number})) {mutated} else {{ ";
-        return body.Old is ArrowExpressionClauseSyntax old ? AsBlock(old, before) : [new Wrap(body.Old.Span, before, " } }")];
-    });
+        string body = mutated is ArrowExpressionClauseSyntax arrow ? $"{{ {Return(arrow)}{arrow.Expression}; }}" : mutated.ToString();
+        string before = $"{{ if (global::{typeof(Switches).FullName}.On == {number}) {body} else {{ ";
+        return old is ArrowExpressionClauseSyntax expression ? AsBlock(expression, before) : [new Wrap(old.Span, before, " } }")];
+    }
 
     /// <summary>All but the last of these wraps are the same for each mutant of the body, and are applied once.</summary>
     private static Wrap[] AsBlock(ArrowExpressionClauseSyntax arrow, string before)

@@ -1,14 +1,13 @@
 using System.CommandLine;
-using System.Diagnostics;
+using System.Globalization;
 using System.Reflection;
 using System.Runtime.Loader;
-using System.Text.Json;
 
 namespace DEngine.Mutants.Switching;
 
 /// <summary>
-/// The process in which the switched engine runs, apart from the runner because a change may overflow the stack or never return. It reads a
-/// <see cref="Job"/> from each line and answers with a <see cref="JobResult"/>; an empty line asks for the names of the tests.
+/// The process in which the switched engine runs. It is apart from the runner because a mutant may overflow the stack or never return. Each line of input has
+/// the number of a switch and a seed; the answer is a line with the reason of the failure, or an empty one.
 /// </summary>
 internal static class Worker
 {
@@ -29,44 +28,24 @@ internal static class Worker
             directories.Select(directory => Path.Combine(directory, $"{name.Name}.dll")).FirstOrDefault(File.Exists) is { } path
                 ? context.LoadFromAssemblyPath(path)
                 : null;
-
-        // What tests print is no answer.
-        TextWriter answers = Console.Out;
-        Console.SetOut(TextWriter.Null);
-        var suite = new Lazy<Suite>();
         MethodInfo simulate = Type.GetType("DEngine.Simulation.Runs.Simulator, DEngine.Simulation", throwOnError: true)!.GetMethod("Run", [typeof(ulong)])!;
-        while (Console.ReadLine() is { } line)
+        while (Console.ReadLine()?.Split(' ') is [var number, var seed])
         {
-            answers.WriteLine(line.Length == 0
-                ? JsonSerializer.Serialize(suite.Value.Names)
-                : JsonSerializer.Serialize(Do(JsonSerializer.Deserialize<Job>(line)!, simulate, suite)));
+            Switches.On = int.Parse(number, CultureInfo.InvariantCulture);
+            Console.WriteLine(Run(simulate, ulong.Parse(seed, CultureInfo.InvariantCulture)).ReplaceLineEndings(" "));
         }
     }
 
-    private static JobResult Do(Job job, MethodInfo simulate, Lazy<Suite> suite)
-    {
-        Switches.Begin([], long.MaxValue);
-        Suite? tests = job.Seed == 0 ? suite.Value : null;
-        Switches.Begin(job.On, job.StepsMax);
-        long started = Stopwatch.GetTimestamp();
-        JobResult result;
-        using (new Timer(_ => Switches.IsOverdue = true, null, job.Limit, Timeout.InfiniteTimeSpan))
-            result = tests is null ? RunSeed(simulate, job.Seed) : new JobResult(tests.Run(job.Test));
-        if (Switches.IsOverdue) return new JobResult(WorkerProcess.Hangs);
-        if (job.On.Length > 0) return result;
-        return result with { Elapsed = Stopwatch.GetElapsedTime(started), Steps = Switches.Steps, Reached = Switches.Reached(), Acted = Switches.Acted() };
-    }
-
-    private static JobResult RunSeed(MethodInfo simulate, long seed)
+    private static string Run(MethodInfo simulate, ulong seed)
     {
         try
         {
-            dynamic run = simulate.Invoke(null, [(ulong)seed])!;
-            return new JobResult(run.IsFailure ? (string)run.Reason : "", (ulong)run.TraceHash);
+            dynamic run = simulate.Invoke(null, [seed])!;
+            return run.IsFailure ? (string)run.Reason : "";
         }
         catch (TargetInvocationException escaped)
         {
-            return new JobResult($"CRASH {escaped.InnerException?.Message}");
+            return $"CRASH {escaped.InnerException?.Message}";
         }
     }
 }

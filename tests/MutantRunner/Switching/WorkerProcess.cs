@@ -1,29 +1,25 @@
 using System.Diagnostics;
-using System.Text.Json;
 
 namespace DEngine.Mutants.Switching;
 
-/// <summary>The runner's end of a <see cref="Worker"/>. A process that ends or hangs fails its job, and the next job gets a new one. One thread.</summary>
+/// <summary>The runner's end of a <see cref="Worker"/>. A process that ends or hangs fails its seed, and the next seed gets a new process. One thread.</summary>
 internal sealed class WorkerProcess(IEnumerable<string> directories) : IDisposable
 {
-    public const string Hangs = "HANG it does not end";
-
-    /// <summary>For a worker to start, and to say by itself that a job is overdue.</summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SeedLimit = TimeSpan.FromMinutes(1);
 
     private Process? _process;
 
-    public string[] ListTests() =>
-        JsonSerializer.Deserialize<string[]>(Ask("", Grace * 10, out _) ?? throw new MutantException("the worker does not list the tests"))!;
-
-    public JobResult Do(Job job)
+    /// <returns>Why the seed fails with that switch on; empty if it passes.</returns>
+    public string Run(int number, int seed)
     {
-        JobResult result = DoOnce(job);
-        if (!result.IsFailure || job.On.Length > 0) return result;
-
-        // An earlier change may have spoiled what is static.
+        if (_process is { HasExited: true }) Dispose();
+        _process ??= Start();
+        _process.StandardInput.WriteLine(FormattableString.Invariant($"{number} {seed}"));
+        Task<string?> answer = _process.StandardOutput.ReadLineAsync();
+        bool isLate = !answer.Wait(SeedLimit);
+        if (!isLate && answer.Result is { } text) return text;
         Dispose();
-        return DoOnce(job);
+        return isLate ? "HANG the seed does not end" : "CRASH the process has ended";
     }
 
     public void Dispose()
@@ -31,22 +27,6 @@ internal sealed class WorkerProcess(IEnumerable<string> directories) : IDisposab
         _process?.Kill(entireProcessTree: true);
         _process?.Dispose();
         _process = null;
-    }
-
-    private JobResult DoOnce(Job job) => Ask(JsonSerializer.Serialize(job), job.Limit + Grace, out bool isLate) is { } answer
-        ? JsonSerializer.Deserialize<JobResult>(answer)!
-        : new JobResult(isLate ? Hangs : "CRASH the process has ended");
-
-    private string? Ask(string line, TimeSpan limit, out bool isLate)
-    {
-        if (_process is { HasExited: true }) Dispose();
-        _process ??= Start();
-        _process.StandardInput.WriteLine(line);
-        Task<string?> answer = _process.StandardOutput.ReadLineAsync();
-        isLate = !answer.Wait(limit);
-        if (!isLate && answer.Result is { } text) return text;
-        Dispose();
-        return null;
     }
 
     private Process Start()

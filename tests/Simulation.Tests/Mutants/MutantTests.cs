@@ -2,36 +2,29 @@ using DEngine.Mutants;
 
 namespace DEngine.Simulation.Tests.Mutants;
 
-/// <summary>The bank of known bugs against the tree as it is; whether they are found is for <c>make mutants</c>.</summary>
+/// <summary>The runner of mutants. Whether the mutants themselves still apply, and are found, is for <c>make mutants</c>.</summary>
 public sealed class MutantTests
 {
-    private static readonly string Root = FindRoot();
-
-    public static TheoryData<string> Ids => [.. MutantBank.Load(Root).Select(mutant => mutant.Id)];
+    private const string Header = "bug: b\nnotices: n\nseen: s\n";
 
     [Theory]
-    [MemberData(nameof(Ids))]
-    public void A_mutant_applies_and_leaves_the_simulator_alone(string id)
+    [InlineData("@@ Gone.cs\n-old", "there is no Gone.cs")]
+    [InlineData("@@ A.cs\n-gone", "A.cs does not have the lines")]
+    [InlineData("test: tests/Gone.Tests A_sentence\n@@ A.cs\n-old", "there is no tests/Gone.Tests")]
+    public void A_mutant_that_no_longer_applies_is_reported_and_does_not_end_the_run(string text, string reason)
     {
-        Mutant mutant = MutantBank.Load(Root).Single(each => each.Id == id);
-        string[] simulated = ["core/Protocol/", "core/", "storage/"];
-        string[] tested = [.. simulated, "transport/Client/", "transport/Runtime/", "transport/Network/", "transport/Hosting/", "transport/Server/"];
-        string[] allowed = mutant.Test is null ? simulated : tested;
-        if (mutant.Test is { } test) Assert.True(File.Exists(Path.Combine(Root, test.Project, $"DEngine.{Path.GetFileName(test.Project)}.csproj")), test.Project);
-        foreach ((string path, string mutated) in MutantBank.Mutate(mutant, Root))
+        DirectoryInfo root = Directory.CreateTempSubdirectory("dengine-stale-");
+        try
         {
-            Assert.True(Array.Exists(allowed, directory => path.StartsWith(directory, StringComparison.Ordinal)), path);
-            Assert.NotEqual(File.ReadAllText(Path.Combine(Root, path)), mutated);
+            File.WriteAllText(Path.Combine(root.FullName, "A.cs"), "old\n");
+            Mutant[] mutants = [MutantText.Parse("X1-a.mutant", Header + text), MutantText.Parse("X2-b.mutant", Header + text)];
+            Outcome[] outcomes = new BankRun(root.FullName, mutants, new RunOptions(1, 1, TimeSpan.FromMinutes(1))).Run(copyDirectory: null);
+            Assert.Equal([true, true], outcomes.Select(outcome => outcome.IsStale && outcome.Reason.StartsWith(reason, StringComparison.Ordinal)));
         }
-    }
-
-    [Fact]
-    public void No_row_is_both_a_mutant_and_not_applicable()
-    {
-        IReadOnlyList<Mutant> mutants = MutantBank.Load(Root);
-        IReadOnlyList<(string Id, string Reason)> others = MutantBank.LoadNotApplicable(Root);
-        Assert.All(others, row => Assert.DoesNotContain(mutants, mutant => mutant.IsMeantBy(row.Id)));
-        Assert.Equal(others.Count, others.DistinctBy(row => row.Id).Count());
+        finally
+        {
+            root.Delete(recursive: true);
+        }
     }
 
     [Fact]
@@ -49,7 +42,7 @@ public sealed class MutantTests
     public void A_hunk_keeps_removes_and_adds_lines()
     {
         Mutant mutant = MutantText.Parse("X1b-some-name.mutant", "bug: it is\n  wrong\nnotices: LIN\nseen: nowhere\n\n@@ core/A.cs\n keep\n-old\n+new\n@@ core/B.cs\n-gone\n");
-        Assert.Equal(("X1b", "some name", "it is wrong", ""), (mutant.Id, mutant.Name, mutant.Bug, mutant.Survives));
+        Assert.Equal(("X1b", "some name", "it is wrong"), (mutant.Id, mutant.Name, mutant.Bug));
         Assert.Equal([new Edit("core/A.cs", "keep\nold\n", "keep\nnew\n"), new Edit("core/B.cs", "gone\n", "")], mutant.Edits);
         Assert.Throws<MutantException>(() => MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\n@@ core/A.cs\n keep\n"));
         Assert.Throws<MutantException>(() => MutantText.Parse("X1-a.mutant", "bug: b\nseen: s\n@@ core/A.cs\n-old\n"));
@@ -64,7 +57,7 @@ public sealed class MutantTests
     [InlineData(134, "Unhandled exception. System.IndexOutOfRangeException", true, "CRASH", 1)]
     public void The_outcome_is_read_from_what_a_sweep_prints(int? exitCode, string output, bool isFound, string checker, long seed)
     {
-        Outcome outcome = SweepOutput.Read(exitCode, output, 1);
+        Outcome outcome = SweepOutput.Read(exitCode, output);
         Assert.Equal((isFound, checker, seed), (outcome.IsFound, outcome.Checker, outcome.Seed));
     }
 
@@ -83,18 +76,10 @@ public sealed class MutantTests
     [InlineData(null, "", true, "the test was stopped at its limit of time")]
     public void The_outcome_is_read_from_what_a_test_prints(int? exitCode, string output, bool isFound, string reason)
     {
-        Outcome outcome = TestOutput.Read(exitCode, output, 1);
+        Outcome outcome = TestOutput.Read(exitCode, output);
         Assert.Equal((isFound, reason), (outcome.IsFound, outcome.Reason));
     }
 
     [Fact]
-    public void A_filter_that_no_test_matches_is_an_error() =>
-        Assert.Throws<MutantException>(() => TestOutput.Read(0, "No test matches the given testcase filter `none`", 1));
-
-    private static string FindRoot()
-    {
-        DirectoryInfo? at = new(AppContext.BaseDirectory);
-        while (at is not null && !File.Exists(Path.Combine(at.FullName, "global.json"))) at = at.Parent;
-        return at?.FullName ?? throw new InvalidOperationException($"no global.json above {AppContext.BaseDirectory}");
-    }
+    public void A_mutant_whose_test_is_gone_no_longer_applies() => Assert.True(TestOutput.Read(0, "No test matches the given testcase filter `none`").IsStale);
 }
