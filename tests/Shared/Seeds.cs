@@ -16,8 +16,7 @@ internal static class Seeds
     /// <inheritdoc cref="Check"/>
     public static void ForEach(int count, Action<ulong> property)
     {
-        int last = Math.Max(count, Requested());
-        for (int seed = 1; seed <= last; seed++)
+        for (int seed = 1, last = AtLeast(count); seed <= last; seed++)
         {
             try
             {
@@ -29,6 +28,9 @@ internal static class Seeds
             }
         }
     }
+
+    /// <summary>How many seeds a test runs that needs <paramref name="count"/>.</summary>
+    public static int AtLeast(int count) => Math.Max(count, Requested());
 
     private static int Requested() => Environment.GetEnvironmentVariable(Variable) switch
     {

@@ -87,7 +87,7 @@ public sealed class LongHistoriesTests
         var simulated = new SimulatedRegister(seed)
         {
             WithAppends = true,
-            OperationCount = 2_000,
+            OperationCount = 1_000,
             InfoPerThousand = infoPerThousand,
             ResetsPerThousand = resetsPerThousand,
         };

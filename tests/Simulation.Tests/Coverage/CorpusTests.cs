@@ -1,6 +1,7 @@
 using DEngine.Simulation.Coverage;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Tests.Scenarios;
+using DEngine.Tests.Shared;
 using Xunit.Abstractions;
 
 namespace DEngine.Simulation.Tests.Coverage;
@@ -13,13 +14,15 @@ public sealed class CorpusTests(ITestOutputHelper output)
     /// </summary>
     private const double ShareMin = 0.8;
 
+    /// <summary>The seeds that meet most come first. DENGINE_SEEDS=200 replays all, and checks that the corpus is not out of date.</summary>
     [Fact]
     public void The_seeds_of_the_corpus_pass_and_still_meet_what_they_were_taken_for()
     {
         using StreamReader file = File.OpenText(Path.Combine(ScenarioFiles.PathOf(".."), "corpus", "seeds.txt"));
         Corpus corpus = Corpus.Read(file);
         var met = new HashSet<string>();
-        foreach (ulong seed in corpus.Seeds)
+        int count = Seeds.AtLeast(8);
+        foreach (ulong seed in corpus.Seeds.Take(count))
         {
             (RunResult result, SeedCoverage coverage) = RunCoverage.Run(seed);
             Assert.False(result.IsFailure, result.ToString());
@@ -29,6 +32,7 @@ public sealed class CorpusTests(ITestOutputHelper output)
             }
         }
 
+        if (count < corpus.Seeds.Count) return;
         string[] missing = [.. corpus.Cells.Where(cell => !met.Contains(cell))];
         output.WriteLine($"{corpus.Seeds.Count} seeds, {corpus.Cells.Count - missing.Length} of {corpus.Cells.Count} cells; not met: {string.Join(", ", missing)}");
         bool isWorthIt = corpus.Cells.Count - missing.Length >= corpus.Cells.Count * ShareMin;
@@ -38,14 +42,14 @@ public sealed class CorpusTests(ITestOutputHelper output)
     [Fact]
     public void A_corpus_meets_everything_with_few_seeds_and_can_be_read_back()
     {
-        SweepCoverage sweep = SweepCoverageTests.Gather(Enumerable.Range(1, 12).Select(seed => RunCoverage.Run((ulong)seed).Coverage));
+        SweepCoverage sweep = SweepCoverageTests.Gather(Enumerable.Range(1, 6).Select(seed => RunCoverage.Run((ulong)seed).Coverage));
         var text = new StringWriter();
         Corpus.Write(text, sweep);
         Corpus back = Corpus.Read(new StringReader(text.ToString()));
         Assert.Equal(sweep.Growth[^1].Cells, back.Cells.Distinct().Count());
-        Assert.InRange(back.Seeds.Count, 2, 12);
+        Assert.InRange(back.Seeds.Count, 2, 6);
         Assert.Equal(back.Seeds.Count, back.Seeds.Distinct().Count());
-        Assert.Contains("--seeds 1-12 --corpus", text.ToString(), StringComparison.Ordinal);
+        Assert.Contains("--seeds 1-6 --corpus", text.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

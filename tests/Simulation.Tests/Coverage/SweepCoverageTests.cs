@@ -77,7 +77,7 @@ public sealed class SweepCoverageTests
     private static string Sweep(params string[] options)
     {
         var output = new StringWriter();
-        int code = SimulatorCommand.Run(["sweep", "--seeds", "1-12", "--coverage", .. options], Stream.Null, output, TextWriter.Null);
+        int code = SimulatorCommand.Run(["sweep", "--seeds", "1-6", "--coverage", .. options], Stream.Null, output, TextWriter.Null);
         Assert.Equal(0, code);
         string text = output.ToString();
         return text[text.IndexOf("Faults that met", StringComparison.Ordinal)..];

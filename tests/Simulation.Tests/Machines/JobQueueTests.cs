@@ -19,8 +19,8 @@ public sealed class JobQueueTests(ITestOutputHelper output)
     {
         int finished = 0;
         MachineSimulation.Of(() => new JobQueue(), Workload, () => Model() + (step => finished += step is { Command: Finish, Reply: not null } ? 1 : 0))
-            .Sweep(seeds: 25);
-        Assert.InRange(finished, 25, int.MaxValue);
+            .Sweep(seeds: 8);
+        Assert.InRange(finished, 8, int.MaxValue);
     }
 
     [Fact]

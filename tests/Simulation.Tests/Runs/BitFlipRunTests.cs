@@ -10,7 +10,8 @@ public sealed class BitFlipRunTests
     {
         var outcomes = new HashSet<BitFlipOutcome>();
         var files = new HashSet<string>();
-        for (ulong seed = 1; seed <= 100; seed++)
+        HashSet<string> kinds = [".log", ".snap", "hard-state", "identity"];
+        for (ulong seed = 1; seed <= 100 && (seed <= 20 || outcomes.Count < 2 || !files.IsSupersetOf(kinds)); seed++)
         {
             BitFlipResult result = BitFlipRun.Run(seed);
             Assert.True(result.Run.Verdict == RunVerdict.Passed, $"{result.Run}");
@@ -20,7 +21,7 @@ public sealed class BitFlipRunTests
         }
 
         Assert.Equal([BitFlipOutcome.Harmless, BitFlipOutcome.PutRight], outcomes.Order());
-        Assert.Superset(new HashSet<string> { ".log", ".snap", "hard-state", "identity" }, files);
+        Assert.Superset(kinds, files);
     }
 
     [Fact]

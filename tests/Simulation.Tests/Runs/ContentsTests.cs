@@ -1,32 +1,47 @@
+using DEngine.Protocol.Messages;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;
 using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Tests.Shared;
 using Step = DEngine.Simulation.Scenarios.Steps.Step;
 
 namespace DEngine.Simulation.Tests.Runs;
 
 public sealed class ContentsTests
 {
+    private const int SeedsForAll = 300;
+
     private static readonly Type[] OfScenariosOnly =
     [
         typeof(RuleStep), typeof(PassStep), typeof(ReleaseStep), typeof(SendStep), typeof(ResumeStep), typeof(RestartStep),
         typeof(NamedDamageStep), typeof(DiskResumeStep), typeof(DiskAdvanceStep), typeof(SaveSnapshotStep),
     ];
 
+    /// <summary>Rare faults, pairs of features and thresholds take more seeds: DENGINE_SEEDS=300 checks those too.</summary>
     [Fact]
-    public void In_three_hundred_seeds_every_fault_and_every_pair_happens_and_is_judged_and_thresholds_are_passed()
+    public void A_sweep_passes_and_has_every_operation_and_with_enough_seeds_every_fault_and_pair_of_features()
     {
         var contents = new SweepContents();
         Assert.Equal(66, contents.MissingPairs.Count());
         var happened = new HashSet<Type>();
-        for (ulong seed = 1; seed <= 300; seed++)
+        var traces = new HashSet<ulong>();
+        var operations = new HashSet<(ClientFunction, ReadConsistency, bool FromFollower)>();
+        int count = Seeds.AtLeast(40);
+        for (ulong seed = 1; seed <= (ulong)count; seed++)
         {
             var recording = new RunScript();
-            contents.Add(Simulator.Run(RunPlan.Draw(seed), new RunOptions { Recording = recording }));
+            RunResult result = Simulator.Run(RunPlan.Draw(seed), new RunOptions { Recording = recording });
+            Assert.False(result.IsFailure, result.ToString());
+            Assert.True(traces.Add(result.TraceHash), $"seed {seed} repeats an earlier trace");
+            contents.Add(result);
+            operations.UnionWith(recording.Steps.Select(timed => timed.Step).OfType<OperationStep>().Select(op => (op.Function, op.Consistency, op.FromFollower)));
             happened.UnionWith(recording.Steps.Select(timed => timed.Step).Concat(recording.NewLeaders).Select(step => step.GetType()));
         }
+
+        AssertEveryKind(operations);
+        if (count < SeedsForAll) return;
 
         // That a plan gives a fault a weight does not show that it ever comes.
         IEnumerable<Type> kinds = typeof(Step).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Step)) && !type.IsAbstract);
@@ -39,5 +54,19 @@ public sealed class ContentsTests
         Assert.InRange(contents.Percentile(Quantity.EntryBytes, 100), 512 << 10, long.MaxValue);
         Assert.InRange(contents.Percentile(Quantity.TreeLevels, 95), 3, long.MaxValue);
         Assert.All(Enum.GetValues<Quantity>(), quantity => Assert.NotEqual(0, contents.Percentile(quantity, 100)));
+    }
+
+    private static void AssertEveryKind(HashSet<(ClientFunction, ReadConsistency, bool FromFollower)> met)
+    {
+        foreach (ClientFunction function in Enum.GetValues<ClientFunction>())
+        {
+            Assert.Contains((function, ReadConsistency.Linearizable, false), met);
+            if (function is not (ClientFunction.Read or ClientFunction.Scan)) continue;
+            foreach (ReadConsistency promise in Enum.GetValues<ReadConsistency>())
+            {
+                Assert.Contains((function, promise, false), met);
+                Assert.Contains((function, promise, true), met);
+            }
+        }
     }
 }

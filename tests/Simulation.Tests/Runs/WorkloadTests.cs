@@ -1,43 +1,13 @@
-using DEngine.Protocol.Messages;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
-using DEngine.Simulation.Scenarios;
-using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Tests.Runs;
 
 public sealed class WorkloadTests
 {
-    [Fact]
-    public void A_small_sweep_meets_every_function_under_every_promise()
-    {
-        var met = new HashSet<(ClientFunction, ReadConsistency, bool FromFollower)>();
-        for (ulong seed = 1; seed <= 40; seed++)
-        {
-            var recording = new RunScript();
-            RunResult result = Simulator.Run(RunPlan.Draw(seed), new RunOptions { Recording = recording });
-            Assert.False(result.IsFailure, result.ToString());
-            foreach (TimedStep timed in recording.Steps)
-            {
-                if (timed.Step is OperationStep operation) met.Add((operation.Function, operation.Consistency, operation.FromFollower));
-            }
-        }
-
-        foreach (ClientFunction function in Enum.GetValues<ClientFunction>())
-        {
-            Assert.Contains((function, ReadConsistency.Linearizable, false), met);
-            if (function is not (ClientFunction.Read or ClientFunction.Scan)) continue;
-            foreach (ReadConsistency promise in Enum.GetValues<ReadConsistency>())
-            {
-                Assert.Contains((function, promise, false), met);
-                Assert.Contains((function, promise, true), met);
-            }
-        }
-    }
-
     [Fact]
     public void The_swarm_draws_mixes_keys_and_sizes()
     {
@@ -58,7 +28,7 @@ public sealed class WorkloadTests
     public void Appends_are_read_whole_and_judged_in_their_order()
     {
         int seen = 0;
-        for (ulong seed = 1; seed <= 40; seed++)
+        for (ulong seed = 1; seed <= 40 && seen <= 100; seed++)
         {
             RunPlan plan = RunPlan.Draw(seed);
             plan = plan with { Workload = plan.Workload.With(ClientFunction.Append, 20) };

@@ -2,6 +2,7 @@ using DEngine.Core.Members;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios;
 using DEngine.Simulation.World.Network;
+using DEngine.Tests.Shared;
 
 namespace DEngine.Simulation.Tests.Scenarios;
 
@@ -11,9 +12,9 @@ public sealed class GrowthRegimeTests
     private int _written;
 
     [Fact]
-    public void One_node_grows_to_five_and_leaves_in_two_thousand_seeds()
+    public void One_node_grows_to_five_and_leaves()
     {
-        foreach (int seed in Enumerable.Range(1, 100_000).Where(AreAllPromotable).Take(2000))
+        foreach (int seed in Enumerable.Range(1, int.MaxValue).Where(AreAllPromotable).Take(Seeds.AtLeast(40)))
         {
             ScenarioResult result = ScenarioRunner.Run($"seed {seed}", $"""
                 seed {seed}, nodes 5, spares 4, addresses yes, forming yes, native-clients 1

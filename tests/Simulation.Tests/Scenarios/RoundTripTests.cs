@@ -7,6 +7,7 @@ using DEngine.Simulation.Scenarios;
 using DEngine.Simulation.Scenarios.Language;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Testing.Disk;
+using DEngine.Tests.Shared;
 using Step = DEngine.Simulation.Scenarios.Steps.Step;
 
 namespace DEngine.Simulation.Tests.Scenarios;
@@ -126,37 +127,31 @@ public sealed class RoundTripTests
     ];
 
     [Fact]
-    public void A_drawn_run_that_is_written_as_a_scenario_and_read_back_is_the_same_run()
+    public void A_drawn_run_that_is_written_as_a_scenario_and_read_back_is_the_same_run() => Seeds.ForEach(6, seed =>
     {
-        for (ulong seed = 1; seed <= 40; seed++)
-        {
-            RunPlan plan = RunPlan.Draw(seed);
-            var recording = new RunScript();
-            RunResult drawn = Simulator.Run(plan, new RunOptions { Recording = recording });
-            string text = ScenarioWriter.Write(plan, [], recording, ["a drawn run"]);
-            ScenarioResult read = ScenarioRunner.Run($"seed {seed}", text);
-            Assert.Equal($"seed {seed}: {drawn.Summary}", $"seed {seed}: {read.Run.Summary}");
-            Assert.Equal(drawn.Describe(), read.Run.Describe());
-        }
-    }
+        RunPlan plan = RunPlan.Draw(seed);
+        var recording = new RunScript();
+        RunResult drawn = Simulator.Run(plan, new RunOptions { Recording = recording });
+        string text = ScenarioWriter.Write(plan, [], recording, ["a drawn run"]);
+        ScenarioResult read = ScenarioRunner.Run($"seed {seed}", text);
+        Assert.Equal($"seed {seed}: {drawn.Summary}", $"seed {seed}: {read.Run.Summary}");
+        Assert.Equal(drawn.Describe(), read.Run.Describe());
+    });
 
     [Fact]
-    public void A_scenario_that_is_written_again_has_the_same_text()
+    public void A_scenario_that_is_written_again_has_the_same_text() => Seeds.ForEach(6, seed =>
     {
-        for (ulong seed = 1; seed <= 40; seed++)
-        {
-            RunPlan plan = RunPlan.Draw(seed);
-            var recording = new RunScript();
-            Simulator.Run(plan, new RunOptions { Recording = recording });
-            string text = ScenarioWriter.Write(plan, [], recording, []);
-            Scenario scenario = ScenarioParser.Read("again", text);
-            foreach (PlanSetting setting in PlanSetting.All) Assert.Equal($"{setting.Name} {setting.Write(plan)}", $"{setting.Name} {setting.Write(scenario.Plan)}");
-            Assert.Equal(recording.Fates, scenario.Script.Fates);
-            Assert.Equal(recording.NewLeaders, scenario.Script.NewLeaders);
-            IEnumerable<TimedStep> steps = scenario.Statements.OfType<DoStatement>().Select(done => new TimedStep(done.At ?? TimeSpan.Zero, done.Step));
-            Assert.Equal(recording.Steps.Select(Text), steps.Select(Text));
-        }
-    }
+        RunPlan plan = RunPlan.Draw(seed);
+        var recording = new RunScript();
+        Simulator.Run(plan, new RunOptions { Recording = recording });
+        string text = ScenarioWriter.Write(plan, [], recording, []);
+        Scenario scenario = ScenarioParser.Read("again", text);
+        foreach (PlanSetting setting in PlanSetting.All) Assert.Equal($"{setting.Name} {setting.Write(plan)}", $"{setting.Name} {setting.Write(scenario.Plan)}");
+        Assert.Equal(recording.Fates, scenario.Script.Fates);
+        Assert.Equal(recording.NewLeaders, scenario.Script.NewLeaders);
+        IEnumerable<TimedStep> steps = scenario.Statements.OfType<DoStatement>().Select(done => new TimedStep(done.At ?? TimeSpan.Zero, done.Step));
+        Assert.Equal(recording.Steps.Select(Text), steps.Select(Text));
+    });
 
     [Fact]
     public void Every_step_reads_back_as_it_was_written()

@@ -11,13 +11,19 @@ namespace DEngine.Simulation.Tests.Shrinking;
 
 public sealed class ShrinkerTests
 {
+    private static readonly Lazy<RunPlan> Failing = new(FirstThatFails);
+
+    private static readonly Lazy<ShrinkResult> Shrunk = new(() =>
+    {
+        int runs = 0;
+        return Shrinker.Shrink(Failing.Value, () => ++runs > 9000, null);
+    });
+
     /// <summary>Clocks far beyond the bound that leases allow for: reads by lease are stale, and the run fails as it should.</summary>
     [Fact]
     public void A_failing_run_becomes_a_short_scenario_that_fails_in_the_same_way()
     {
-        RunPlan plan = FirstThatFails();
-        int runs = 0;
-        ShrinkResult result = Shrinker.Shrink(plan, () => ++runs > 9000, null);
+        ShrinkResult result = Shrunk.Value;
         Assert.True(result.After * 10 < result.Before, result.ToString());
         Assert.True(result.Lines <= 25, result.Scenario);
 
@@ -39,8 +45,7 @@ public sealed class ShrinkerTests
     [Fact]
     public void The_end_of_a_shrunk_run_is_a_round_instant_behind_the_failure()
     {
-        int runs = 0;
-        ShrinkResult result = Shrinker.Shrink(FirstThatFails(), () => ++runs > 9000, null);
+        ShrinkResult result = Shrunk.Value;
         Scenario scenario = ScenarioParser.Read("shrunk", result.Scenario);
         TimeSpan end = scenario.Statements[^1].At!.Value;
         Assert.Equal(0, end.Ticks % TimeSpan.FromMilliseconds(10).Ticks);
@@ -50,8 +55,7 @@ public sealed class ShrinkerTests
     [Fact]
     public void The_remarks_on_top_are_about_the_shrunk_run_itself()
     {
-        int runs = 0;
-        ShrinkResult result = Shrinker.Shrink(FirstThatFails(), () => ++runs > 9000, null);
+        ShrinkResult result = Shrunk.Value;
         RunResult run = ScenarioRunner.Run("shrunk", result.Scenario).Run;
         string top = string.Join(' ', result.Scenario.Split('\n').TakeWhile(line => line.StartsWith('#')).Select(line => line[2..]));
         Assert.Contains($"VIOLATION {run.Reason.Split('\n')[0]}", top, StringComparison.Ordinal);
@@ -61,7 +65,7 @@ public sealed class ShrinkerTests
     [Fact]
     public void Nothing_but_a_world_can_be_left_of_a_run()
     {
-        RunPlan plan = FirstThatFails();
+        RunPlan plan = Failing.Value;
         int runs = 0;
         RunResult failure = Simulator.Run(plan);
         var attempts = new Attempts(failure, new Candidate(plan, [], []), () => ++runs > 50, null);

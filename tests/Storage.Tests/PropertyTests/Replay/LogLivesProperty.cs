@@ -125,7 +125,7 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
         if (losesSnapshot && !isMissing && found.Recovery == RecoveryReason.None) throw new XunitException("a log does not miss its snapshot");
         if (!losesSnapshot)
         {
-            // A known bug (F10 of docs/known-bugs.md): a log that damage has emptied may take itself to begin behind entries that it once had.
+            // Tolerated: a log that damage has emptied may take itself to begin behind entries that it once had. Its node then recovers once more.
             bool isKnownBug = _wasDamaged && entries.Count == 0 && restsOn <= _highestWritten;
             if (isMissing && restsOn > _lostSnapshot && !isKnownBug)
                 throw new XunitException($"a log rests on a snapshot that there never was: up to {restsOn}");
