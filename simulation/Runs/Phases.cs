@@ -5,7 +5,6 @@ using DEngine.Core.Snapshots;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Checking;
 using DEngine.Simulation.Checking.Histories;
-using DEngine.Simulation.Contents;
 using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
