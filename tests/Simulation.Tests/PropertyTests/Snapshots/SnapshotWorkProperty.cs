@@ -3,7 +3,6 @@ using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
-using DEngine.Storage.Disk;
 using DEngine.Storage.Snapshots;
 using DEngine.Testing.Disk;
 
