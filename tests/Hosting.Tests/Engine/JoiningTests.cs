@@ -88,11 +88,11 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public async Task A_learner_that_makes_no_progress_is_reported_and_removed()
+    public async Task A_learner_that_makes_no_progress_is_removed_and_the_log_says_why()
     {
-        await using var cluster = new EngineCluster(2, options => options.Promotion.StaleLearnerThresholdSeconds = 4);
+        await using var cluster = new EngineCluster(2, options => options.Promotion.StaleLearnerThresholdSeconds = 1);
         await StartAsync(cluster, 1, change: options => options.Cluster.InitialCluster = Listed(cluster, 2, 2, MemberStatus.Promotable));
-        await UntilLoggedAsync(cluster, EngineLog.EngineCategory, "Learner 2 makes no progress");
+        await UntilLoggedAsync(cluster, EngineLog.RolesCategory, "Removing learner 2: it has made no progress");
         await UntilMembersAsync(cluster.Any, "1 active");
     }
 

@@ -114,12 +114,23 @@ public sealed class OneNodeTests
         // Alone of three: nothing can be committed.
         await using var cluster = new EngineCluster(3);
         EmbeddedEngine lonely = await cluster.StartNodeAsync(1);
-        using var soon = new CancellationTokenSource(TimeSpan.FromMilliseconds(50));
-        await Assert.ThrowsAsync<OperationCanceledException>(async () => await lonely.Client.PutAsync("a", "1", soon.Token));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await lonely.Client.PutAsync("a", "1", soon.Token));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await lonely.Client.GetAsync("a", cancellationToken: soon.Token));
+
+        // A loop that stands still for a second cannot confirm a cancellation, and "unknown" is the right answer then.
+        await EngineCluster.UntilAsync(async () =>
+        {
+            using var cancellation = new CancellationTokenSource();
+            Task waiting = lonely.Client.PutAsync("a", "1", cancellation.Token).AsTask();
+            await cancellation.CancelAsync();
+            Exception? outcome = await Record.ExceptionAsync(() => waiting);
+            Assert.True(outcome is OperationCanceledException or UnknownOutcomeException, $"{outcome}");
+            return outcome is OperationCanceledException;
+        });
+
+        CancellationToken cancelled = new(canceled: true);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await lonely.Client.PutAsync("a", "1", cancelled));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await lonely.Client.GetAsync("a", cancellationToken: cancelled));
         Assert.Null(await lonely.Client.GetAsync("a", ReadConsistency.Eventual));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => lonely.WaitReadyAsync(soon.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => lonely.WaitReadyAsync(cancelled));
     }
 
     [Fact]

@@ -16,8 +16,7 @@ public sealed class TruthTests
     [InlineData("STOP", false, "gave no answer")]
     public async Task With_two_of_three_down_every_verb_says_what_is_missing(string signal, bool leaderIsLeft, string sign)
     {
-        using RealCluster cluster = await RealCluster.StartAsync(nodes: 3);
-        await cluster.Run("transfer", leaderIsLeft ? "3" : "1");
+        using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader: leaderIsLeft ? 3 : 1);
 
         // Nodes 1 and 2 alone may have acknowledged the write.
         Assert.Equal("1\n", (await Session.Run("get", "first", "--consistency", "linearizable", "--wait", "--endpoints", cluster.Addresses[2])).Out);
@@ -37,15 +36,14 @@ public sealed class TruthTests
     }
 
     [Theory]
-    [InlineData("1")]
-    [InlineData("2")]
-    public async Task A_write_that_has_no_way_to_a_majority_is_refused_for_certain(string leader)
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_write_that_has_no_way_to_a_majority_is_refused_for_certain(int leader)
     {
-        using RealCluster cluster = await RealCluster.StartAsync(nodes: 2);
-        await cluster.Run("transfer", leader);
+        using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 2, leader);
         await using DEngineClient client =
             new(new() { Endpoints = [cluster.Addresses[0]], DiscoversMembers = false, RequestTimeout = TimeSpan.FromSeconds(2) });
-        await client.PutAsync("a", "1");
+        await RealCluster.UntilAsync(async () => await Record.ExceptionAsync(() => client.PutAsync("a", "1").AsTask()) is null);
         await cluster[2].KillAsync();
         using HttpClient http = new();
         await RealCluster.UntilAsync(async () =>
@@ -59,20 +57,20 @@ public sealed class TruthTests
     [Fact]
     public async Task A_follower_shows_what_the_leader_knows_of_a_dead_and_of_a_wiped_member()
     {
-        using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, "", "env", "LOG_LEVEL=debug");
-        await cluster.Run("transfer", "2");
+        using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader: 2, "env", "LOG_LEVEL=debug");
         using HttpClient http = new();
         await UntilThirdAsync(third => third.GetProperty("round_trip_us").ValueKind == JsonValueKind.Number && third.GetProperty("lag").GetInt64() == 0);
         await cluster[3].KillAsync();
         await UntilThirdAsync(third => third.GetProperty("problem").GetString() == "unreachable" && third.GetProperty("last_heard_ms").GetInt64() > 300);
-        Assert.Contains("dengine_member_is_well{member=\"3\",node_id=\"2\"} 0", await http.GetStringAsync(UriOf(2, "metrics")), StringComparison.Ordinal);
+        await UntilMetricAsync(2, "dengine_member_is_well{member=\"3\",node_id=\"2\"} 0");
 
         Directory.Delete(cluster.DataOf(3), recursive: true);
         cluster.Start(3);
         await UntilThirdAsync(third => third.GetProperty("problem").GetString() == "replaced" && third.GetProperty("digest").GetString() is null);
         await RealCluster.UntilAsync(async () => (await cluster.Run("cluster")).Out.Contains("dengine replace 3", StringComparison.Ordinal));
+        await cluster[3].UntilSaidAsync("dengine replace 3");
         foreach (string path in (string[])["readyz", "replica"]) Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync(UriOf(3, path))).StatusCode);
-        Assert.Contains("dengine_is_ready{node_id=\"3\"} 0", await http.GetStringAsync(UriOf(3, "metrics")), StringComparison.Ordinal);
+        await UntilMetricAsync(3, "dengine_is_ready{node_id=\"3\"} 0");
         await cluster.UntilLoggedAsync(1, "Grants node 2 a vote");
         await cluster.UntilLoggedAsync(2, "trying again: Connection refused");
 
@@ -82,6 +80,9 @@ public sealed class TruthTests
         Assert.Contains("a majority is missing", (await Session.Run("put", "a", "1", "--endpoints", wipedFirst)).Error, StringComparison.Ordinal);
 
         Uri UriOf(int node, string path) => new($"http://{cluster.Addresses[node - 1]}/{path}");
+
+        Task UntilMetricAsync(int node, string line) =>
+            RealCluster.UntilAsync(async () => (await http.GetStringAsync(UriOf(node, "metrics"))).Contains(line, StringComparison.Ordinal));
 
         Task UntilThirdAsync(Func<JsonElement, bool> isSo) => RealCluster.UntilAsync(async () =>
             JsonDocument.Parse(await http.GetStringAsync(UriOf(1, "cluster"))).RootElement is var view

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Http;
 
@@ -28,7 +29,9 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("/watch?key=k", 501)]
     public async Task Pages_answer_with_their_status(string path, int status)
     {
+        // A probe that meets a pause of the machine says "not ready", as it should.
         Answer answer = await node.Get(path);
+        if (status == 200) await RealCluster.UntilAsync(async () => (answer = await node.Get(path)).Code != 503);
         Assert.Equal(status, answer.Code);
         Assert.StartsWith("{", answer.Body, StringComparison.Ordinal);
     }
@@ -93,7 +96,7 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
         using TcpClient tcp = new();
         await tcp.ConnectAsync("127.0.0.1", node.Port);
         await tcp.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
-            "GET /healthz HTTP/1.1\r\nHost: x\r\n\r\nGET /primary HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
+            "GET /healthz HTTP/1.1\r\nHost: x\r\n\r\nGET /cluster HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
         using StreamReader reader = new(tcp.GetStream());
         string all = await reader.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(60));
         Assert.True(all.IndexOf("alive", StringComparison.Ordinal) < all.IndexOf("\"role\":\"leader\"", StringComparison.Ordinal), all);

@@ -18,9 +18,8 @@ public sealed class GarbageTests(ITestOutputHelper output)
     [Fact]
     public async Task Garbage_on_a_real_port_disturbs_nothing_and_is_said_once_for_its_source()
     {
-        using RealCluster cluster = new();
-        for (int node = 1; node <= 3; node++) cluster.Start(node);
-        int leader = await cluster.LeaderAsync();
+        using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader: 1);
+        long term = await cluster.TermOfAsync(1);
         long? memory = cluster[1].PeakMemory;
         Random random = new(1);
         List<Task> attacks = [];
@@ -48,7 +47,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
             Assert.Single(lines);
             output.WriteLine(cluster[node].Said);
         }
-        Assert.Equal(leader, await cluster.LeaderAsync());
+        Assert.Equal((1, term), (await cluster.LeaderAsync(), await cluster.TermOfAsync(1)));
         if (memory is { } before) Assert.InRange(cluster[1].PeakMemory!.Value - before, 0, MemoryGrowthMax);
     }
 
@@ -58,9 +57,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
     public async Task A_body_of_100_megabytes_is_refused_without_being_kept(bool isChunked)
     {
         const int Clients = 4;
-        using RealCluster cluster = new();
-        for (int node = 1; node <= 3; node++) cluster.Start(node);
-        _ = await cluster.LeaderAsync();
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         IPEndPoint target = IPEndPoint.Parse(cluster.Addresses[0]);
         Assert.Equal(0, (await cluster.Run("put", "k", "v")).ExitCode);
         long? memory = cluster[1].PeakMemory;
@@ -85,9 +82,8 @@ public sealed class GarbageTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_of_another_cluster_is_refused_and_both_say_so_once()
     {
-        using RealCluster cluster = new();
-        for (int node = 1; node <= 3; node++) cluster.Start(node);
-        int leader = await cluster.LeaderAsync();
+        using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader: 1);
+        long term = await cluster.TermOfAsync(1);
         DirectoryInfo directory = Directory.CreateTempSubdirectory("dengine-stranger-");
         int port = FreePorts.Take(1)[0];
         string config = Path.Combine(directory.FullName, "stranger");
@@ -119,7 +115,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
             output.WriteLine(cluster[1].Said);
         }
         directory.Delete(recursive: true);
-        Assert.Equal(leader, await cluster.LeaderAsync());
+        Assert.Equal((1, term), (await cluster.LeaderAsync(), await cluster.TermOfAsync(1)));
     }
 
     private static string[] LinesWith(string said, string what) =>

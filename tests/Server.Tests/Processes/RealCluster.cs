@@ -20,6 +20,14 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         lease_duration_ms = 200
         """;
 
+    private const string Slow = """
+        [raft.election]
+        election_timeout_min = 15000
+        election_timeout_max = 20000
+        [raft.read_consistency]
+        lease_duration_ms = 200
+        """;
+
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-processes-");
     private readonly int[] _ports = FreePorts.Take(nodes);
     private readonly RealNode?[] _nodes = new RealNode?[nodes];
@@ -35,22 +43,19 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     /// <summary>The status of the learners that start from now on.</summary>
     public string LearnerStatus { get; set; } = "promotable";
 
+    /// <summary>The one node with <see cref="Quick"/> timeouts among nodes with very long ones. Null: the settings decide.</summary>
+    public int? Impatient { get; private init; }
+
     /// <summary>Completes when the key "first" has been written.</summary>
-    public static async Task<RealCluster> StartAsync(int nodes, string settings = "", params string[] around)
-    {
-        RealCluster cluster = new(settings, nodes);
-        try
-        {
-            for (int node = 1; node <= nodes; node++) cluster.Start(node, around);
-            await cluster.PutAsync("first", "1");
-            return cluster;
-        }
-        catch
-        {
-            cluster.Dispose();
-            throw;
-        }
-    }
+    public static Task<RealCluster> StartAsync(int nodes, string settings = "", params string[] around) =>
+        new RealCluster(settings, nodes).StartAllAsync(leader: null, around);
+
+    /// <summary>
+    /// The same with a leader that no pause of the machine deposes. Only the <see cref="Impatient"/> follower campaigns within seconds, and the others
+    /// refuse it.
+    /// </summary>
+    public static Task<RealCluster> StartSteadyAsync(int nodes, int leader, params string[] around) =>
+        new RealCluster("", nodes) { Impatient = leader == nodes ? 1 : nodes }.StartAllAsync(leader, around);
 
     public static async Task UntilAsync(Func<Task<bool>> isSo)
     {
@@ -74,7 +79,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
             initial_cluster = [{members}]
             db_root_dir = "{_directory.FullName}/db"
             log_dir = "{_directory.FullName}/logs"
-            {settings}
+            {(Impatient is null ? settings : Impatient == node ? Quick : Slow)}
             """);
         return config;
     }
@@ -134,11 +139,37 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         throw new TimeoutException("no leader: " + string.Join(Environment.NewLine, _nodes.Select(n => n?.Said)));
     }
 
+    /// <summary>What a node answers to <c>GET /cluster</c>.</summary>
+    public async Task<JsonElement> ViewOfAsync(int node)
+    {
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
+        return JsonDocument.Parse(await http.GetStringAsync(new Uri($"http://{Addresses[node - 1]}/cluster"))).RootElement;
+    }
+
+    /// <summary>The term stays as long as no election takes place.</summary>
+    public async Task<long> TermOfAsync(int node) => (await ViewOfAsync(node)).GetProperty("term").GetInt64();
+
     public string PathOfLog(int node) => Path.Combine(_directory.FullName, "logs", $"{node}", "d.log");
 
     public void Dispose()
     {
         foreach (RealNode? node in _nodes) node?.Dispose();
         _directory.Delete(recursive: true);
+    }
+
+    private async Task<RealCluster> StartAllAsync(int? leader, string[] around)
+    {
+        try
+        {
+            for (int node = 1; node <= nodes; node++) Start(node, around);
+            await PutAsync("first", "1");
+            if (leader is not null) await UntilAsync(async () => (await Run("transfer", $"{leader}")).ExitCode == 0 && await LeaderAsync() == leader);
+            return this;
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
     }
 }

@@ -9,11 +9,10 @@ public sealed class StoppedFollowerTests
     [Fact]
     public async Task A_follower_that_stands_still_holds_nobody_up_and_catches_up_by_itself()
     {
-        using RealCluster cluster = new();
-        for (int node = 1; node <= 3; node++) cluster.Start(node);
-        int leader = await cluster.LeaderAsync();
-        int stopped = (leader % 3) + 1;
-        int other = (stopped % 3) + 1;
+        (int leader, int other) = (1, 2);
+        using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader);
+        int stopped = cluster.Impatient!.Value;
+        long term = await cluster.TermOfAsync(leader);
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.Patience };
 
         await cluster[stopped].SignalAsync("STOP");
@@ -24,6 +23,10 @@ public sealed class StoppedFollowerTests
             Assert.True(put.IsSuccessStatusCode, await put.Content.ReadAsStringAsync());
         }
 
+        // The follower wakes up after its election timeout, and must not depose the leader.
+        await RealCluster.UntilAsync(async () =>
+            (await cluster.ViewOfAsync(leader)).GetProperty("members")[stopped - 1].GetProperty("last_heard_ms").GetInt64() > 1000);
+
         // Only the follower itself answers an eventual read: what it says is what it has.
         await cluster[stopped].SignalAsync("CONT");
         for (int i = 0; i < Writes; i++)
@@ -31,7 +34,7 @@ public sealed class StoppedFollowerTests
             Uri get = new($"http://{cluster.Addresses[stopped - 1]}/get?consistency=eventual&key=k{i}");
             Assert.Equal($"v{i}", await ValueAsync(http, get));
         }
-        Assert.Equal(leader, await cluster.LeaderAsync());
+        Assert.Equal((leader, term), (await cluster.LeaderAsync(), await cluster.TermOfAsync(leader)));
     }
 
     /// <summary>As soon as there is one.</summary>
