@@ -4,6 +4,7 @@ CONFIGURATION := Release
 EXAMPLE := examples/three-nodes-standalone
 STAMP := dist/.built
 SEEDS ?= 1-1000
+PROPERTY_SEEDS ?= 1000
 FLIPS ?= 1-5000
 ROUNDS ?= 20
 KILL_ALL ?= 4
@@ -24,7 +25,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test tidy api format bench bench-etcd bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak clean help
+.PHONY: build packages test test-long coverage tidy api format bench bench-etcd bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
@@ -56,7 +57,20 @@ packages: ## the NuGet packages, with their symbols: artifacts/packages
 test: ## every test; the last line is the total
 	@.ci/test.sh
 
-tidy: ## the tests of style, references, texts and public surface alone
+test-long: ## the tests of core, storage and simulator at full size, with more seeds; PROPERTY_SEEDS=1000
+	@DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation))
+
+coverage: ## the tests under coverlet, as one report: artifacts/coverage/index.html
+	@rm -rf artifacts/coverage
+	@dotnet tool restore >/dev/null
+	@COVERAGE=$(CURDIR)/artifacts/coverage/raw .ci/test.sh; code=$$?; \
+	dotnet reportgenerator -reports:'artifacts/coverage/raw/*/coverage.cobertura.xml' -targetdir:artifacts/coverage \
+		-reporttypes:'Html;Cobertura;TextSummary' -title:DEngine -verbosity:Error || exit 1; \
+	rm -rf artifacts/coverage/raw; \
+	grep -E '^  (Line|Branch) coverage|^[A-Za-z].*%' artifacts/coverage/Summary.txt; \
+	echo "The report is artifacts/coverage/index.html"; exit $$code
+
+tidy: ## the tests of purity, references, links and the public API alone
 	@.ci/test.sh tests/Tidy/DEngine.Tidy.csproj
 
 api: ## rewrites docs/api from what is compiled

@@ -1,65 +1,85 @@
 #!/usr/bin/env bash
-# Builds and runs test projects one after another (all of them, or those named) and ends with the line
+# Builds and runs test projects (all of them, or those named) and ends with the line
 #     N passed, N failed[, N skipped]
 # which counts what ran. Exit code 0: at least one test ran, none failed, and every project could be built and ran to its end.
-# Output of a project is shown when it fails; otherwise one line for each project.
+# Output of a project is shown when it fails; otherwise one line for each project. With COVERAGE=DIRECTORY, coverlet writes its results there.
 set -uo pipefail
 cd "$(dirname "$0")/.."
-export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+exec </dev/null
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+build() {
+  "$@" >"$work/build" 2>&1 && return
+  cat "$work/build"
+  echo "The build failed: $*"
+  echo "0 passed, 1 failed"
+  exit 1
+}
+
+options=()
+[ -z "${COVERAGE:-}" ] || options=(--settings tests/coverage.runsettings --results-directory "$COVERAGE")
 
 if [ $# -gt 0 ]; then
   projects=("$@")
+  for project in "$@"; do build dotnet build "$project" -c Release --nologo -v quiet; done
 else
-  # tests/MutantRunner is a program (make mutants), not tests.
-  mapfile -t projects < <(find tests -name '*.csproj' -not -path '*/obj/*' -not -path 'tests/MutantRunner/*' | LC_ALL=C sort)
+  echo "Building ..."
+  build dotnet build DEngine.sln -c Release --nologo -v quiet
+  projects=(tests/*.Tests/*.csproj)
+  # Tidy and the published server would see, or lack, coverlet's instrumentation.
+  if [ -z "${COVERAGE:-}" ]; then
+    projects+=(tests/Tidy/*.csproj)
+    build make --no-print-directory build
+    export DENGINE_PROGRAM=$PWD/dist/dengine
+  fi
 fi
-
-passed=0 failed=0 skipped=0 broken=0
-output=$(mktemp)
-trap 'rm -f "$output"' EXIT
 
 # The number after a word in the summary line of a test run: "Passed!  - Failed:     0, Passed:    12, Skipped:     0, Total: ..."
 count() {
   local n
-  n=$(grep -E '^(Passed|Failed|Skipped)! +- ' "$output" | tail -n 1 | sed -nE "s/.*[ -]$1: +([0-9]+).*/\1/p")
+  n=$(grep -E '^(Passed|Failed|Skipped)! +- ' "$2" | tail -n 1 | sed -nE "s/.*[ -]$1: +([0-9]+).*/\1/p")
   echo "${n:-0}"
 }
 
-# One build for all, so that shared projects are compiled once.
-if [ $# -eq 0 ]; then
-  build=(DEngine.sln)
-else
-  build=("${projects[@]}")
-fi
-for target in "${build[@]}"; do
-  if ! dotnet build "$target" -c Release --nologo -v quiet </dev/null >"$output" 2>&1; then
-    cat "$output"
-    echo "The build failed: $target"
-    echo "0 passed, 1 failed"
-    exit 1
-  fi
-done
-
-for project in "${projects[@]}"; do
-  start=$SECONDS
-  dotnet test "$project" -c Release --no-build --nologo </dev/null >"$output" 2>&1
-  code=$?
-  p=$(count Passed) f=$(count Failed) s=$(count Skipped)
-  passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
-  name=$(basename "$project" .csproj)
-  if [ "$code" -ne 0 ]; then
-    cat "$output"
-    if [ "$f" -eq 0 ]; then
+# Runs projects one after another, and leaves their counts in $work: run NICENESS PROJECT ...
+run() {
+  local niceness=$1 project name start code passed failed skipped
+  shift
+  for project in "$@"; do
+    name=$(basename "$project" .csproj) start=$SECONDS
+    nice -n "$niceness" dotnet test "$project" -c Release --no-build --nologo ${options[@]+"${options[@]}"} >"$work/$name.out" 2>&1
+    code=$?
+    passed=$(count Passed "$work/$name.out") failed=$(count Failed "$work/$name.out") skipped=$(count Skipped "$work/$name.out")
+    [ "$code" -eq 0 ] || cat "$work/$name.out"
+    if [ "$code" -ne 0 ] && [ "$failed" -eq 0 ]; then
+      # Counted as a failure: a total without the project would look better than it is.
       echo "$name did not run to its end (exit code $code)"
-      broken=$((broken + 1))
+      failed=1
     fi
-  fi
-  printf '%-28s %6d passed %4d failed %4d skipped %6ds\n' "$name" "$p" "$f" "$s" "$((SECONDS - start))"
-done
+    echo "$passed $failed $skipped" >>"$work/counts"
+    printf '%-28s %6d passed %4d failed %4d skipped %6ds\n' "$name" "$passed" "$failed" "$skipped" "$((SECONDS - start))"
+  done
+}
 
-# A project that broke off counts as a failure: a total without it would look better than it is.
-failed=$((failed + broken))
-line="$passed passed, $failed failed"
-[ "$skipped" -gt 0 ] && line="$line, $skipped skipped"
-echo "$line"
-[ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
+# Tests on real clocks wait much of the time. The others only compute, and get the CPU that those leave.
+on_clocks=() computing=()
+for project in "${projects[@]}"; do
+  case "$project" in
+    *Server.Tests* | *Hosting.Tests* | *Network.Tests* | *Runtime.Tests*) on_clocks+=("$project") ;;
+    *) computing+=("$project") ;;
+  esac
+done
+# A pipeline, not a job in the background: Ctrl+C must reach both.
+exec 3>&1
+run 15 ${computing[@]+"${computing[@]}"} >&3 | run 0 ${on_clocks[@]+"${on_clocks[@]}"}
+
+awk -v projects=${#projects[@]} '
+  { passed += $1; failed += $2; skipped += $3 }
+  END {
+    failed += projects - NR
+    printf "%d passed, %d failed%s\n", passed, failed, skipped ? ", " skipped " skipped" : ""
+    exit !(failed == 0 && passed > 0)
+  }' "$work/counts"

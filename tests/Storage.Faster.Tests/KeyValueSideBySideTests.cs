@@ -6,6 +6,7 @@ using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Faster.KeyValue;
 using DEngine.Storage.Tests;
+using DEngine.Tests.Shared;
 using Xunit.Abstractions;
 
 namespace DEngine.Storage.Faster.Tests;
@@ -55,7 +56,7 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
         var random = new DeterministicRandom(4);
         byte[] value = new byte[100_000];
         long largest = 0;
-        for (long index = 1; index <= 2000; index++)
+        for (long index = 1; index <= TestSize.Of(500, 2000); index++)
         {
             Array.Fill(value, (byte)index);
             Apply(Bytes(KeyValueCommand.Put([(byte)(index <= cold ? hot + index : random.Next(hot))], value)), index, store, memory);

@@ -6,6 +6,7 @@ using DEngine.Storage.Faster.Log;
 using DEngine.Storage.Tests;
 using DEngine.Testing;
 using DEngine.Testing.Disk;
+using DEngine.Tests.Shared;
 using Xunit.Abstractions;
 
 namespace DEngine.Storage.Faster.Tests;
@@ -22,8 +23,8 @@ public sealed class LogCrashTests(ITestOutputHelper output)
     [InlineData(3, 60, 8)]
     public void Nothing_synced_is_lost_and_nothing_superseded_returns_whichever_operation_the_crash_falls_on(ulong seed, int entries, int shuffles)
     {
-        var script = new LogScript(seed, entries);
-        var options = new CrashOptions { Shuffles = shuffles };
+        var script = new LogScript(seed, TestSize.Of(60, entries));
+        var options = new CrashOptions { Shuffles = TestSize.Of(1, shuffles) };
         CrashReport report = CrashAtEveryOperation.Run(() => new LogLife(script), options);
         output.WriteLine($"seed {seed}: {script.Steps.Count} steps, {report}");
         Assert.True(report.CrashPoints > 100);

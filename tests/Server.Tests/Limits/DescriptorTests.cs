@@ -48,7 +48,12 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
             for (int node = 1; node <= 3; node++) await eyes.ReadyAsync(node);
         }
 
-        for (int turn = 0; turn < Kinds.Length * (Flood.IsFullSize ? 3 : 1); turn++) await FloodAsync(eyes, (turn % 3) + 1, Kinds[turn % Kinds.Length]);
+        // `make limits` gives each kind a flood of its own at each node; the suite mixes the kinds that are judged alike.
+        (string Name, Func<int, byte[]> Opening)[] alike = [.. Kinds.Where(kind => !IsHealthCheck(kind.Name))];
+        (string Name, Func<int, byte[]> Opening)[] floods = Flood.IsFullSize
+            ? [.. Kinds, .. Kinds, .. Kinds]
+            : [("mixed", number => alike[number % alike.Length].Opening(number)), Kinds.Single(kind => IsHealthCheck(kind.Name))];
+        for (int turn = 0; turn < floods.Length; turn++) await FloodAsync(eyes, (turn % 3) + 1, floods[turn]);
         Assert.Null(await eyes.FindDifferenceAsync());
         for (int node = 1; node <= 3; node++) Assert.DoesNotContain("Too many open files", _cluster.LogOf(node), StringComparison.Ordinal);
     }
@@ -76,6 +81,8 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
         Assert.Contains("ulimit -n: found 160 open files", _cluster[1].Said, StringComparison.Ordinal);
     }
 
+    private static bool IsHealthCheck(string kind) => kind.EndsWith("health check", StringComparison.Ordinal);
+
     private void Start(int node, int files = 1024) =>
         _cluster.Start(node, "env", "LOG_LEVEL=info", $"DENGINE__MONITORING__PROMETHEUS_PORT={_metrics[node - 1]}", "prlimit", $"--nofile={files}");
 
@@ -100,7 +107,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
             await RealCluster.UntilAsync(() => Task.FromResult(_cluster[restarted].Said.Contains($"Connected to node {node}", StringComparison.Ordinal)));
 
             // At the node's port health checks may crowd each other out: members must not wait for them.
-            foreach (string port in kind.Name.EndsWith("health check", StringComparison.Ordinal) ? ports[1..] : ports)
+            foreach (string port in IsHealthCheck(kind.Name) ? ports[1..] : ports)
             {
                 Assert.Contains("alive", await _http.GetStringAsync(new Uri($"http://{port}/healthz")), StringComparison.Ordinal);
                 Assert.Contains("process_max_fds 1024", await _http.GetStringAsync(new Uri($"http://{port}/metrics")), StringComparison.Ordinal);

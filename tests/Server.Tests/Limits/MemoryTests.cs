@@ -20,7 +20,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
 
-    private static TimeSpan Duration => TimeSpan.FromSeconds(Flood.IsFullSize ? 60 : 4);
+    private static TimeSpan Duration => TimeSpan.FromSeconds(Flood.IsFullSize ? 60 : 2);
 
     public void Dispose() => _http.Dispose();
 
@@ -71,7 +71,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
             _ => ("GET /scan HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray(), 300),
         };
         await using (await Flood.StartAsync(cluster.Addresses[0], count, _ => opening, trickles: true))
-            await Task.Delay(Flood.IsFullSize ? Duration : Duration / 4);
+            await Task.Delay(Flood.IsFullSize ? Duration : Duration / 2);
         await JudgeAsync(cluster, $"{count} {kind}");
         Assert.False(cluster.LogOf(1).Contains("Kestrel", StringComparison.Ordinal), cluster.LogOf(1));
     }
@@ -114,7 +114,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     public async Task A_scan_of_everything_takes_little(string store)
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, $"[storage]\nstate_machine = '{store}'");
-        int keys = Flood.IsFullSize ? 1024 : 40;
+        int keys = Flood.IsFullSize ? 1024 : 16;
         await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
         for (int key = 0; key < keys; key++) await client.PutAsync($"k{key:0000}", new string('\0', MiB));
         long before = cluster[1].ResetPeakMemory();

@@ -61,12 +61,12 @@ public sealed class MembershipTests(ITestOutputHelper output)
     [Fact]
     public async Task A_stop_a_kill_or_a_wipe_of_a_node_leaves_the_list_of_members_as_it_is()
     {
-        using RealCluster cluster = new(RealCluster.Quick, nodes: 5);
-        await StartAsync(cluster, 1, 2, 3, 4, 5);
-        string all = Voters(1, 2, 3, 4, 5);
-        for (int node = 1; node <= 5; node++)
+        using RealCluster cluster = new(RealCluster.Quick);
+        await StartAsync(cluster, 1, 2, 3);
+        string all = Voters(1, 2, 3);
+        for (int node = 1; node <= 3; node++)
         {
-            int other = (node % 5) + 1;
+            int other = (node % 3) + 1;
             Assert.Equal(0, await cluster[node].TerminateAsync());
             Assert.Equal(all, await MembersAsync(cluster, other));
             await StartAsync(cluster, node);

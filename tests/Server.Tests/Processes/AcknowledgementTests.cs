@@ -65,7 +65,7 @@ public sealed class AcknowledgementTests
                 log = "{{log}}"
                 """);
             const string calls = "pwrite64,fsync,fdatasync,sendto,sendmsg";
-            using Process node = Strace.Start(output, calls, Path.Combine(AppContext.BaseDirectory, "dengine"), "start", $"CONFIG_PATH={config}");
+            using Process node = Strace.Start(output, calls, RealNode.Executable, "start", $"CONFIG_PATH={config}");
             Task<string> said = node.StandardOutput.ReadToEndAsync(), saidWrong = node.StandardError.ReadToEndAsync();
             await PutAsync(port);
             string child = await File.ReadAllTextAsync($"/proc/{node.Id}/task/{node.Id}/children");

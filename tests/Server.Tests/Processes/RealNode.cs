@@ -7,19 +7,26 @@ namespace DEngine.Server.Tests.Processes;
 /// <summary>One <c>dengine start</c> as a real process; ended by its own id, never by name.</summary>
 internal sealed class RealNode : IDisposable
 {
+    /// <summary><c>make test</c> names the published server, which starts in half the time; otherwise it is the one built beside the tests.</summary>
+    public static readonly string Executable =
+        Environment.GetEnvironmentVariable("DENGINE_PROGRAM") is { Length: > 0 } published ? published : Path.Combine(AppContext.BaseDirectory, "dengine");
+
     private readonly Process _process;
     private readonly StringBuilder _said = new();
 
     /// <param name="config">Of the node.</param>
     /// <param name="around">A program that runs the node, and its arguments; none: the node is the process itself.</param>
     public RealNode(string config, params string[] around)
-        : this([.. around, Path.Combine(AppContext.BaseDirectory, "dengine"), "start", $"CONFIG_PATH={config}"], environment: null)
+        : this([.. around, Executable, "start", $"CONFIG_PATH={config}"], environment: null)
     {
     }
 
     private RealNode(string[] command, (string Name, string Value)? environment)
     {
         ProcessStartInfo start = new(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true };
+
+        // Most nodes of a test live for seconds: recompiling their hot methods would be a third of their CPU time.
+        if (!Limits.Flood.IsFullSize) start.Environment["DOTNET_TC_CallCounting"] = "0";
         if (environment is { } variable) start.Environment[variable.Name] = variable.Value;
         _process = Process.Start(start)!;
         _process.OutputDataReceived += (_, line) => Hear(line.Data);
@@ -30,7 +37,7 @@ internal sealed class RealNode : IDisposable
 
     /// <summary>The same with settings that override the configuration's, such as <c>cluster.node_id=2</c>, and a variable of the environment.</summary>
     public static RealNode Override(string config, string[] settings, (string Name, string Value)? environment = null) =>
-        new([Path.Combine(AppContext.BaseDirectory, "dengine"), "start", $"CONFIG_PATH={config}", .. settings], environment);
+        new([Executable, "start", $"CONFIG_PATH={config}", .. settings], environment);
 
     /// <summary>Another program, with its arguments.</summary>
     public static RealNode Run(params string[] command) => new(command, environment: null);

@@ -9,6 +9,7 @@ using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
 using DEngine.Testing;
 using DEngine.Testing.Disk;
+using DEngine.Tests.Shared;
 using Xunit.Abstractions;
 
 namespace DEngine.Storage.Tests.Snapshots;
@@ -19,7 +20,7 @@ namespace DEngine.Storage.Tests.Snapshots;
 /// </summary>
 public sealed class SnapshotCrashTests(ITestOutputHelper output)
 {
-    private const int Entries = 2000;
+    private static readonly int Entries = TestSize.Of(900, 2000);
 
     /// <summary>The state after each entry.</summary>
     private static readonly Lazy<ulong[]> Digests = new(() =>
@@ -33,11 +34,11 @@ public sealed class SnapshotCrashTests(ITestOutputHelper output)
     {
         var whole = new StorageScript();
         whole.Play(new SimulatedDisk());
-        Assert.True(whole.Saved >= 8 && whole.Received >= 2 && whole.Truncated >= 20, $"{whole}");
+        Assert.True(whole.Saved >= TestSize.Of(3, 8) && whole.Received >= 2 && whole.Truncated >= TestSize.Of(4, 20), $"{whole}");
         CrashReport report = CrashAtEveryOperation.Run(
             () => new StorageScript(), new CrashOptions { Shuffles = 1, CrashesDuringRecovery = false, FoundIsDurable = false, Threads = 2 });
         output.WriteLine($"{Entries} entries, {whole}: {report}");
-        Assert.True(report.Recoveries > 4000);
+        Assert.True(report.Recoveries > 2 * Entries);
     }
 
     /// <summary>What a follower does to its disk, the same every time, and what it may rely on at any moment.</summary>
@@ -68,7 +69,7 @@ public sealed class SnapshotCrashTests(ITestOutputHelper output)
             {
                 Write(log);
                 if (_floor - _state.Applier.AppliedIndex > 150) Save(log, files);
-                if (Received < 2 && _terms.Count > (Received + 1) * 700) Receive(log, files);
+                if (Received < 2 && _terms.Count > (Received + 1) * Entries * 7 / 20) Receive(log, files);
             }
         }
 

@@ -5,6 +5,7 @@ using DEngine.Storage.Disk;
 using DEngine.Storage.Wal;
 using DEngine.Testing;
 using DEngine.Testing.Disk;
+using DEngine.Tests.Shared;
 using Xunit.Abstractions;
 
 namespace DEngine.Storage.Tests.Wal;
@@ -22,9 +23,9 @@ public sealed class CrashTests(ITestOutputHelper output)
     [InlineData(3, 60, 12)]
     public void Nothing_synced_is_lost_and_nothing_superseded_returns_whichever_operation_the_crash_falls_on(ulong seed, int entries, int shuffles)
     {
-        var script = new LogScript(seed, entries);
+        var script = new LogScript(seed, TestSize.Of(Math.Min(entries, 100), entries));
         var counters = new Counters();
-        CrashReport report = CrashAtEveryOperation.Run(() => new LogLife(script, counters), new CrashOptions { Shuffles = shuffles });
+        CrashReport report = CrashAtEveryOperation.Run(() => new LogLife(script, counters), new CrashOptions { Shuffles = TestSize.Of(2, shuffles) });
         output.WriteLine($"seed {seed}: {script.Steps.Count} steps, {report}, {counters}");
         Assert.True(report.CrashPoints > 100 && counters.Torn > 0 && counters.Lost > 0 && counters.Repeated > 0);
     }
