@@ -1,5 +1,6 @@
 using DEngine.Core.Members;
 using DEngine.Core.Raft;
+using DEngine.Core.StateMachine;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
@@ -55,7 +56,8 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
         if (known is { Address: var present } && order.Address == present) return Done;
 
         // A migrated log has no addresses, so the directory tells a learner that starts again from another node with its number.
-        bool isMigratedLearner = known is { Address: null, Identity: var directory } && (directory.IsNone || directory == raft.SaidBy(node).Directory);
+        bool isMigratedLearner = raft.History.Root == Applier.MigratedBranch && known is { Address: null, Identity: var directory }
+            && (directory.IsNone || directory == raft.SaidBy(node).Directory);
         if (order.Kind == OrderKind.JoinSelf && isMigratedLearner) return Done;
         var taken = new OrderAnswer(OrderStatus.NumberTaken, node, known?.Address);
         if (order.Kind == OrderKind.JoinSelf && known is not null) return taken;
