@@ -6,7 +6,6 @@ using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Oracle;
-using DEngine.Storage;
 using DEngine.Storage.Backups;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Identity;

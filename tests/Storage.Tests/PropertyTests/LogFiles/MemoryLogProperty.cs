@@ -3,7 +3,6 @@ using DEngine.Core.Persistence;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
-using DEngine.Storage;
 using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogFiles;

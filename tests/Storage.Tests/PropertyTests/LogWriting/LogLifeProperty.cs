@@ -1,6 +1,5 @@
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Primitives;
-using DEngine.Storage.Disk;
 using DEngine.Storage.Wal;
 using DEngine.Testing.Disk;
 using Xunit.Sdk;

@@ -1,0 +1,37 @@
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Messages;
+using DEngine.Storage.Tests.Wal.Replay;
+
+namespace DEngine.Storage.Tests.Wal.Calls;
+
+/// <summary>Dropping a damaged segment takes nothing with it that the next start needs.</summary>
+public sealed class DropAfterDamageTests : IDisposable
+{
+    private readonly LogBench _bench = new();
+
+    /// <summary>Otherwise a node that also loses that snapshot starts empty, and takes itself for whole (K2).</summary>
+    [Fact]
+    public void A_log_that_was_emptied_for_a_snapshot_still_says_so_after_the_scrub_has_dropped_that_segment()
+    {
+        _bench.Begin(10);
+        _bench.Commit(new PersistBatch { TruncateFrom = 1, RestartsBehind = 20 });
+        Harm.Garble(_bench.Disk, 3);
+        for (int step = 0; step < 10; step++) _bench.Log.Scrub(4096);
+        Assert.Equal("2", _bench.Segments);
+        Assert.Equal(21, _bench.Open().DroppedBefore);
+    }
+
+    /// <summary>Only the gap explains why the entries behind it do not count.</summary>
+    [Fact]
+    public void A_segment_with_a_gap_stays_as_long_as_the_one_in_which_the_recovery_has_ended()
+    {
+        _bench.BeginWithGap(100, lost: 3);
+        _bench.Commit(new PersistBatch { Recovery = RecoveryReason.None });
+        _bench.Log.DropBefore(3);
+        string left = _bench.Segments;
+        Assert.Equal(left.Contains('4', StringComparison.Ordinal), left.Contains('1', StringComparison.Ordinal));
+        Assert.Equal(RecoveryReason.None, _bench.Open(snapshot: 2).Recovery);
+    }
+
+    public void Dispose() => _bench.Dispose();
+}
