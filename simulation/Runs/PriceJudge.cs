@@ -39,18 +39,23 @@ internal sealed class PriceJudge(SimulatedWorld world, RunPlan plan, TimeSpan pa
             ?? FindDearElection(follower);
     }
 
-    /// <summary>Nothing waits for a timer: a read takes four hops, a write four and the jobs of two disks, each of which may be busy.</summary>
+    /// <summary>
+    /// A read takes four hops, a write four and the jobs of two disks, each of which may be busy. Either may linger for a batch. A follower may learn of the
+    /// commit only with the next heartbeat.
+    /// </summary>
     private string? FindSlowRequest(SimulatedNode node)
     {
+        TimeSpan heartbeat = plan.Node.Raft.HeartbeatInterval;
+        TimeSpan read = (Hop * 6) + (heartbeat / 4);
         foreach (ReadConsistency consistency in Enum.GetValues<ReadConsistency>())
         {
             int served = node.OwnReadsServed;
             node.AskForRead(consistency);
-            if (!IsWithin(Hop * 6, () => node.OwnReadsServed > served)) return $"a {consistency} read at {node.Id} takes more than {Hop * 6}";
+            if (!IsWithin(read, () => node.OwnReadsServed > served)) return $"a {consistency} read at {node.Id} takes more than {read}";
         }
 
         long committed = world.Checker.CommittedCount;
-        TimeSpan bound = (Hop * 6) + (DiskJob * 4);
+        TimeSpan bound = read + (DiskJob * 4) + (node.IsLeader ? TimeSpan.Zero : heartbeat * 2);
         node.Propose(1);
         world.Watcher?.OnNode(world.Queue.Now, node, EventKind.Fault);
         if (!IsWithin(bound, () => node.Node!.AppliedIndex > committed)) return $"a write at {node.Id} takes more than {bound}";

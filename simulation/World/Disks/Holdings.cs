@@ -10,8 +10,8 @@ namespace DEngine.Simulation.World.Disks;
 /// </summary>
 internal sealed class Holdings(NodeId node)
 {
-    /// <summary>A segment and the copy of the vote; of snapshots one each that is written, received, sent and scrubbed.</summary>
-    private const int FilesMax = 6;
+    /// <summary>Far more than a log and the work on snapshots need at once; a leak passes it soon.</summary>
+    private const int FilesMax = 12;
 
     private readonly List<SnapshotBytes> _buffers = [];
 

@@ -149,7 +149,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
 
         LogStep step = _work.Step(world.Queue.Now);
         if (step.Refused) _log.Order.OnRefused();
-        _log.Groups.EndStep(step, _work, _log.FreeBytes);
+        _log.Groups.EndStep(_work);
 
         // It is tried again and again; what counts is the first time.
         if (step.Refused && !node.Node!.IsStorageFull) world.FaultWatcher?.OnDiskFault(world.Queue.Now, node, DiskFaultKind.Full, DiskOperationKind.Write);

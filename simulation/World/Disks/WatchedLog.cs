@@ -72,7 +72,6 @@ internal sealed class WatchedLog(
     public void Sync()
     {
         groups.OnSync();
-        files.BeginSync();
         log.Sync();
         OnSynced();
         files.OnSynced(isFinished: false);

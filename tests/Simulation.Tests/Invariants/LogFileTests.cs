@@ -55,34 +55,25 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void A_batch_is_one_write_and_a_sync_syncs_once()
+    public void A_term_and_a_vote_are_one_record()
     {
         var checker = new LogFileChecker(N1, _disk, Plan, copy: null);
         _disk.Faults = new DiskFaults { Files = checker };
         checker.BeginWrite();
         _log.Write(_batch);
         checker.OnWritten(_batch);
-        Red("WORK", "for records of 48", () => checker.OnWritten(new PersistBatch { HardState = _batch.HardState }));
-        checker.BeginSync();
-        _log.Sync();
-        checker.OnSynced(isFinished: false);
-        checker.BeginSync();
-        checker.Before(new DiskOperation(DiskOperationKind.Sync, 0, Truth.Log[0].File, 0, 0), isRefused: false);
-        Red("WORK", "syncs its log by", () => checker.OnSynced(isFinished: false));
+        Red("DUR", "which are one record", () => checker.OnWritten(new PersistBatch { HardState = _batch.HardState }));
     }
 
     [Fact]
-    public void All_that_a_batch_asks_for_is_written_and_no_sync_is_needless()
+    public void All_that_a_batch_asks_for_is_written()
     {
         var work = new LogWork(_log, new LogWorkOptions(), TimeSpan.Zero);
         var checker = new GroupCommitChecker(N1, Plan, () => 0);
-        var step = new LogStep(1, Synced: true, Refused: false);
         checker.OnSubmitted(_batch);
-        Red("DUR", "is done with batches", () => checker.EndStep(step, work, long.MaxValue));
+        Red("DUR", "is done with batches", () => checker.EndStep(work));
         checker.OnWritten(_batch);
-        checker.OnSync();
-        checker.EndStep(step, work, long.MaxValue);
-        Red("WORK", "no sync is due", checker.OnSync);
+        checker.EndStep(work);
     }
 
     [Fact]

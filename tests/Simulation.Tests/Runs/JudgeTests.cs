@@ -14,7 +14,7 @@ public sealed class JudgeTests
     [Theory]
     [InlineData("", null)]
     [InlineData("drop n2>n1 ReadIndexRequest", "read at n2 takes more than")]
-    [InlineData("disk n1 hangs for 5ms; disk n2 hangs for 9ms; disk n3 hangs for 9ms", "a write at n1 takes more than")]
+    [InlineData("disk n1 hangs for 50ms; disk n2 hangs for 50ms; disk n3 hangs for 50ms", "a write at n1 takes more than")]
     [InlineData("drop n1>n2 TimeoutNow", "a transfer to n2 takes more than one term")]
     [InlineData("drop n1<>n3 PreVoteRequest", "elections")]
     public void A_request_or_a_fault_that_costs_too_much_is_found(string hindrance, string? excess)

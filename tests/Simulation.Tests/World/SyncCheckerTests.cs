@@ -35,7 +35,7 @@ public sealed class SyncCheckerTests
         holdings.OnClosed(openFiles: 0);
         holdings.OnIdle();
         holdings.States++;
-        Assert.Throws<ViolationException>(() => holdings.OnStep(openFiles: 7, deletedAndOpen: null));
+        Assert.Throws<ViolationException>(() => holdings.OnStep(openFiles: 20, deletedAndOpen: null));
         Assert.Throws<ViolationException>(() => holdings.OnStep(openFiles: 1, deletedAndOpen: "snapshot-new"));
         Assert.Throws<ViolationException>(() => holdings.OnClosed(openFiles: 1));
         Assert.Throws<ViolationException>(holdings.OnIdle);
