@@ -164,7 +164,7 @@ public sealed partial class RaftNode
 
     /// <summary>
     /// Nothing of the log agrees with the snapshot (or reaches it): the log begins anew behind it. Entries that are cut were not committed, or are in the
-    /// snapshot (BUGS S1, S16). The snapshot is durable, so it vouches for everything up to its end, whatever tickets are under way.
+    /// snapshot (BUGS S1). The snapshot is durable, so it vouches for everything up to its end, whatever tickets are under way.
     /// </summary>
     private void RestartLog(LogPosition last, Membership membership)
     {
