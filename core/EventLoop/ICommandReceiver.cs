@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -5,6 +6,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.EventLoop;
 
 /// <summary>Gets what became of commands. Called on the loop thread, once for each: must not block.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICommandReceiver
 {
     /// <param name="id">As it was submitted.</param>
@@ -15,6 +17,7 @@ public interface ICommandReceiver
 }
 
 /// <summary>Gets what became of an operation. Called on the loop thread, once for each: must not block.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IOperationReceiver
 {
     /// <summary>Kept for the loop, which finds the operation by it.</summary>
@@ -26,6 +29,7 @@ public interface IOperationReceiver
 }
 
 /// <summary>Gets leave to read. Called on the loop thread, once for each read: must not block, and reads the state machine elsewhere.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReadReceiver
 {
     /// <param name="status">Ready: the published state is recent enough from now on.</param>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Nodes;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
@@ -5,6 +6,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.EventLoop;
 
 /// <summary>Frames leave in one write per peer and pass.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface INodeNetwork : INetwork
 {
     /// <summary>Ends a pass: whatever was sent in it may leave now. Loop thread; does not block.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Core.EventLoop;
 
 /// <summary>Whether the loop has taken something on.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PostResult : byte
 {
     /// <summary>It will be answered.</summary>

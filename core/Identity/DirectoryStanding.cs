@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace DEngine.Core.Identity;
 
 /// <summary>
 /// What the directory that a node runs on is to the cluster, as far as the node knows (Z4). Anything but <see cref="Member"/> neither campaigns nor is counted
 /// by a node that knows better, and serves no read but an eventual one, <see cref="Abandoned"/> not even that. The process goes on running.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DirectoryStanding : byte
 {
     /// <summary>Nothing is known against it: it may be a member's, or belong to a cluster that does not know it yet.</summary>

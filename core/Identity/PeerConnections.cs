@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
@@ -10,6 +11,7 @@ namespace DEngine.Core.Identity;
 /// two threads at once.
 /// </summary>
 /// <typeparam name="TConnection">What the caller calls a connection.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerConnections<TConnection>
     where TConnection : class
 {

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -7,6 +8,7 @@ namespace DEngine.Core.Log;
 /// <summary>Joins what a node's log and its newest snapshot hold into the log that it starts with.</summary>
 /// <param name="snapshot">Where the newest snapshot ends; the origin: there is none.</param>
 /// <param name="isIncomplete">Log or snapshot is known to be damaged: what does not reach the snapshot any more is of no use.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LogAssembly(LogPosition snapshot, bool isIncomplete = false)
 {
     private const int Capacity = 64;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using DEngine.Protocol.Log;
@@ -9,6 +10,7 @@ namespace DEngine.Core.Log;
 /// The entries a node holds in memory: everything after <see cref="Base"/>, without gaps. A ring, so that dropping a prefix and adding a suffix
 /// both cost nothing once it has grown. Which of these entries are durable or committed is not known here.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RaftLog
 {
     private Entry[] _ring;

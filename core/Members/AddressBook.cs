@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Primitives;
@@ -7,6 +8,7 @@ namespace DEngine.Core.Members;
 /// <summary>Where a peer may be.</summary>
 /// <param name="Peer">The node.</param>
 /// <param name="Addresses">As <c>host:port</c>, one at least. The first at which that node answers is used.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerRoute(NodeId Peer, IReadOnlyList<string> Addresses);
 
 /// <summary>

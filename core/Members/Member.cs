@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Members;
 
 /// <summary>What a member is in a configuration. The numbers are on disk and on the wire: never renumber.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MembershipRole : byte
 {
     /// <summary>Gets the log and everything in it; has no vote and counts for nothing (thesis §4.2.1).</summary>
@@ -24,6 +26,7 @@ public enum MembershipRole : byte
 
 /// <summary>What is special about a member. The numbers are on disk and on the wire: never renumber.</summary>
 [Flags]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MemberAttributes : byte
 {
     None = 0,
@@ -45,6 +48,7 @@ public enum MemberAttributes : byte
 /// <param name="Incarnation">The newest life of that directory that a leader has entered; none: not known yet.</param>
 /// <param name="Attributes">What is special about it.</param>
 /// <param name="Address">Where its peers reach it, as <c>host:port</c>; null: the log does not say.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Member(
     NodeId Id, MembershipRole Role, NodeIdentity Identity = default, Incarnation Incarnation = default, MemberAttributes Attributes = default,
     string? Address = null)

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
@@ -7,6 +8,7 @@ namespace DEngine.Core.Members;
 /// Which nodes are members and what a quorum is: a majority of the voters; while several change at once (a joint configuration, paper §6) a majority of the new
 /// voters and a majority of the old. Immutable.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Membership : IEquatable<Membership>
 {
     private const int VotersOnStack = 16;

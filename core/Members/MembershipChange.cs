@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Members;
 
 /// <summary>What a node is to become.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MembershipTarget : byte
 {
     /// <summary>Gets the log without a vote: how a node joins, and what a voter can be demoted to.</summary>
@@ -21,10 +23,12 @@ public enum MembershipTarget : byte
 /// <param name="Address">Where it is reached from now on; null: as before.</param>
 /// <param name="Attributes">Of a node that joins.</param>
 /// <param name="StaysOut">A node that is removed does not join by itself again.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MembershipChange(
     NodeId Node, MembershipTarget Target, string? Address = null, MemberAttributes Attributes = default, bool StaysOut = false);
 
 /// <summary>What became of a proposed change.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MembershipStatus : byte
 {
     /// <summary>It is in the leader's log, and in effect there; it is done when that entry, or the one that completes it, is committed.</summary>

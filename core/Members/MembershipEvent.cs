@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Output;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
@@ -5,6 +6,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Members;
 
 /// <summary>What there is to tell of the members.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MembershipStage : byte
 {
     /// <summary>A configuration is in effect here, committed or not; or has been taken back for the one before.</summary>
@@ -43,8 +45,10 @@ public enum MembershipStage : byte
 /// <param name="Index">Where it stands in the log; 0: nowhere.</param>
 /// <param name="Known">The directory that the members know this node, or the peer, by; none: they know none.</param>
 /// <param name="Peer">The node that it is about; none: this node.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MembershipEvent(
     MembershipStage Stage, Membership Membership, long Index, NodeIdentity Known = default, NodeId Peer = default) : NodeEvent;
 
 /// <summary>Other members are known to be committed than before, or more is known of them. Told in a node's first pass too.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MembersCommitted(Membership Membership) : NodeEvent;

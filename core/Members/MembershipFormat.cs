@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Text;
 using System.Text.Unicode;
 using DEngine.Protocol.Identity;
@@ -13,6 +14,7 @@ namespace DEngine.Core.Members;
 /// [u32 nonce][u16 feature level][u16 bytes][address in UTF-8]</c>; then the accepted losses (<see cref="AcceptedLosses"/>), and the removed
 /// nodes as <c>[u8 nodes][u32 id]…</c>; empty lists at the end are left out. Version and feature level stay where they are in every later version.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MembershipFormat
 {
     private const byte Version = 3;

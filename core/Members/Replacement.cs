@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Identity;
 using DEngine.Core.Raft;
 using DEngine.Core.Replication;
@@ -14,6 +15,7 @@ namespace DEngine.Core.Members;
 /// <param name="isListed">Whether there is an address to reach it at when it is no member.</param>
 /// <param name="becomesVoter">False: it is to stay a learner.</param>
 /// <param name="mayBeNew">Whether a node that never was a member may become a voter.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = true, bool mayBeNew = false)
 {
     private TimeSpan? _began;

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Core.Identity;
 
 namespace DEngine.Core.Members;
 
 /// <summary>How far the replacement of a member is.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReplacementStage : byte
 {
     /// <summary>It goes on, or something else has to happen first: see <see cref="ReplacementStep.Reason"/>. Ask again.</summary>
@@ -16,6 +18,7 @@ public enum ReplacementStage : byte
 }
 
 /// <summary>Why a replacement waits, or is refused.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReplacementReason : byte
 {
     None = 0,
@@ -62,6 +65,7 @@ public enum ReplacementReason : byte
 /// <param name="Reason">Why it waits or is refused.</param>
 /// <param name="Change">What the node has been made just now; it is not committed yet.</param>
 /// <param name="Standing">What the leader knows of the directory that the node runs on.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReplacementStep(
     ReplacementStage Stage, ReplacementReason Reason = ReplacementReason.None, MembershipTarget? Change = null,
     DirectoryStanding Standing = DirectoryStanding.Member);

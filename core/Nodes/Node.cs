@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Core.Orders;
@@ -25,6 +26,7 @@ namespace DEngine.Core.Nodes;
 /// (<see cref="Deliver"/>, <c>Submit…</c>, <see cref="OnPersisted"/>, <see cref="Tick"/>) and one <see cref="Pump"/>, all on one thread, all with the
 /// monotonic instant handed in. Never waits: a disk write is a ticket, an answer is a call of a port.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class Node
 {
     /// <summary>
@@ -243,6 +245,7 @@ public sealed partial class Node
 /// </param>
 /// <param name="Committed">Up to where the log is known to be committed; 0: what the snapshot covers, and no more is known.</param>
 /// <param name="Listed">What the configuration file lists; null: <paramref name="Membership"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct NodeStart(
     NodeId Id, Membership Membership, NodeOptions Options, HardState HardState, RaftLog Log, IStateMachine StateMachine,
     SnapshotId Snapshot = default, SnapshotRestore? Restore = null, RecoveryReason Recovery = RecoveryReason.None,
@@ -256,5 +259,6 @@ public readonly record struct NodeStart(
 /// <param name="Replies">Where answers are left.</param>
 /// <param name="Observer">Told what people want to know.</param>
 /// <param name="Permit">Where the gate of reads publishes; null: there is one thread only.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct NodePorts(
     INetwork Network, IPersistence Persistence, ISnapshotPort Snapshots, IReplySink Replies, INodeObserver Observer, IPublishedPermit? Permit = null);

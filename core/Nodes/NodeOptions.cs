@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Divergence;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
@@ -7,6 +8,7 @@ using DEngine.Protocol.Client;
 namespace DEngine.Core.Nodes;
 
 /// <summary>Limits and times of the node loop, beside those of the protocol.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeOptions
 {
     public RaftOptions Raft { get; init; } = new();

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace DEngine.Core.Nodes;
 
 /// <summary>
 /// The order of a pass, the same under threads and under the simulator. What has arrived is stepped first, then the clock's time passes, then the node decides,
 /// sends, applies and publishes (<see cref="Node.Pump"/>), and only then are links and callers woken, once each.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodePass(Node node, IPassPort port)
 {
     /// <summary>Passes so far.</summary>
@@ -27,6 +30,7 @@ public sealed class NodePass(Node node, IPassPort port)
 }
 
 /// <summary>The world around a pass. Called on the loop.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPassPort
 {
     /// <summary>The node's monotonic clock.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Protocol.Client;
@@ -8,6 +9,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes;
 
 /// <summary>How frames leave a node. In production bounded queues in front of sockets; in the simulator the event queue.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface INetwork
 {
     /// <summary>
@@ -42,6 +44,7 @@ public interface INetwork
 }
 
 /// <summary>Where a node leaves answers. Called on the loop; must not block and must not call back into the node.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReplySink
 {
     /// <summary>What became of one attempt submitted with <see cref="Node.SubmitCommand"/>.</summary>
@@ -62,6 +65,7 @@ public interface IReplySink
 }
 
 /// <summary>Told what happens at a node. Called on the loop; must not block.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface INodeObserver
 {
     /// <summary>Something has happened. Most events are rare; none comes with every command.</summary>

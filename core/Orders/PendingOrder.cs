@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 
@@ -6,11 +7,13 @@ namespace DEngine.Core.Orders;
 /// <summary>How an order has ended.</summary>
 /// <param name="Answer">The last that was heard. Unless it is final, the time is over.</param>
 /// <param name="MayHaveActed">A leader has acted on the order, may have, or may still. False: the order has changed nothing, and never will (Z12).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OrderResult(OrderAnswer Answer, bool MayHaveActed);
 
 /// <summary>An order at the node that was given it. Loop thread only.</summary>
 /// <param name="order">Well-formed.</param>
 /// <param name="deadline">From then on no request for it leaves.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
 {
     /// <summary>How it has ended; null: it goes on.</summary>

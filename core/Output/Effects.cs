@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
@@ -11,6 +12,7 @@ namespace DEngine.Core.Output;
 /// The order that the loop keeps: <see cref="Persist"/> is submitted, <see cref="Outbox"/> goes out at once, <see cref="AfterPersist"/> goes out when
 /// everything submitted so far is durable.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Effects
 {
     /// <summary>What has to become durable.</summary>
@@ -53,4 +55,5 @@ public sealed class Effects
 /// <param name="To">Role after; may equal <paramref name="From"/> when only the leader became known.</param>
 /// <param name="Term">Term after.</param>
 /// <param name="Leader">Leader as now known, or <see cref="NodeId.None"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RoleChange(Role From, Role To, long Term, NodeId Leader) : NodeEvent;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -7,6 +8,7 @@ namespace DEngine.Core.Output;
 /// <summary>
 /// Messages on their way out, in order. Each kind has a lane of its own, so that no message is boxed; lanes keep their memory from pass to pass.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Outbox
 {
     private readonly List<Envelope> _order = [];

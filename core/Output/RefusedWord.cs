@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Output;
 
 /// <summary>What no correct node says, as far as its receiver can tell by what it knows itself.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ImpossibleWord : byte
 {
     /// <summary>It speaks as the leader of a term that another node leads; known: that node.</summary>
@@ -29,4 +31,5 @@ public enum ImpossibleWord : byte
 /// <param name="Word">What it has said.</param>
 /// <param name="Said">The term, index, round or node that it has named.</param>
 /// <param name="Known">What this node knows instead.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RefusedWord(NodeId From, ImpossibleWord Word, long Said, long Known) : NodeEvent;

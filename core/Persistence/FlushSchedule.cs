@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace DEngine.Core.Persistence;
 
 /// <summary>
 /// When what has been written is to be synced, before it is acknowledged or after. One thread: the one that drives an <see cref="ILogStorage"/>.
 /// </summary>
 /// <param name="limits">Null: nothing is acknowledged before it has been synced (disk-first).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FlushSchedule(FlushLimits? limits)
 {
     private bool _isPromise;

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace DEngine.Core.Persistence;
 
 /// <summary>
 /// Where a node leaves what has to become durable. In production a disk thread drives an <see cref="ILogStorage"/> and joins everything that has
 /// gathered under one sync; in the simulator the event queue does.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPersistence
 {
     /// <summary>

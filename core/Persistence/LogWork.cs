@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Core.Scrub;
 using DEngine.Protocol.Primitives;
@@ -11,6 +12,7 @@ namespace DEngine.Core.Persistence;
 /// <para>What is on disk is at all times a prefix of what was submitted: no batch is written before an older one (D9). The one exception is a drop, which only
 /// forgets what a durable snapshot covers: while a batch waits for room, a later drop overtakes it (D7).</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LogWork
 {
     /// <summary>So many intervals of a full device pass between two looks at one that is not.</summary>

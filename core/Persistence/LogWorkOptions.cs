@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Core.Scrub;
 
 namespace DEngine.Core.Persistence;
 
 /// <summary>Limits of a <see cref="LogWork"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogWorkOptions
 {
     /// <summary>How much may be acknowledged before it is synced (memory-first persistence); null: nothing.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Elections;
 using DEngine.Core.Identity;
 using DEngine.Core.Log;
@@ -21,6 +22,7 @@ namespace DEngine.Core.Raft;
 /// at which it happens. What is to be done about them gathers in <see cref="Effects"/> until <see cref="FinishPass"/>.
 /// Sources: Ongaro and Ousterhout 2014 ("the paper"), Ongaro's dissertation ("thesis").
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class RaftNode
 {
     private readonly RaftOptions _options;

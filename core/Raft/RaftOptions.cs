@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Core.Raft;
 
 /// <summary>What shapes the protocol on one node. All durations are on the node's monotonic clock.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RaftOptions
 {
     /// <summary>The largest relative error of a clock's rate that leases allow for: 5%. Quartz clocks are off by 0.01%; virtual machines by more.</summary>

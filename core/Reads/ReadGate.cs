@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Identity;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
@@ -16,6 +17,7 @@ namespace DEngine.Core.Reads;
 /// finds the permit valid reads a state that holds everything which had been acknowledged anywhere before it asked. A permit ends by itself at the lease's end:
 /// a later leader may acknowledge what this node has never heard of.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReadGate(IPublishedPermit permit)
 {
     /// <summary>The state may be wrong, or older than one that was shown: it is not shown at all.</summary>
@@ -93,6 +95,7 @@ public sealed class ReadGate(IPublishedPermit permit)
 /// <see cref="Read"/> must see everything that the loop had written before it published the number which the reader has got; and no reader may get a number
 /// that was replaced before the loop's next write to anything that others see.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPublishedPermit
 {
     /// <summary>Any thread.</summary>
@@ -103,6 +106,7 @@ public interface IPublishedPermit
 }
 
 /// <summary>A permit where there is one thread only: in simulations and tests.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PlainPermit : IPublishedPermit
 {
     private long _value = long.MinValue + 1;

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Recovery;
 
 /// <summary>What has become of an operator's order to accept a loss.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LossOutcome : byte
 {
     /// <summary>The node goes on with what there is, as soon as the longest log that is left leads.</summary>
@@ -21,4 +23,5 @@ public enum LossOutcome : byte
 /// Of an accepted loss: the voter with the longest log that is known and not given up. Of a refused one: the node whose log would be given up.
 /// </param>
 /// <param name="Last">Where that log ends.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LossAnswer(LossOutcome Outcome, NodeId Longest = default, LogPosition Last = default);

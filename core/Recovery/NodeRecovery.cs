@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
@@ -13,6 +14,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>What a node finds in its storage when it starts: the newest sound snapshot, the log behind it, term and vote.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeRecovery
 {
     private NodeRecovery()

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Output;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -5,6 +6,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>What has become of a node's recovery.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RecoveryStage : byte
 {
     /// <summary>It waits for a leader to bring it up to date.</summary>
@@ -55,5 +57,6 @@ public enum RecoveryStage : byte
 /// Of a learner that holds more: where its log ends.
 /// </param>
 /// <param name="Missing">Of missing members: which, or none any more; else null.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecoveryEvent(
     RecoveryStage Stage, RecoveryReason Reason, LogPosition Last, LogPosition Required, IReadOnlyList<NodeId>? Missing = null) : NodeEvent;

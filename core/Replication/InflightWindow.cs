@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Replication;
@@ -5,6 +6,7 @@ namespace DEngine.Core.Replication;
 /// <summary>
 /// Messages to one peer that have not been answered, oldest first: a ring bounded in messages and in bytes, so that a slow peer is not buried (S3).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InflightWindow(int messagesMax, long bytesMax)
 {
     private readonly (long LastIndex, long Bytes)[] _ring = new (long, long)[messagesMax];

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
@@ -7,6 +8,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Replication;
 
 /// <summary>How a leader sends to one peer.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReplicationState : byte
 {
     /// <summary>Where the logs agree is being looked for: one message at a time.</summary>
@@ -22,6 +24,7 @@ public enum ReplicationState : byte
 /// <summary>
 /// What a leader knows of one other member. Invariant: 0 &lt;= <see cref="Match"/> &lt; <see cref="Next"/> &lt;= last index + 1.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerProgress(NodeId id, RaftOptions options)
 {
     private long _probedNext;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
@@ -7,4 +8,5 @@ namespace DEngine.Core.Replication;
 /// <param name="Id">Which recovery of the peer.</param>
 /// <param name="Target">Where the leader's log ended when it first heard of it: so far the peer has to be brought.</param>
 /// <param name="Reason">Why the peer is recovering.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerRecovery(ulong Id, LogPosition Target, RecoveryReason Reason);

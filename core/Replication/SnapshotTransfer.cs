@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
@@ -7,6 +8,7 @@ namespace DEngine.Core.Replication;
 /// A snapshot on its way from a leader to one peer. It begins with the question how much of it the peer has already (from this leader, an earlier one, or
 /// before a restart), and asks again whenever nothing has been heard for a while.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotTransfer(SnapshotId snapshot)
 {
     /// <summary>Each question that brings no news doubles the wait for the next, up to so many times the first.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace DEngine.Core.Scrub;
 
 /// <summary>How fast a node reads again what it keeps on disk, to find damage while it still has everything in memory.</summary>
@@ -5,6 +7,7 @@ namespace DEngine.Core.Scrub;
 /// <param name="Interval">From the beginning of one pass over everything to the beginning of the next, at least; above 0. The start reads everything, so the
 /// first pass begins so long after it.</param>
 /// <param name="PieceBytes">The most that is read at a time, so that nothing waits long for it; 1 and up. One record or chunk is always read whole.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScrubLimits(long BytesPerSecond, TimeSpan Interval, int PieceBytes)
 {
     /// <summary>Throws <see cref="ArgumentOutOfRangeException"/> naming the first limit that is out of range.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Scrub;
 
 /// <summary>When the next piece of what is on disk is to be read again. One thread: the one that drives the storage.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ScrubSchedule
 {
     private readonly ScrubLimits? _limits;

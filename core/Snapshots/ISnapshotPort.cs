@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Nodes;
 
 namespace DEngine.Core.Snapshots;
@@ -6,6 +7,7 @@ namespace DEngine.Core.Snapshots;
 /// Where a node leaves what is to be done about snapshots. In production a thread of its own does it; in the simulator the event queue does. Neither holds up
 /// the log's disk or the loop.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISnapshotPort
 {
     /// <summary>

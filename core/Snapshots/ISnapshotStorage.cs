@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Protocol.Identity;
@@ -10,6 +11,7 @@ namespace DEngine.Core.Snapshots;
 /// The seam for whatever keeps a node's snapshots. At most one is being written and at most one is coming in at a time. Called by one thread at a time;
 /// calls may block.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISnapshotStorage : IDisposable
 {
     /// <summary>What <see cref="Read"/> returns when it has compared a portion of what precedes the bytes, and is to be called again.</summary>

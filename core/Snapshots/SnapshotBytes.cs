@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Snapshots;
@@ -8,6 +9,7 @@ namespace DEngine.Core.Snapshots;
 /// thousands of large ones for one transfer, and the garbage collector goes through a whole large state to find that they are not needed any more. One thread
 /// at a time; the last user releases them. Those that are never released are garbage like any other.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotBytes
 {
     private byte[] _array;

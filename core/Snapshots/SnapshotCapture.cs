@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Sessions;
@@ -10,6 +11,7 @@ namespace DEngine.Core.Snapshots;
 /// <summary>
 /// Everything replicated as of one applied entry, held still while the node goes on. Made by the loop; written out by one other thread, piece by piece.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotCapture : IDisposable
 {
     private readonly SessionCapture? _sessions;

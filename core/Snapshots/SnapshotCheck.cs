@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Core.Snapshots;
 
 /// <summary>How far the check of a snapshot has come that was sent by a leader; see <see cref="ISnapshotStorage.FinishReceive"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SnapshotCheck : byte
 {
     /// <summary>There is more to check.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.ComponentModel;
 using DEngine.Core.StateMachine;
 
 namespace DEngine.Core.Snapshots;
@@ -9,6 +10,7 @@ namespace DEngine.Core.Snapshots;
 /// <param name="State">The state machine's own, see <see cref="IStateMachine.StateDigest"/>: what is read must come to the same.</param>
 /// <param name="Sessions">Of the pieces with the sessions, as they were written: what is read must come to the same.</param>
 /// <param name="Time">The cluster's time at its end, in whole milliseconds.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotDigest(ulong Applied, ulong State, ulong Sessions, TimeSpan Time)
 {
     private const int Size = 4 * sizeof(ulong);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -12,6 +13,7 @@ namespace DEngine.Core.Snapshots;
 /// </summary>
 /// <param name="last">Position of the last entry whose effect is in it.</param>
 /// <param name="level">The feature level that a reader has to know.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotEncoder(LogPosition last, FeatureLevel level = default)
 {
     private uint _checksum;

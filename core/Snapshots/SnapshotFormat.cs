@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
@@ -8,6 +9,7 @@ namespace DEngine.Core.Snapshots;
 /// The bytes of a snapshot file (docs/snapshot-format.md): a header, then chunks, each with a checksum that runs on from the one before, so that a chunk in the
 /// wrong place or of another snapshot is not believed.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SnapshotFormat
 {
     public const int HeaderBytes = 36;

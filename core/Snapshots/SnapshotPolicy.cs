@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Snapshots;
 
 /// <summary>When a node writes snapshots, and how much of its log it keeps beside them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotPolicy
 {
     /// <summary>Whether the node writes any. One that does not keeps its whole log in memory and on disk.</summary>

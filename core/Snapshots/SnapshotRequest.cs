@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Snapshots;
 
 /// <summary>What a node asks of <see cref="SnapshotWork"/>. Each but one is answered by a <see cref="SnapshotResult"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record SnapshotRequest
 {
     private SnapshotRequest()

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Sessions;
@@ -8,6 +9,7 @@ namespace DEngine.Core.Snapshots;
 /// Everything replicated, built aside from a snapshot's pieces while the node goes on with what it has; <see cref="Applier.Restore"/> puts it in place.
 /// One thread at a time.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotRestore : IDisposable
 {
     private SnapshotDigest? _digest;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Nodes;
 using DEngine.Core.Output;
 using DEngine.Core.Scrub;
@@ -6,6 +7,7 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>What has become of a <see cref="SnapshotRequest"/>; handed to <see cref="Node.OnSnapshot"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record SnapshotResult : NodeEvent
 {
     private SnapshotResult()

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Core.Members;
 
 namespace DEngine.Core.Snapshots;
 
 /// <summary>What a part of a snapshot holds. The numbers are on disk and travel: never renumber.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SnapshotSection : byte
 {
     /// <summary>Clients' sessions.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.StateMachine;
@@ -16,6 +17,7 @@ namespace DEngine.Core.Snapshots;
 /// <param name="beginRestore">Makes an empty state to build a snapshot's in.</param>
 /// <param name="scrub">How fast snapshots are read again; null: not at all.</param>
 /// <param name="now">The instant of the start.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotWork(
     ISnapshotStorage storage, int retainCount, Func<SnapshotRestore> beginRestore, ScrubLimits? scrub = null, TimeSpan now = default)
 {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.ComponentModel;
 using DEngine.Core.Divergence;
 using DEngine.Core.Members;
 using DEngine.Core.Snapshots;
@@ -15,6 +16,7 @@ namespace DEngine.Core.StateMachine;
 /// Applies committed entries, in order, each once: to the session table, which decides, and to the state machine. Loop thread only. A run is any number of
 /// <see cref="Apply"/> calls and one <see cref="Publish"/>; clients are answered after it, so that a client that has its reply can read the effect.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Applier
 {
     /// <summary>The branch of a history that was migrated from release c70f3e9. No cluster draws it: a drawn branch is at most 2^63.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Protocol.Client;
 
 namespace DEngine.Core.StateMachine;
 
 /// <summary>What applying one entry came to. Decided by the log alone, so it is the same on every replica.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ApplyStatus
 {
     /// <summary>Applied now, for the first time. The reply is the state machine's (or the session's identity; none for a no-op).</summary>

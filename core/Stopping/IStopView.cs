@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Stopping;
 
 /// <summary>What a stop asks of the world around its node.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStopView
 {
     /// <summary>Every request that was accepted has been answered.</summary>

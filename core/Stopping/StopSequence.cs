@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Nodes;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Primitives;
@@ -12,6 +13,7 @@ namespace DEngine.Core.Stopping;
 /// <param name="node">Which.</param>
 /// <param name="limits">How long each part may take.</param>
 /// <param name="view">The world around it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StopSequence(Node node, StopLimits limits, IStopView view)
 {
     private Stage _stage;

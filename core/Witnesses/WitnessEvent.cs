@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Core.Output;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Witnesses;
 
 /// <summary>What there is to tell of witnesses.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum WitnessStage : byte
 {
     /// <summary>This leader commits with a witness in place of a server: new writes have fewer full copies.</summary>
@@ -23,4 +25,5 @@ public enum WitnessStage : byte
 /// <param name="Stage">Which.</param>
 /// <param name="Peer">The other node; none: no single one.</param>
 /// <param name="Index">Where the witness's log ends.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WitnessEvent(WitnessStage Stage, NodeId Peer = default, long Index = 0) : NodeEvent;

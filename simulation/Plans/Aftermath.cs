@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Simulation.Plans;
 
 /// <summary>The state in which a node is left when the safety phase ends; a quorum is whole, the rest need not be.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Aftermath : byte
 {
     /// <summary>Up, and connected with every other node that is.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Simulation.Plans;
 
 /// <summary>What a client can ask for.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ClientFunction : byte
 {
     /// <summary>The value of a key.</summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans;
 
 /// <summary>How clocks run.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClockPlan
 {
     /// <summary>Clock rates are within 1 ± this.</summary>

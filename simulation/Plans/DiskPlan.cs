@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
@@ -7,6 +8,7 @@ using DEngine.Storage.Wal;
 namespace DEngine.Simulation.Plans;
 
 /// <summary>How disks behave when nothing is wrong with them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DiskPlan
 {
     public required TimeSpan LatencyMin { get; init; }

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Simulation.Plans.Drawing;
 
 namespace DEngine.Simulation.Plans;
 
 /// <summary>What the swarm does to a run, apart from what becomes of single frames.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum FaultKind : byte
 {
     /// <summary>A process ends.</summary>

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans;
 
 /// <summary>Which faults come, and how often.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FaultPlan
 {
     private static readonly ImmutableArray<FaultKind> OfWildClocks = [FaultKind.ClockJump, FaultKind.ClockRate];

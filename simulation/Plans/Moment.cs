@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Plans.Regimes;
 
@@ -7,6 +8,7 @@ namespace DEngine.Simulation.Plans;
 /// Instants at which much is decided and little is known to the others yet. A fault that strikes there, rather than at any time, meets what chance hardly ever
 /// meets.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Moment : byte
 {
     /// <summary>A leader's commit index moves for the first time in its term.</summary>

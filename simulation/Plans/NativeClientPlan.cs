@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
@@ -6,6 +7,7 @@ using DEngine.Simulation.Plans.Drawing;
 namespace DEngine.Simulation.Plans;
 
 /// <summary>Clients that talk over connections, as the native client does; the others send single messages to whichever node they like.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NativeClientPlan
 {
     /// <summary>Share of the clients.</summary>

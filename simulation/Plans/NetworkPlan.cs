@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 
 namespace DEngine.Simulation.Plans;
 
 /// <summary>How frames travel. Probabilities in [0, 1].</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NetworkPlan
 {
     /// <summary>

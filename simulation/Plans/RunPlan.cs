@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
@@ -11,6 +12,7 @@ namespace DEngine.Simulation.Plans;
 /// What one run is made of, drawn from its seed ("swarm": each seed turns other faults on, other sizes, other speeds, because a fault
 /// that is always on hides what happens without it).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunPlan
 {
     public required ulong Seed { get; init; }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Nodes;
 
 namespace DEngine.Simulation.Plans;
@@ -6,6 +7,7 @@ namespace DEngine.Simulation.Plans;
 /// Plans without faults, to measure the simulator by: three nodes with the engine's default timeouts on a network of 0.1 to 1 ms and disks that sync in
 /// 0.2 to 1 ms.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SpeedPlan
 {
     /// <summary>Ten clients do 100 operations a second, half of them writes, over a hundred keys.</summary>

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans;
 
 /// <summary>What clients do.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WorkloadPlan
 {
     internal const string CounterPrefix = "count";

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Simulation.Checking;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Plans;
@@ -11,6 +12,7 @@ namespace DEngine.Simulation.Reporting;
 /// A run as one HTML page: what every node was like after every event, every message, what was done from outside, what clients saw. The page needs no
 /// server and no network.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Report
 {
     /// <summary>Runs a plan, the swarm deciding what goes wrong, and writes its page.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Simulation.Runs;
 
 /// <summary>What becomes of a bit that has turned over.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum BitFlipOutcome
 {
     /// <summary>Nothing was there: the node was down, or its disk empty.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
@@ -12,6 +13,7 @@ namespace DEngine.Simulation.Runs;
 /// Runs in which one bit turns over, anywhere in the directory of one node of three, in the middle of load and crashes. Wherever it is, no client gets a wrong
 /// answer, nothing acknowledged is lost, and in the end it is gone from the disk, or the node has refused to start.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BitFlipRun
 {
     /// <summary>Runs a seed.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
@@ -11,6 +12,7 @@ namespace DEngine.Simulation.Runs;
 /// Runs one seed: a safety phase with faults, a liveness phase in which a quorum is up and nothing goes wrong any more, a quiet phase in which everything
 /// must come to rest; then the history is judged. A pure function of the seed and the code.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Simulator
 {
     /// <summary>Runs what the seed's swarm draws.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.Scenarios;
@@ -8,6 +9,7 @@ namespace DEngine.Simulation.Scenarios;
 /// <param name="Run">The run.</param>
 /// <param name="Line">The line that did not hold; 0: none.</param>
 /// <param name="Problem">What did not hold; empty: nothing.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScenarioResult(string Name, bool IsAsExpected, RunResult Run, int Line, string Problem)
 {
     /// <summary>What <c>scenario</c> prints.</summary>

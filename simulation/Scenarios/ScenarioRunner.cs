@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
@@ -15,6 +16,7 @@ namespace DEngine.Simulation.Scenarios;
 /// <summary>
 /// Carries out a scenario, line by line. Every invariant is checked after every event, as in any run; at the end the clients' history is judged.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ScenarioRunner
 {
     /// <summary>Reads a scenario and carries it out.</summary>

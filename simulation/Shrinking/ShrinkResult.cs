@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using DEngine.Simulation.Runs;
 
@@ -10,6 +11,7 @@ namespace DEngine.Simulation.Shrinking;
 /// <param name="Before">Decisions in the failing run.</param>
 /// <param name="After">Decisions in the scenario.</param>
 /// <param name="Runs">Runs that were tried.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShrinkResult(ulong Seed, RunResult Failure, string Scenario, int Before, int After, int Runs)
 {
     /// <summary>Lines of the scenario that are not remarks.</summary>

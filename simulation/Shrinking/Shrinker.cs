@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;
@@ -9,6 +10,7 @@ namespace DEngine.Simulation.Shrinking;
 /// Makes a failing run small: leaves out faults, operations, nodes and clients, makes the world plain, shortens and rounds times, for as long as the run
 /// still fails in the same way. What is left is written as a scenario.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Shrinker
 {
     private const int RoundsMax = 12;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Identity;
 using DEngine.Storage.Disk;
@@ -12,6 +13,7 @@ namespace DEngine.Storage.Identity;
 /// The copies of a file that is there are written in place, one when the other is durable: a start needs no room on a full disk, and whichever copy is
 /// lost to a crash, the other one is whole. A life counts from when both are durable; nothing is said to another node before.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DirectoryIdentity
 {
     /// <summary>The file's name.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Storage.Identity;
 
 /// <summary>A data directory belongs to another node or another cluster. Nothing in it has been used or changed (Z8).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WrongDirectoryException : IOException
 {
     public WrongDirectoryException(string message, DirectoryOwner found, DirectoryOwner expected, Exception? cause = null)

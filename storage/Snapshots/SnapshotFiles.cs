@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Identity;
@@ -13,6 +14,7 @@ namespace DEngine.Storage.Snapshots;
 /// Snapshots as files on an <see cref="IDisk"/> (docs/snapshot-format.md), beside the log's. A name that ends in .snap is given to what is complete and synced
 /// only (K5). One thread at a time; on a <see cref="RealDisk"/> another thread may keep the log there meanwhile.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class SnapshotFiles : ISnapshotStorage
 {
     private readonly IDisk _disk;

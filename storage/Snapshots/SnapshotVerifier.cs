@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -7,6 +8,7 @@ using DEngine.Storage.Migration;
 namespace DEngine.Storage.Snapshots;
 
 /// <summary>Told each chunk of a snapshot, in order.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public delegate void SnapshotChunkReader(in SnapshotChunkFound chunk, ReadOnlySpan<byte> payload);
 
 /// <summary>
@@ -14,6 +16,7 @@ public delegate void SnapshotChunkReader(in SnapshotChunkFound chunk, ReadOnlySp
 /// long as it can be told where the next one begins. One thread at a time.
 /// </summary>
 /// <param name="onChunk">Told each chunk, sound or not; the payload is valid during the call only.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
 {
     private readonly List<string> _damage = [];
@@ -143,4 +146,5 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
 /// <param name="Length">Bytes of its payload.</param>
 /// <param name="Checksum">The one that is stored with it.</param>
 /// <param name="IsSound">It is the checksum of what is there.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotChunkFound(long Offset, SnapshotSection Section, int Length, uint Checksum, bool IsSound);

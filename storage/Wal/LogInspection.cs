@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Messages;
@@ -9,9 +10,11 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Wal;
 
 /// <summary>Told every record that a log's recovery believes, in the order in which they were written.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public delegate void LoggedRecordReader(in LoggedRecord record);
 
 /// <summary>What recovery would find in a directory, without opening the log or changing anything.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogInspection
 {
     private LogInspection()

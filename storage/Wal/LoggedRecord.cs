@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -7,6 +8,7 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Wal;
 
 /// <summary>What one record of a log's files says, for human eyes: see docs/wal-format.md.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct LoggedRecord
 {
     internal LoggedRecord(string file, long offset, in RecordHeader header, ReadOnlySpan<byte> payload)

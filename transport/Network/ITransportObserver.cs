@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Greeting;
 
 namespace DEngine.Network;
 
 /// <summary>Told what people want to know about connections. Any thread; must not block. Never called per message.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ITransportObserver
 {
     /// <summary>The way to a peer is open.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Network.Limits;
@@ -8,6 +9,7 @@ namespace DEngine.Network;
 /// <summary>
 /// The port of metrics and health. The HTTP server gets a connection only when its request has come, so that idle ones keep no health check out.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MonitoringPort : IAsyncDisposable
 {
     private static readonly TimeSpan HeadTimeout = TimeSpan.FromSeconds(10);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using DEngine.Connection;
@@ -17,6 +18,7 @@ namespace DEngine.Network;
 /// The one port of a node. Peers, native clients and HTTP all come here; the first byte tells them apart. What is none of them is closed, and said so
 /// once a minute for each source.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TcpPort : IAsyncDisposable
 {
     private const byte TlsHandshake = 0x16;
@@ -326,6 +328,7 @@ public sealed class TcpPort : IAsyncDisposable
 }
 
 /// <summary>Where the connections of a <see cref="TcpPort"/> lead.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TcpPortServices
 {
     /// <summary>What this node says of itself.</summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Connection;
 using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Network;
 
 /// <summary>Limits and times of a node's sockets.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransportOptions : ConnectionOptions
 {
     /// <summary>Most connections of clients at one time, HTTP included; more are closed at once. Members of the cluster have places beside.</summary>

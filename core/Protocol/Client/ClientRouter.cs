@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -10,6 +11,7 @@ namespace DEngine.Protocol.Client;
 /// was never sent or was refused in every attempt has not been. Pure, like the node: time and chance are handed in, sockets are the port's. Used by the native
 /// client and by the simulated ones. One thread at a time.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ClientRouter
 {
     private readonly ClientRouterOptions _options;

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Protocol.Client;
 
 /// <summary>Times and limits of a <see cref="ClientRouter"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientRouterOptions
 {
     /// <summary>Of the client's session.</summary>

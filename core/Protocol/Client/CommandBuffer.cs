@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 
 namespace DEngine.Protocol.Client;
@@ -5,6 +6,7 @@ namespace DEngine.Protocol.Client;
 /// <summary>
 /// A command for the state machine, with room in front for the <see cref="SessionEnvelope"/> that it enters the log in: encoded once, never copied on the way.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct CommandBuffer
 {
     /// <summary>A buffer for a command of so many bytes, which are to be written to <see cref="Span"/>.</summary>

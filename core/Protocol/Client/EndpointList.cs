@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace DEngine.Protocol.Client;
 
 /// <summary>The endpoints of a client: those that it was given, for good, and behind them the members that a node has named last.</summary>
 /// <param name="given">At least one.</param>
 /// <param name="isSamePlace">Whether two endpoints have the same address.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EndpointList<TEndpoint>(IReadOnlyList<TEndpoint> given, Func<TEndpoint, TEndpoint, bool> isSamePlace)
 {
     private TEndpoint[] _learned = [];

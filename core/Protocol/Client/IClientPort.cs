@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 
@@ -6,6 +7,7 @@ namespace DEngine.Protocol.Client;
 /// <summary>
 /// How a <see cref="ClientRouter"/> reaches nodes and its user. Sends do not block; none of them calls back before it returns.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientPort
 {
     /// <summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Protocol.Client;
 
 /// <summary>What became of an operation, after all its attempts.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum OperationOutcome : byte
 {
     /// <summary>Applied, exactly once; the reply is the state machine's.</summary>
@@ -25,6 +27,7 @@ public enum OperationOutcome : byte
 }
 
 /// <summary>How a <see cref="SessionClient"/> reaches the cluster and its user.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISessionPort
 {
     /// <summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Client;
 
 /// <summary>What to do about a read after a node has said something of it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReadStep : byte
 {
     /// <summary>It may be served.</summary>
@@ -17,6 +19,7 @@ public enum ReadStep : byte
 }
 
 /// <summary>When a read is asked again: one rule for a client inside the process and for one outside. Reads change nothing, so any may be repeated.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReadRetry
 {
     /// <summary>Decides by what a node has said.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Client;
 
 /// <summary>How one try of a request ended.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TryEnd : byte
 {
     /// <summary>An answer that is final, good or bad.</summary>
@@ -19,6 +21,7 @@ public enum TryEnd : byte
 }
 
 /// <summary>What comes after a try.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TryStep : byte
 {
     /// <summary>The answer is the result.</summary>
@@ -38,6 +41,7 @@ public enum TryStep : byte
 /// One request without a session, as the command line makes it over HTTP: which endpoint is asked, and whether it is repeated. What changes something is only
 /// repeated while it is certain that it has not been done: nothing but a session can tell a repeat from a second request. Pure.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RequestTries
 {
     private static readonly TimeSpan SignOfLifeMax = TimeSpan.FromSeconds(1);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -10,6 +11,7 @@ namespace DEngine.Protocol.Client;
 /// exactly once (thesis §6.3). Pure, like the node: time is handed in, messages go through a port. Used by the node itself, by the native client and by
 /// the simulated clients. One thread at a time.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class SessionClient
 {
     private const int BackoffDoublingsMax = 3;

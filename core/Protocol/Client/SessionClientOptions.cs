@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Protocol.Client;
 
 /// <summary>Limits and times of a <see cref="SessionClient"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SessionClientOptions
 {
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.ComponentModel;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Protocol.Client;
@@ -8,6 +9,7 @@ namespace DEngine.Protocol.Client;
 /// Payload of an <see cref="EntryKind.Command"/> entry: the client's session, the number of the request in it, and the command. Layout: three u64,
 /// little-endian, then the command. It refers to bytes that it does not own, and is valid as long as they are.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct SessionEnvelope
 {
     /// <summary>Bytes in front of the command.</summary>

@@ -1,9 +1,11 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Protocol.Client;
 
 /// <summary>What the log answers about a session itself, as 8 bytes; a reply to a command is its state machine's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SessionReply
 {
     /// <summary>Reads the reply to an <see cref="EntryKind.RegisterSession"/> entry. Total.</summary>

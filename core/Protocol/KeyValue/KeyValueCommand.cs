@@ -1,11 +1,13 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.ComponentModel;
 
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>
 /// First byte of a command, naming operation and layout together: a new layout is a new number. In the log: never renumber.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum KeyValueOperation : byte
 {
     /// <summary>Sets the value of a key. Layout: key length (u32), key, value (the rest).</summary>
@@ -25,6 +27,7 @@ public enum KeyValueOperation : byte
 /// A command to the <c>KeyValueStore</c>, over bytes that it does not own: valid as long as they are. Numbers are little-endian. Every command has
 /// exactly one encoding, and every byte string is a command or is refused.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct KeyValueCommand
 {
     private const int OperationSize = 1;

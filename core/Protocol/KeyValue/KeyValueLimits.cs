@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>
 /// Size limits of the key-value store. The node that takes a request from a client enforces them before it proposes the command. A committed command is not
 /// measured again.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class KeyValueLimits
 {
     /// <summary>Bytes of a key; it has at least one.</summary>

@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.ComponentModel;
 
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>Whether a command was one. In sessions and on the wire: never renumber.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum KeyValueStatus : byte
 {
     /// <summary>The command was evaluated; <see cref="KeyValueReply.Succeeded"/> says how it went.</summary>
@@ -20,6 +22,7 @@ public enum KeyValueStatus : byte
 /// The applied index at which the command was evaluated, whatever came of it. When the command changed a key, this is that key's new revision; when
 /// it did not, a view whose applied index is at least this shows the state that it failed on or a later one.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct KeyValueReply(KeyValueStatus Status, bool Succeeded, long Revision)
 {
     /// <summary>Size of every reply in bytes.</summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Members;
 
 /// <summary>What an order asks for. On the wire: never renumber.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum OrderKind : byte
 {
     /// <summary>An operator adds a node as a learner, or gives a member its new address.</summary>
@@ -23,6 +25,7 @@ public enum OrderKind : byte
 }
 
 /// <summary>What the members, or their leader, are to become. It names a state and not a step, so it may be given again. Immutable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberOrder
 {
     /// <summary>So many nodes may be promoted in one order, and as many removed.</summary>

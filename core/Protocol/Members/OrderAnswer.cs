@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Members;
 
 /// <summary>How far an order is. On the wire: never renumber.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum OrderStatus : byte
 {
     /// <summary>Waits: the node that was asked does not lead. It names the leader, if it knows one.</summary>
@@ -67,6 +69,7 @@ public enum OrderStatus : byte
 /// <param name="Status">How far it is.</param>
 /// <param name="Node">The node that the status is about; none: no single one.</param>
 /// <param name="Address">That node's, where the status says so.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OrderAnswer(OrderStatus Status, NodeId Node = default, string? Address = null)
 {
     /// <summary>The order is done or refused: asking again changes nothing.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -11,6 +12,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="CommitIndex">The leader's commit index.</param>
 /// <param name="Round">Latest confirmation round that this message takes part in (ReadIndex, lease, check-quorum); echoed.</param>
 /// <param name="EntryCount">How many entries follow <paramref name="Previous"/>; 0 for a probe.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AppendRequest(long Term, LogPosition Previous, long CommitIndex, long Round, int EntryCount) : IPeerMessage<AppendRequest>
 {
     public static MessageKind Kind => MessageKind.AppendRequest;
@@ -40,6 +42,7 @@ public readonly record struct AppendRequest(long Term, LogPosition Previous, lon
 /// nothing.</param>
 /// <param name="Recovery">0: it counts. Else the follower is recovering, and this is that recovery's id: it does not count.</param>
 /// <param name="Follower">The follower's directory.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AppendAccepted(long Term, LogPosition Match, long Round, ulong Recovery = 0, NodeIdentity Follower = default)
     : IPeerMessage<AppendAccepted>
 {
@@ -72,6 +75,7 @@ public readonly record struct AppendAccepted(long Term, LogPosition Match, long 
 /// </param>
 /// <param name="Round">As in <see cref="AppendRequest.Round"/>: even a refusal confirms the leader.</param>
 /// <param name="Follower">The follower's directory.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AppendRejected(long Term, long PreviousIndex, LogPosition Hint, long Round, NodeIdentity Follower = default)
     : IPeerMessage<AppendRejected>
 {

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
@@ -5,6 +6,7 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>Native client to any node: send a <see cref="ClientMembers"/> now, and with every change.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientWatchMembers : IMessage<ClientWatchMembers>
 {
     public static MessageKind Kind => MessageKind.ClientWatchMembers;
@@ -18,6 +20,7 @@ public readonly record struct ClientWatchMembers : IMessage<ClientWatchMembers>
 
 /// <summary>Node to native client: the committed members that serve requests.</summary>
 /// <param name="Members">At most <see cref="CountMax"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientMembers(IReadOnlyList<MemberEndpoint> Members) : IMessage<ClientMembers>
 {
     /// <summary>A client needs no more ways into a cluster.</summary>
@@ -51,4 +54,5 @@ public readonly record struct ClientMembers(IReadOnlyList<MemberEndpoint> Member
 /// <summary>Where a client finds a member.</summary>
 /// <param name="Directory">What the member says in its greeting. For a client, the address may lead to another cluster. None: any node will do.</param>
 /// <param name="Address">HOST:PORT.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MemberEndpoint(NodeIdentity Directory, string Address);

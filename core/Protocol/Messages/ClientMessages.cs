@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -8,6 +9,7 @@ namespace DEngine.Protocol.Messages;
 /// <summary>Native client to any node: execute a command. The payload is attached.</summary>
 /// <param name="Id">Chosen by the client; echoed.</param>
 /// <param name="Kind"><see cref="EntryKind.Command"/> or <see cref="EntryKind.RegisterSession"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientCommand(ulong Id, EntryKind Kind) : IMessage<ClientCommand>
 {
     static MessageKind IMessage<ClientCommand>.Kind => MessageKind.ClientCommand;
@@ -27,6 +29,7 @@ public readonly record struct ClientCommand(ulong Id, EntryKind Kind) : IMessage
 /// <param name="Id">Id of the request.</param>
 /// <param name="Status">What became of this attempt.</param>
 /// <param name="Leader">The leader as the answering node knows it, or <see cref="NodeId.None"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientResult(ulong Id, CommandStatus Status, NodeId Leader) : IMessage<ClientResult>
 {
     public static MessageKind Kind => MessageKind.ClientResult;
@@ -42,6 +45,7 @@ public readonly record struct ClientResult(ulong Id, CommandStatus Status, NodeI
 }
 
 /// <summary>Native client to any node: read one key. The key is attached.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientGet(ulong Id, ReadConsistency Consistency) : IMessage<ClientGet>
 {
     public static MessageKind Kind => MessageKind.ClientGet;
@@ -61,6 +65,7 @@ public readonly record struct ClientGet(ulong Id, ReadConsistency Consistency) :
 /// <param name="Status">Whether the read was served.</param>
 /// <param name="Found">Whether the key exists.</param>
 /// <param name="Revision">Modify revision of the key; 0 when not found.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientGetResult(ulong Id, ReadStatus Status, bool Found, long Revision) : IMessage<ClientGetResult>
 {
     public static MessageKind Kind => MessageKind.ClientGetResult;
@@ -80,6 +85,7 @@ public readonly record struct ClientGetResult(ulong Id, ReadStatus Status, bool 
 /// <param name="Id">Chosen by the client; echoed.</param>
 /// <param name="Consistency">How strong a read.</param>
 /// <param name="Limit">Most entries to return, 1 and up.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientScan(ulong Id, ReadConsistency Consistency, int Limit);
 
 /// <summary>Answer to <see cref="ClientScan"/>; the records travel beside this header.</summary>
@@ -88,9 +94,11 @@ public readonly record struct ClientScan(ulong Id, ReadConsistency Consistency, 
 /// <param name="More">Whether there are more keys behind the last one returned.</param>
 /// <param name="Revision">Applied index of the view that was read.</param>
 /// <param name="Count">How many records follow.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientScanResult(ulong Id, ReadStatus Status, bool More, long Revision, int Count);
 
 /// <summary>Whether a read may be served. On the wire: never renumber.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReadStatus : byte
 {
     /// <summary>Yes: the node's own state machine is recent enough.</summary>

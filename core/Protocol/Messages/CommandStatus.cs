@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Protocol.Messages;
 
 /// <summary>What became of one attempt to execute a command. On the wire: never renumber.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CommandStatus : byte
 {
     /// <summary>Committed and applied; the reply is the state machine's.</summary>

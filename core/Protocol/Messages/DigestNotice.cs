@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 
@@ -8,6 +9,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="Index">Index of an entry that the leader has applied; 1 and up.</param>
 /// <param name="Digest">The leader's own, see <c>Applier.Digest</c>.</param>
 /// <param name="ByMajority">A majority of the voters has this digest, the leader among them: a node with another one is wrong.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DigestNotice(long Term, long Index, ulong Digest, bool ByMajority) : IPeerMessage<DigestNotice>
 {
     public static MessageKind Kind => MessageKind.DigestNotice;
@@ -25,6 +27,7 @@ public readonly record struct DigestNotice(long Term, long Index, ulong Digest, 
 /// <param name="Term">The follower's term.</param>
 /// <param name="Index">Of the notice.</param>
 /// <param name="Digest">The follower's own.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DigestReport(long Term, long Index, ulong Digest) : IPeerMessage<DigestReport>
 {
     public static MessageKind Kind => MessageKind.DigestReport;

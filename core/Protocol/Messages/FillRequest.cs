@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
@@ -10,6 +11,7 @@ namespace DEngine.Protocol.Messages;
 /// </summary>
 /// <param name="Anchor">The entry.</param>
 /// <param name="From">Nothing before this index is wanted; 1 and up, at most the anchor's.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FillRequest(LogPosition Anchor, long From) : IPeerMessage<FillRequest>
 {
     public static MessageKind Kind => MessageKind.FillRequest;
@@ -32,6 +34,7 @@ public readonly record struct FillRequest(LogPosition Anchor, long From) : IPeer
 /// <param name="Anchor">As it was asked for.</param>
 /// <param name="Previous">What precedes the first entry of the answer; its term is 0 when the sender does not know that.</param>
 /// <param name="EntryCount">Entries in the message; with them it reaches from behind <paramref name="Previous"/> to before <paramref name="Anchor"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FillAnswer(LogPosition Anchor, LogPosition Previous, int EntryCount) : IPeerMessage<FillAnswer>
 {
     public static MessageKind Kind => MessageKind.FillAnswer;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Wire;
@@ -9,6 +10,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="Id">Chosen by the follower, one more than the one before, never reused by it.</param>
 /// <param name="Kind"><see cref="EntryKind.Command"/> or <see cref="EntryKind.RegisterSession"/>.</param>
 /// <param name="LeaderTerm">The only term in which it may be proposed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ForwardedCommand(ulong Id, EntryKind Kind, long LeaderTerm) : IPeerMessage<ForwardedCommand>
 {
     static MessageKind IMessage<ForwardedCommand>.Kind => MessageKind.ForwardedCommand;
@@ -29,6 +31,7 @@ public readonly record struct ForwardedCommand(ulong Id, EntryKind Kind, long Le
 }
 
 /// <summary>Answer to <see cref="ForwardedCommand"/>; the state machine's reply is attached.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ForwardedResult(ulong Id, CommandStatus Status) : IPeerMessage<ForwardedResult>
 {
     public static MessageKind Kind => MessageKind.ForwardedResult;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
@@ -8,6 +9,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="Term">The leader's term.</param>
 /// <param name="CommitIndex">Never above what the follower is known to hold, so it is safe to believe (BUGS L2).</param>
 /// <param name="Round">The confirmation round; fresh for every broadcast, never reused in a term.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Heartbeat(long Term, long CommitIndex, long Round) : IPeerMessage<Heartbeat>
 {
     public static MessageKind Kind => MessageKind.Heartbeat;
@@ -25,6 +27,7 @@ public readonly record struct Heartbeat(long Term, long CommitIndex, long Round)
 /// <param name="Term">The follower's term.</param>
 /// <param name="Round">As in <see cref="Heartbeat.Round"/>; negative of a follower that does not count: it has heard the round, and confirms nothing.</param>
 /// <param name="Follower">The follower's directory.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct HeartbeatResponse(long Term, long Round, NodeIdentity Follower = default) : IPeerMessage<HeartbeatResponse>
 {
     public static MessageKind Kind => MessageKind.HeartbeatResponse;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -10,6 +11,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="Known">The directory that they know the receiver by; none: the receiver is no member.</param>
 /// <param name="Life">The newest life of that directory that the sender has heard of; none: of none.</param>
 /// <param name="At">The last entry that the sender holds as committed: as of there it is so.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct IdentityNotice(long Term, NodeIdentity Known, Incarnation Life, LogPosition At) : IPeerMessage<IdentityNotice>
 {
     public static MessageKind Kind => MessageKind.IdentityNotice;

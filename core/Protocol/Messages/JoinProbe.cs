@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 
@@ -9,6 +10,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="IsReadOnly">The node is never to vote.</param>
 /// <param name="IsPromotable">The node is to vote when it has caught up.</param>
 /// <param name="IsWitness">The node keeps no data.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct JoinProbe(ulong Id, string? Address = null, bool IsReadOnly = false, bool IsPromotable = false, bool IsWitness = false)
     : IPeerMessage<JoinProbe>
 {

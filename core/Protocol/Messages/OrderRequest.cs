@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -9,6 +10,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="Id">Chosen by the sender, never reused by it, random at its start.</param>
 /// <param name="Token">Of the leader's last answer; 0: there is none. A leader acts only on a token of its own, and once (Z12).</param>
 /// <param name="Order">What is asked for.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Order) : IPeerMessage<OrderRequest>
 {
     public static MessageKind Kind => MessageKind.OrderRequest;
@@ -32,6 +34,7 @@ public readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Or
 /// <param name="Id">Id of the request.</param>
 /// <param name="Token">For the next request; 0: the responder does not lead, or the answer is final.</param>
 /// <param name="Answer">How far the order is.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OrderResponse(ulong Id, ulong Token, OrderAnswer Answer) : IPeerMessage<OrderResponse>
 {
     public static MessageKind Kind => MessageKind.OrderResponse;

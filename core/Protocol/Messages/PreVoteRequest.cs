@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -10,6 +11,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="LastLog">Position of the sender's last entry.</param>
 /// <param name="Candidate">The sender's directory.</param>
 /// <param name="Voter">The directory that the sender knows the receiver as; none: not known.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PreVoteRequest(long Term, LogPosition LastLog, NodeIdentity Candidate = default, NodeIdentity Voter = default)
     : IPeerMessage<PreVoteRequest>
 {
@@ -36,6 +38,7 @@ public readonly record struct PreVoteRequest(long Term, LogPosition LastLog, Nod
 /// </param>
 /// <param name="Granted">Whether the responder would vote.</param>
 /// <param name="Candidate">The directory that had asked, echoed: a copy may be very late.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PreVoteResponse(long Term, bool Granted, NodeIdentity Candidate = default) : IPeerMessage<PreVoteResponse>
 {
     public static MessageKind Kind => MessageKind.PreVoteResponse;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 
@@ -6,6 +7,7 @@ namespace DEngine.Protocol.Messages;
 /// <summary>A follower asks the leader from which index on it may serve its waiting reads.</summary>
 /// <param name="Id">Chosen by the follower, never reused by it, random at its start (BUGS R5).</param>
 /// <param name="Consistency"><see cref="ReadConsistency.Linearizable"/> or <see cref="ReadConsistency.Lease"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadIndexRequest(ulong Id, ReadConsistency Consistency) : IPeerMessage<ReadIndexRequest>
 {
     public static MessageKind Kind => MessageKind.ReadIndexRequest;
@@ -27,6 +29,7 @@ public readonly record struct ReadIndexRequest(ulong Id, ReadConsistency Consist
 /// <summary>Answer to <see cref="ReadIndexRequest"/>.</summary>
 /// <param name="Id">Id of the request.</param>
 /// <param name="Index">Reads may be served once this index is applied; -1 when the responder is not (or no longer) leader.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadIndexResponse(ulong Id, long Index) : IPeerMessage<ReadIndexResponse>
 {
     public static MessageKind Kind => MessageKind.ReadIndexResponse;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -6,6 +7,7 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>What a <see cref="RecoveryNotice"/> says.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RecoveryStep : byte
 {
     /// <summary>To a leader: my past is incomplete; up to which index must you bring me?</summary>
@@ -47,6 +49,7 @@ public enum RecoveryStep : byte
 /// The sender would campaign as soon as its word counts: by its own log it is a voter, and its directory is neither old nor abandoned.
 /// </param>
 /// <param name="Sender">The sender's directory.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RecoveryNotice(
     long Term,
     RecoveryStep Step,

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Wire;
@@ -9,6 +10,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="Term">The leader's term.</param>
 /// <param name="Snapshot">Which snapshot.</param>
 /// <param name="Offset">Where the bytes belong; with no bytes at all it only asks how much has come.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotChunk(long Term, SnapshotId Snapshot, long Offset) : IPeerMessage<SnapshotChunk>
 {
     public static MessageKind Kind => MessageKind.SnapshotChunk;
@@ -33,6 +35,7 @@ public readonly record struct SnapshotChunk(long Term, SnapshotId Snapshot, long
 /// <param name="Snapshot">Which snapshot.</param>
 /// <param name="NextOffset">Where the bytes that it wants next belong.</param>
 /// <param name="Follower">The follower's directory.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotProgress(long Term, SnapshotId Snapshot, long NextOffset, NodeIdentity Follower = default)
     : IPeerMessage<SnapshotProgress>
 {

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
 /// <summary>"Your term is behind mine": the answer to a leader's message of an older term, so that it steps down.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StaleTerm(long Term) : IPeerMessage<StaleTerm>
 {
     public static MessageKind Kind => MessageKind.StaleTerm;

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
 /// <summary>From a leader to the node it hands leadership to: campaign now (thesis §3.10). Obeyed only in the same term.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TimeoutNow(long Term) : IPeerMessage<TimeoutNow>
 {
     public static MessageKind Kind => MessageKind.TimeoutNow;

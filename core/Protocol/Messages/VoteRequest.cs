@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -11,6 +12,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="LeadershipTransfer">The leader itself asked for this campaign: it passes the guard of check-quorum and leases (thesis §4.2.3).</param>
 /// <param name="Candidate">The candidate's directory.</param>
 /// <param name="Voter">The directory that the candidate knows the receiver as; none: not known.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct VoteRequest(
     long Term, LogPosition LastLog, bool LeadershipTransfer, NodeIdentity Candidate = default, NodeIdentity Voter = default) : IPeerMessage<VoteRequest>
 {
@@ -39,6 +41,7 @@ public readonly record struct VoteRequest(
 /// Null, or the voter has accepted a loss that no leader has entered into the log yet: the history branches off here. Committed entries of this term and before
 /// may be given up that another node holds; 0: there are none.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct VoteResponse(
     long Term, bool Granted, NodeIdentity Candidate = default, NodeIdentity Voter = default, long? GivenUpTerm = null)
     : IPeerMessage<VoteResponse>

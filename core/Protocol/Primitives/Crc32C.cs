@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Numerics;
 
 namespace DEngine.Protocol.Primitives;
@@ -7,6 +8,7 @@ namespace DEngine.Protocol.Primitives;
 /// CRC-32C (Castagnoli; RFC 3720 appendix B.4): finds every error within 32 consecutive bits, and any one to three flipped bits in
 /// less than 256 MiB. Callable from any thread.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Crc32C
 {
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 
@@ -7,9 +8,11 @@ namespace DEngine.Protocol.Primitives;
 /// A broken invariant: this process can no longer be trusted to answer for the cluster's data and has to stop. Never caught by
 /// the engine, except by the simulator, which reports it as the violation that it is.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InvariantViolationException(string message, Exception? inner = null) : Exception(message, inner);
 
 /// <summary>Checks that stay on in Release. Each message names the invariant's number in docs/invariants.md where it has one.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Invariant
 {
     /// <summary>Throws <see cref="InvariantViolationException"/> unless <paramref name="condition"/> holds.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Protocol.Wire;
 
 /// <summary>What travels behind the fields of a message: entries, or bytes, or nothing. Valid during the call only; copies of entries may be kept.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct Attachment
 {
     /// <summary>Attaches bytes.</summary>

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace DEngine.Protocol.Wire;
 
 /// <summary>
 /// Why a frame with good checksums is still not a message. Never line noise: the sender has a bug or speaks another version. Close the
 /// connection and report it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DecodeError : byte
 {
     /// <summary>Decoded; the handler was called.</summary>

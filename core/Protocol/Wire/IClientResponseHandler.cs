@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Wire;
 
 /// <summary>Receives, in a native client, what nodes answer. Spans are valid during the call only.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientResponseHandler
 {
     /// <summary>Receives a <see cref="ClientResult"/>.</summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Wire;
 
 /// <summary>A message that writes and reads itself. Fields are read in the order in which they are written; what is attached comes last.</summary>
 /// <typeparam name="TSelf">The message.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMessage<TSelf>
     where TSelf : struct, IMessage<TSelf>
 {
@@ -22,6 +24,7 @@ public interface IMessage<TSelf>
 
 /// <summary>A message between nodes. Its file has all that is particular to it; how to add one is in docs/contributing.md.</summary>
 /// <typeparam name="TSelf">The message.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerMessage<TSelf> : IMessage<TSelf>
     where TSelf : struct, IPeerMessage<TSelf>
 {

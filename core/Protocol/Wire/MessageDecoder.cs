@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Numerics;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
@@ -13,6 +14,7 @@ namespace DEngine.Protocol.Wire;
 /// an error, and never throws. Nothing is allocated before the counts have been held against the bytes that are there. One decoder serves
 /// any number of connections of one thread; a handler must not call back into the decoder that is calling it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class MessageDecoder
 {
     /// <summary>A larger array of entries is let go after the frame that needed it.</summary>

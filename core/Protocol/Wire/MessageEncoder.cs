@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -9,6 +10,7 @@ namespace DEngine.Protocol.Wire;
 /// <summary>
 /// Writes messages, each as one frame behind those already in the buffer. Allocates nothing once the buffer has grown. See docs/wire-format.md for the bytes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MessageEncoder
 {
     /// <summary>The fields of any message fit: <see cref="FrameFormat.MessageOverheadBytesMax"/>.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Protocol.Wire;
 
 /// <summary>What a frame carries. On the wire: never renumber, never reuse a number.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MessageKind : byte
 {
     /// <summary><see cref="Messages.PreVoteRequest"/>, between peers.</summary>

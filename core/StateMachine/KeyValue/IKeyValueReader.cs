@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -6,6 +7,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// Reads of a key-value state machine's newest published state. Any thread. Each call sees one state, as of one applied index, and a thread never sees an older
 /// one than it saw before.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IKeyValueReader
 {
     /// <summary>Looks one key up.</summary>
@@ -28,4 +30,5 @@ public interface IKeyValueReader
 /// <summary>What a scan has come to, beside the records.</summary>
 /// <param name="AppliedIndex">Everything up to this entry was in the state that was read, and nothing after it.</param>
 /// <param name="HasMore">There is at least one more record that the limits left out.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct KeyValueScan(long AppliedIndex, bool HasMore);

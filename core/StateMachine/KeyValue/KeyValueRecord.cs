@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
 /// One key with its value, as of one revision. Immutable and owning its bytes, so any thread may keep it for as long as it likes; a change of the key makes
 /// a new record.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyValueRecord
 {
     private readonly byte[] _value;

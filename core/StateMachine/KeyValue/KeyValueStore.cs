@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
@@ -9,6 +10,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// The built-in state machine: an ordered map from keys to values. One thread (the loop) applies and publishes; any thread takes a <see cref="View"/> and
 /// reads it, without locks and without disturbing the writer.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class KeyValueStore : IStateMachine, IKeyValueReader
 {
     private KeyValueTree _tree;

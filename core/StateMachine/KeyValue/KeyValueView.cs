@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -6,6 +7,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// The whole store as of one applied index: consistent, and unchanged for as long as it is kept, whatever is written meanwhile. Any thread may read it;
 /// reading takes no lock and allocates nothing. Keeping it keeps the records of that time in memory.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct KeyValueView
 {
     private readonly PublishedRoot? _root;

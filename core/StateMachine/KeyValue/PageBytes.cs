@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>How much of a scan one page takes, by the bytes of keys and values. The first record always fits.</summary>
 /// <param name="bytesMax">The most, beyond the first record.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct PageBytes(long bytesMax)
 {
     private long _bytes;

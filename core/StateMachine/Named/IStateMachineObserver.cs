@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Core.StateMachine.Named;
 
 /// <summary>Told what happens in one named state machine. Called on the loop; must not block.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStateMachineObserver
 {
     /// <summary>A command has emitted this, and its effect is published (U3).</summary>

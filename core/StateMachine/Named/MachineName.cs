@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 
 namespace DEngine.Core.StateMachine.Named;
@@ -6,6 +7,7 @@ namespace DEngine.Core.StateMachine.Named;
 /// What precedes the commands and the snapshot pieces of a named state machine: <c>[FF FF FF FF][u8 length][name]</c>. No command and no piece of the key-value
 /// store begins so.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MachineName
 {
     private const int LengthMax = 64;

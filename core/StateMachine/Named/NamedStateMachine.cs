@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 
 namespace DEngine.Core.StateMachine.Named;
 
@@ -9,6 +10,7 @@ namespace DEngine.Core.StateMachine.Named;
 /// <param name="name">See <see cref="MachineName.ToPrefix"/>.</param>
 /// <param name="machine">Empty.</param>
 /// <param name="observer">Null: events go nowhere.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NamedStateMachine(string name, IStateMachine machine, IStateMachineObserver? observer = null)
 {
     /// <summary>Longest reply, in bytes. Every node keeps a session's replies in memory and in its snapshots.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 
 namespace DEngine.Core.StateMachine.Named;
 
@@ -8,6 +9,7 @@ namespace DEngine.Core.StateMachine.Named;
 /// </summary>
 /// <param name="store">Gets the commands without a name; null: it is left out.</param>
 /// <param name="machines">With different names, in any order. The set disposes of them, and of the store.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class StateMachineSet(IStateMachine? store, params IEnumerable<NamedStateMachine> machines) : IStateMachine, IDisposable
 {
     private readonly IStateMachine? _store = store;

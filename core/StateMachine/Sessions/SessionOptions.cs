@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace DEngine.Core.StateMachine.Sessions;
 
 /// <summary>
 /// Bounds of the session table. They decide which commands are applied, so they are part of the replicated state: every node of a cluster must have the same,
 /// and they must not change while the cluster has sessions.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SessionOptions
 {
     /// <summary>Most sessions at one time; 1 and up. One more evicts the session whose last command was applied the longest ago.</summary>

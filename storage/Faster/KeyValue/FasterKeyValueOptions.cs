@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Storage.Faster.KeyValue;
 
 /// <summary>How a <see cref="FasterKeyValueStore"/> uses memory and files. May differ from one start to the next.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FasterKeyValueOptions
 {
     /// <summary>

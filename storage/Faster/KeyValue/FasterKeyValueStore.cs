@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
@@ -17,6 +18,7 @@ namespace DEngine.Storage.Faster.KeyValue;
 /// consistent for as long as it is read, and a snapshot is captured by keeping its state from being tidied up. The files are room to work in, not a copy to
 /// come back to: a start begins with none and takes snapshot and log. Only commands that compare a value that is not in memory wait for the disk.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader, IDisposable
 {
     private const string Prefix = "values-";

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Connection;
 
 /// <summary>Limits and times of a connection to a node, whether a client or another node opens it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public record ConnectionOptions
 {
     /// <summary>How long connecting to a node, handshake included, may take.</summary>

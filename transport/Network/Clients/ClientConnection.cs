@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Core.EventLoop;
@@ -193,6 +194,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
 /// <param name="Store">Where values are read.</param>
 /// <param name="MayPropose">Whether a command may enter the log: well-formed, and within the limits of keys and values.</param>
 /// <param name="ConsistencyOf">What a read gets that asks for this: itself, or the configured policy where requests may not choose.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientServices(
     NodeLoop Loop, IKeyValueReader Store, CommandGuard MayPropose, Func<ReadConsistency, ReadConsistency> ConsistencyOf)
 {
@@ -209,4 +211,5 @@ public sealed record ClientServices(
 }
 
 /// <summary>Whether a client's command may enter the log. Any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public delegate bool CommandGuard(EntryKind kind, ReadOnlySpan<byte> payload);

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Protocol.Messages;
 
 namespace DEngine.Network.Clients;
 
 /// <summary>The members that clients are told of. The loop sets them; any thread reads.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemberList
 {
     private volatile MemberEndpoint[] _current = [];

@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace DEngine.Network.Limits;
 
 /// <summary>The bytes that clients may hold of a node at once: long requests as they arrive, and long answers until they are taken (S3). Any thread.</summary>
 /// <param name="bytesMax">The most, all together; one holder alone may have more.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ByteBudget(long bytesMax)
 {
     /// <summary>So many bytes a connection may hold without asking: connections have a limit of their own.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Globalization;
 
 namespace DEngine.Network.Limits;
 
 /// <summary>How many files and connections the system lets this process open at one time (RLIMIT_NOFILE).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DescriptorLimit
 {
     /// <summary>With fewer a node does not start.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.EventLoop;
 using DEngine.Core.Members;
 using DEngine.Protocol.Identity;
@@ -13,6 +14,7 @@ namespace DEngine.Network.Peers;
 /// <param name="observer">Told what happens to connections.</param>
 /// <param name="onFatal">A link has ended by an unexpected exception: the node must not go on without it.</param>
 /// <param name="onGreeting">Told what a peer says of its directory in each answer to a greeting, also where it refuses this node. Any thread.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerNetwork(
     HandshakeIdentity own, TransportOptions options, ITransportObserver observer, Action<Exception> onFatal, Action<NodeId, DirectoryStamp>? onGreeting = null)
     : INodeNetwork, IAsyncDisposable

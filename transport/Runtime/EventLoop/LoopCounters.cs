@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Identity;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
@@ -10,6 +11,7 @@ namespace DEngine.Runtime.EventLoop;
 /// <summary>
 /// What the loop shows of its node after every pass. Each number is as of some recent pass; two of them may be of neighbouring passes. Any thread reads.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LoopCounters
 {
     private readonly long[] _numbers = new long[NodeNumber.All.Length];

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using DEngine.Core.EventLoop;
 using DEngine.Core.Nodes;
 using DEngine.Core.Persistence;
@@ -20,6 +21,7 @@ namespace DEngine.Runtime.EventLoop;
 /// Runs one <see cref="Node"/> on a thread of its own, with a second thread for its log and a third for its snapshots. What the first one does is
 /// for <see cref="LoopBody"/> to say.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class NodeLoop : ILoopHost
 {
     private readonly NodeLoopOptions _options;
@@ -203,6 +205,7 @@ public sealed partial class NodeLoop : ILoopHost
 /// <param name="OnDiskSync">Told how long each group commit took, on the disk's thread.</param>
 /// <param name="OnScrubbed">Told of each piece of log and snapshots that has been read again, on the disk's and the snapshots' thread.</param>
 /// <param name="OnDirectory">Told what the node says of its directory whenever that changes, on the loop thread.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct NodeLoopPorts(
     INodeNetwork Network, ILogStorage Storage, ISnapshotStorage Snapshots, INodeObserver Observer, MonotonicClock Clock, Action<Exception> OnFatal,
     Action<TimeSpan>? OnDiskSync = null, Action<ScrubStep>? OnScrubbed = null, Action<DirectoryStamp>? OnDirectory = null);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
@@ -5,6 +6,7 @@ using DEngine.Core.Snapshots;
 namespace DEngine.Runtime.EventLoop;
 
 /// <summary>Limits of a <see cref="NodeLoop"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeLoopOptions
 {
     /// <summary>Most arrivals that one pass takes on; 1 and up.</summary>

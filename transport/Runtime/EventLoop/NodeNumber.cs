@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 using DEngine.Core.Nodes;
 
 namespace DEngine.Runtime.EventLoop;
 
 /// <summary>A number of a node that people are shown. A line here is all that a new one needs to be in <c>GET /cluster</c> and in <c>/metrics</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeNumber
 {
     private static readonly List<NodeNumber> Defined = [];

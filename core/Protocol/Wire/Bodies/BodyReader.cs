@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Text;
 using DEngine.Protocol.Identity;
@@ -11,6 +12,7 @@ namespace DEngine.Protocol.Wire.Bodies;
 /// Reads a body front to back without ever throwing: the first thing wrong is kept in <see cref="Error"/>, and from then on all
 /// reads give the default. Callers read everything, then look at the error once.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct BodyReader
 {
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using DEngine.Protocol.Identity;
@@ -10,6 +11,7 @@ namespace DEngine.Protocol.Wire.Bodies;
 /// <summary>
 /// Fills a body front to back. Fixed width, little-endian: every value has exactly one encoding. Each call returns the writer, for the next field.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct BodyWriter
 {
     private Span<byte> _rest;

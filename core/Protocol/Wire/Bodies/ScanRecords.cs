@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace DEngine.Protocol.Wire.Bodies;
 
 /// <summary>One record of a scan's result. Valid during the handler's call only.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct ScanRecord
 {
     internal ScanRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long revision)
@@ -21,6 +24,7 @@ public readonly ref struct ScanRecord
 }
 
 /// <summary>The records of a scan's result, read in place with <c>foreach</c>. The decoder has verified all of them beforehand.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct ScanRecords
 {
     /// <summary>Revision, length of key, length of value.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire.Frames;
 
@@ -6,6 +7,7 @@ namespace DEngine.Protocol.Wire.Bodies;
 /// <summary>
 /// A <see cref="ClientScanResult"/> in the making: add records, then <see cref="End"/>. See <see cref="MessageEncoder.BeginScanResult"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct ScanResultWriter
 {
     internal const int HeaderBytes = 8 + 1 + 1 + 8 + 4;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Wire.Frames;
@@ -7,6 +8,7 @@ namespace DEngine.Protocol.Wire.Frames;
 /// Frames on their way out, one after another, in one block that grows and is then reused. Owned by one caller; not thread-safe. Spans and
 /// memory handed out are valid until the next frame is begun or <see cref="Reset"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FrameBuffer
 {
     private byte[] _bytes;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 
 namespace DEngine.Protocol.Wire.Frames;
 
@@ -8,6 +9,7 @@ namespace DEngine.Protocol.Wire.Frames;
 /// [u16 feature level][u32 group][body]</c>. The length has a checksum of its own because a reader acts on it before the rest has come: damaged upwards, it
 /// would leave the reader waiting for bytes that never come. A process has one group of nodes so far, number 0.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FrameFormat
 {
     /// <summary>Bytes of length and both checksums, in front of the kind.</summary>

@@ -1,10 +1,12 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Wire.Frames;
 
 /// <summary>What <see cref="FrameParser"/> made of the bytes at the front of a buffer.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum FrameStatus : byte
 {
     /// <summary>The frame is not whole yet.</summary>
@@ -18,6 +20,7 @@ public enum FrameStatus : byte
 }
 
 /// <summary>Why bytes are not a frame.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum FrameError : byte
 {
     /// <summary>Nothing is wrong.</summary>
@@ -47,6 +50,7 @@ public enum FrameError : byte
 /// use, never above the limit. Invalid: 0.
 /// </param>
 /// <param name="Kind">Kind of the frame; set when <see cref="FrameStatus.Frame"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FrameResult(FrameStatus Status, FrameError Error, int Length, MessageKind Kind)
 {
     internal static FrameResult NeedMore(int length) => new(FrameStatus.NeedMore, FrameError.None, length, default);
@@ -60,6 +64,7 @@ public readonly record struct FrameResult(FrameStatus Status, FrameError Error, 
 /// Finds the frame at the front of a buffer and verifies its checksums. Knows no connection, keeps nothing, allocates nothing, never throws
 /// for any bytes. Callable from any thread.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FrameParser
 {
     /// <summary>Looks at the front of <paramref name="buffer"/>, which may hold less or more than one frame.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Text;
 using System.Text.Unicode;
 using DEngine.Protocol.Identity;
@@ -9,6 +10,7 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Protocol.Wire.Greeting;
 
 /// <summary>What was found at the front of a connection's first bytes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum HelloStatus : byte
 {
     /// <summary>The hello is not whole yet.</summary>
@@ -29,6 +31,7 @@ public enum HelloStatus : byte
 /// changes between versions; a later one may only add fields behind the known ones, which are skipped here. Callable from any thread,
 /// total over any bytes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Handshake
 {
     /// <summary>The version of the wire format that this code speaks.</summary>

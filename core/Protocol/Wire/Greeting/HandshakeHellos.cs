@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
@@ -5,6 +6,7 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Protocol.Wire.Greeting;
 
 /// <summary>What a connection is for. On the wire: never renumber.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ConnectionRole : byte
 {
     /// <summary>Another node of the cluster.</summary>
@@ -18,6 +20,7 @@ public enum ConnectionRole : byte
 }
 
 /// <summary>The answer to a hello. After anything but <see cref="Ok"/> the connection is closed. On the wire: never renumber.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum HandshakeStatus : byte
 {
     /// <summary>Frames may follow.</summary>
@@ -49,6 +52,7 @@ public enum HandshakeStatus : byte
 }
 
 /// <summary>The first bytes that the opening side of a connection sends.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientHello
 {
     /// <summary>Oldest version of the wire format that the sender can speak.</summary>
@@ -77,6 +81,7 @@ public sealed record ClientHello
 }
 
 /// <summary>The answer to a <see cref="ClientHello"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ServerHello
 {
     /// <summary>The version that both will speak; 0 unless <see cref="HandshakeStatus.Ok"/>.</summary>

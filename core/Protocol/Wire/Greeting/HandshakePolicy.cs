@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
@@ -5,6 +6,7 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Protocol.Wire.Greeting;
 
 /// <summary>What a node says of itself when it is connected to.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HandshakeIdentity
 {
     /// <summary>The cluster it belongs to; see <see cref="Handshake.IsClusterId"/>.</summary>
@@ -36,6 +38,7 @@ public sealed record HandshakeIdentity
 }
 
 /// <summary>Decides whether a connection is accepted, and how the two sides will speak. Pure; callable from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class HandshakePolicy
 {
     /// <summary>
