@@ -27,10 +27,10 @@ public sealed class DropAfterDamageTests : IDisposable
     {
         _bench.BeginWithGap(100, lost: 3);
         _bench.Commit(new PersistBatch { Recovery = RecoveryReason.None });
-        _bench.Log.DropBefore(3);
+        _bench.Log.DropBefore(40);
         string left = _bench.Segments;
         Assert.Equal(left.Contains('4', StringComparison.Ordinal), left.Contains('1', StringComparison.Ordinal));
-        Assert.Equal(RecoveryReason.None, _bench.Open(snapshot: 2).Recovery);
+        Assert.Equal(RecoveryReason.None, _bench.Open(snapshot: 39).Recovery);
     }
 
     public void Dispose() => _bench.Dispose();
