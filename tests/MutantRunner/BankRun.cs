@@ -52,6 +52,7 @@ internal sealed class BankRun(string root, Mutant[] mutants, RunOptions options)
     private void RunEach(SingleRun single)
     {
         Mutant[] open = Open;
+        if (open.Any(mutant => mutant.Test is not null)) Console.WriteLine("Running the named tests without a mutant ...");
         ForEach(open.Select(mutant => mutant.Test).OfType<MutantTest>().Distinct().GroupBy(test => test.Project), project =>
             single.TestUnchanged(new MutantTest(project.Key, string.Join('|', project.Select(test => test.Filter)))).RequirePass(project.Key));
         ForEach(open, mutant => Run(mutant, () => single.Run(mutant)));
