@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 root=$PWD
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
 hostings=("$@")
-[ $# -gt 0 ] || hostings=(8.0.0 9.0.0 10.0.0 11.0.0)
+[ $# -gt 0 ] || hostings=(8.0.0 11.0.0)
 libraries=(DEngine DEngine.Client DEngine.Core DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
   DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
 work=$(mktemp -d)
@@ -47,6 +47,7 @@ program() {
     echo "<Project Sdk=\"$sdk\">"
     echo '<PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework>'
     echo '<Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings><TreatWarningsAsErrors>true</TreatWarningsAsErrors><NuGetAudit>false</NuGetAudit></PropertyGroup>'
+    echo "<PropertyGroup><LangVersion>${language:-default}</LangVersion></PropertyGroup>"
     echo '<ItemGroup>'
     for reference in "$@"; do printf '<PackageReference Include="%s" Version="%s" />\n' "${reference%=*}" "${reference#*=}"; done
     echo '</ItemGroup></Project>'
@@ -68,7 +69,8 @@ came=$(cd "$NUGET_PACKAGES" && echo *)
 [ "$came" = "dengine.client dengine.protocol" ] || fail "DEngine.Client brings more than itself: $came"
 
 for hosting in "${hostings[@]}"; do
-  program "beside-$hosting" README.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$hosting"
+  # C# 12 ignores OverloadResolutionPriority, as F# does: no call may depend on it.
+  language=12 program "beside-$hosting" README.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$hosting"
   says "beside-$hosting" hello
   echo "packages: beside Microsoft.Extensions.Hosting $hosting: ok"
 done

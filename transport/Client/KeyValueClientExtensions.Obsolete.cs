@@ -1,70 +1,70 @@
 using System.ComponentModel;
-using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
-// Calls of c70f3e9 that name their last argument "cancellation". C# cannot overload on a name, so the token is nullable here. The low priority keeps every
-// other call on the method that it had; it counts only within one class.
+// Calls of c70f3e9 that name their last argument "cancellation". C# cannot overload on a name, so the token is nullable here. It is required, so that every
+// other call keeps the method that it had, also in F# and older C#; [Optional] allows optional parameters before it.
 public static partial class KeyValueClientExtensions
 {
     /// <summary>Calls <see cref="IKeyValueClient.PutAsync"/>.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
-    public static ValueTask<long> PutAsync(this IKeyValueClient client, string key, string value, CancellationToken? cancellation = null) =>
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
+    public static ValueTask<long> PutAsync(this IKeyValueClient client, string key, string value, CancellationToken? cancellation) =>
         client.PutAsync(key, value, cancellationToken: cancellation ?? default);
 
     /// <summary>Calls <see cref="IKeyValueClient.GetAsync"/>.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<KeyValueEntry?> GetAsync(
-        this IKeyValueClient client, string key, ReadConsistency? consistency = null, CancellationToken? cancellation = null) =>
+        this IKeyValueClient client, string key, [Optional] ReadConsistency? consistency, CancellationToken? cancellation) =>
         client.GetAsync(key, consistency, cancellationToken: cancellation ?? default);
 
     /// <summary>Calls <see cref="IKeyValueClient.DeleteAsync"/>.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
-    public static ValueTask<ConditionalResult> DeleteAsync(this IKeyValueClient client, string key, CancellationToken? cancellation = null) =>
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
+    public static ValueTask<ConditionalResult> DeleteAsync(this IKeyValueClient client, string key, CancellationToken? cancellation) =>
         client.DeleteAsync(key, cancellationToken: cancellation ?? default);
 
     /// <summary>Calls <see cref="IKeyValueClient.CompareAndSwapAsync"/>.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<ConditionalResult> CompareAndSwapAsync(
-        this IKeyValueClient client, string key, string? expected, string value, CancellationToken? cancellation = null) =>
+        this IKeyValueClient client, string key, string? expected, string value, CancellationToken? cancellation) =>
         client.CompareAndSwapAsync(key, expected, value, cancellationToken: cancellation ?? default);
 
     /// <summary>Calls <see cref="IKeyValueClient.ScanAsync"/>.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<ScanPage> ScanAsync(
-        this IKeyValueClient client, string prefix, string? after = null, int limit = 1000, ReadConsistency? consistency = null,
-        CancellationToken? cancellation = null) =>
+        this IKeyValueClient client, string prefix, [Optional] string? after, [Optional, DefaultParameterValue(1000)] int limit,
+        [Optional] ReadConsistency? consistency, CancellationToken? cancellation) =>
         client.ScanAsync(prefix, after, limit, consistency, cancellationToken: cancellation ?? default);
 
     /// <summary>Calls <see cref="IKeyValueClient.PutAsync"/>.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<long> PutAsync(
-        this IKeyValueClient client, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken? cancellation = null) =>
+        this IKeyValueClient client, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken? cancellation) =>
         client.PutAsync(key, value, cancellationToken: cancellation ?? default);
 
     /// <summary>Calls <see cref="IKeyValueClient.GetAsync"/>.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<KeyValueEntry?> GetAsync(
-        this IKeyValueClient client, ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken? cancellation = null) =>
+        this IKeyValueClient client, ReadOnlyMemory<byte> key, [Optional] ReadConsistency? consistency, CancellationToken? cancellation) =>
         client.GetAsync(key, consistency, cancellationToken: cancellation ?? default);
 
     /// <summary>Calls <see cref="IKeyValueClient.DeleteAsync"/>.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
-    public static ValueTask<ConditionalResult> DeleteAsync(this IKeyValueClient client, ReadOnlyMemory<byte> key, CancellationToken? cancellation = null) =>
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
+    public static ValueTask<ConditionalResult> DeleteAsync(this IKeyValueClient client, ReadOnlyMemory<byte> key, CancellationToken? cancellation) =>
         client.DeleteAsync(key, cancellationToken: cancellation ?? default);
 
     /// <summary>Calls <see cref="IKeyValueClient.CompareAndSwapAsync"/>.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<ConditionalResult> CompareAndSwapAsync(
         this IKeyValueClient client, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value,
-        CancellationToken? cancellation = null) =>
+        CancellationToken? cancellation) =>
         client.CompareAndSwapAsync(key, expected, value, cancellationToken: cancellation ?? default);
 
     /// <summary>Calls <see cref="IKeyValueClient.ScanAsync"/>.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<ScanPage> ScanAsync(
-        this IKeyValueClient client, ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte>? after = null, int limit = 1000, ReadConsistency? consistency = null,
-        CancellationToken? cancellation = null) =>
+        this IKeyValueClient client, ReadOnlyMemory<byte> prefix, [Optional] ReadOnlyMemory<byte>? after, [Optional, DefaultParameterValue(1000)] int limit,
+        [Optional] ReadConsistency? consistency, CancellationToken? cancellation) =>
         client.ScanAsync(prefix, after, limit, consistency, cancellationToken: cancellation ?? default);
 }

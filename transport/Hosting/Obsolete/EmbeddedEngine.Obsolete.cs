@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
 using DEngine.Core.Recovery;
@@ -11,21 +12,21 @@ namespace DEngine;
 // Members of c70f3e9. The low priority keeps every call that compiles without them on the member that it had.
 public sealed partial class EmbeddedEngine
 {
-    // C# cannot overload on a parameter's name, so "cancellation" is a nullable token.
+    // C# cannot overload on a parameter's name, so "cancellation" is a nullable token. It is required, so that no other call becomes ambiguous.
 
     /// <summary>Starts a node from a file.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
-    public static Task<EmbeddedEngine> StartAsync(string configPath, EngineServices? services = null, CancellationToken? cancellation = null) =>
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
+    public static Task<EmbeddedEngine> StartAsync(string configPath, [Optional] EngineServices? services, CancellationToken? cancellation) =>
         StartAsync(configPath, services, cancellation ?? default);
 
     /// <summary>Starts a node from options.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
-    public static Task<EmbeddedEngine> StartAsync(DEngineOptions options, EngineServices? services = null, CancellationToken? cancellation = null) =>
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
+    public static Task<EmbeddedEngine> StartAsync(DEngineOptions options, [Optional] EngineServices? services, CancellationToken? cancellation) =>
         StartAsync(options, services, cancellation ?? default);
 
     /// <summary>Starts a node from a loaded configuration.</summary>
-    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
-    public static Task<EmbeddedEngine> StartAsync(ConfigurationResult configuration, EngineServices? services = null, CancellationToken? cancellation = null) =>
+    [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
+    public static Task<EmbeddedEngine> StartAsync(ConfigurationResult configuration, [Optional] EngineServices? services, CancellationToken? cancellation) =>
         StartAsync(configuration, services, cancellation ?? default);
 
     /// <summary>The leader now, then every change of it.</summary>
