@@ -54,6 +54,19 @@ public sealed class GoldenTests
         }
     }
 
+    [Fact]
+    public async Task A_client_with_one_endpoint_finds_the_other_members_of_a_migrated_cluster()
+    {
+        using var golden = new GoldenSet("c70f3e9-wal");
+        await using var cluster = new EngineCluster(3);
+        for (int node = 1; node <= 3; node++) golden.MoveTo(cluster, "cluster", node);
+        await AssertStartsWithAsync(golden, "cluster", cluster);
+        await using var client = new DEngineClient(new() { Endpoints = [cluster.EndpointOf(1)], RequestTimeout = EngineCluster.Patience });
+        await client.PutAsync(NewKey, "later");
+        await cluster.StopNodeAsync(1);
+        Assert.Equal("later", (await client.GetAsync(NewKey))?.ValueText);
+    }
+
     [Theory]
     [MemberData(nameof(Sets))]
     public async Task A_node_that_was_stopped_cleanly_serves_every_key(string name)

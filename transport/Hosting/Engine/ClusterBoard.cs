@@ -20,7 +20,7 @@ internal sealed class ClusterBoard(Func<NodeId, string> addressOf)
 
     public void Set(Membership committed)
     {
-        ForClients.Set(committed);
+        ForClients.Set(committed, addressOf);
         if (!committed.IsJoint) Members.Set([.. committed.Members.ToArray().Select(Describe)], Enumerable.SequenceEqual);
     }
 

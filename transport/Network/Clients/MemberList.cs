@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Network.Clients;
 
@@ -15,12 +16,17 @@ public sealed class MemberList
 
     internal MemberEndpoint[] Current => _current;
 
-    public void Set(Membership committed)
+    public void Set(Membership committed) => Set(committed, static _ => "");
+
+    /// <param name="committed">The members.</param>
+    /// <param name="addressOf">The configured address of a member, or empty. A log that was migrated from c70f3e9 has no addresses.</param>
+    internal void Set(Membership committed, Func<NodeId, string> addressOf)
     {
         MemberEndpoint[] next =
         [
-            .. committed.Members.ToArray().Where(member => member is { IsWitness: false, Identity.IsNone: false, Address: not null })
-                .OrderBy(member => !member.IsVoter).Take(ClientMembers.CountMax).Select(member => new MemberEndpoint(member.Identity, member.Address!)),
+            .. committed.Members.ToArray().Where(member => member is { IsWitness: false, Identity.IsNone: false }).OrderBy(member => !member.IsVoter)
+                .Select(member => new MemberEndpoint(member.Identity, member.Address ?? addressOf(member.Id)))
+                .Where(endpoint => endpoint.Address.Length > 0).Take(ClientMembers.CountMax),
         ];
         if (next.SequenceEqual(_current)) return;
         _current = next;
