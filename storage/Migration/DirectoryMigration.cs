@@ -90,6 +90,8 @@ internal static class DirectoryMigration
             snapshot = OldSnapshot.Translate(name, file.Read, content, snapshots).Last;
         }
 
+        // A backup names no members. A node's own snapshot does, and the log that belongs to it may still be put back.
+        if (log is null && content.Members is not null) throw new InvalidDataException("it has a node's snapshot, and the files of its log are missing");
         if (log is not null)
         {
             var entries = new SurvivingEntries(log);

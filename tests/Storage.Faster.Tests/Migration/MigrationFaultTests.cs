@@ -78,6 +78,7 @@ public sealed class MigrationFaultTests
     [InlineData("wal", "snapshot-")]
     [InlineData("wal", "wal-")]
     [InlineData("faster", "snapshot-")]
+    [InlineData("faster", "faster-log")]
     [InlineData("faster", "faster-log.0")]
     [InlineData("faster", "faster-log.commit")]
     public void A_directory_that_lacks_a_part_is_refused(string log, string missing)
