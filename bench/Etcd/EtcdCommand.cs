@@ -28,6 +28,8 @@ internal static class EtcdCommand
             return 2;
         }
 
+        // A failed run must not leave an earlier one's results in their place.
+        foreach (string name in (string[])["ratios.json", "results.json", "index.html"]) File.Delete(Path.Combine(options.Output, name));
         Console.WriteLine(machine);
         var results = new Results(options, machine);
         try
