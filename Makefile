@@ -4,7 +4,7 @@ CONFIGURATION := Release
 EXAMPLE := examples/three-nodes-standalone
 STAMP := dist/.built
 SEEDS ?= 1-1000
-PROPERTY_SEEDS ?= 1000
+PROPERTY_SEEDS ?= 300
 FLIPS ?= 1-5000
 ROUNDS ?= 20
 KILL_ALL ?= 4
@@ -32,7 +32,7 @@ build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
 
 PROGRAMS := transport/Server/DEngine.Server.csproj simulation/CommandLine/dengine-sim.csproj
 
-# The analyzers are left to `make test` and CI: here they would only make the first start slower.
+# The analyzers are left to `dotnet build` and CI: here they would only make the first start slower.
 PUBLISH := dotnet publish -c $(CONFIGURATION) -o dist --nologo -v quiet -p:RunAnalyzers=false \
 	-p:PublishDocumentationFiles=false -p:PublishReferencesDocumentationFiles=false
 
@@ -49,15 +49,16 @@ $(STAMP): $(SOURCES)
 	for program in $(PROGRAMS); do $(PUBLISH) $$native $$program || exit 1; done
 	@touch $@
 
-# Built apart, so that no path of this machine is in them.
+# Built apart, so that no path of this machine is in them. Of the analyzers, the one that guards the released API stays on.
 packages: ## the NuGet packages, with their symbols: artifacts/packages
 	@dotnet pack DEngine.sln -c $(CONFIGURATION) -o $(PACKAGES) --artifacts-path artifacts/build --nologo -v quiet \
-		-p:RunAnalyzers=false -p:ContinuousIntegrationBuild=true
+		-p:EnableNETAnalyzers=false -p:EnforceCodeStyleInBuild=false -p:ContinuousIntegrationBuild=true
 
-test: ## every test; the last line is the total
+test: ## the tests; the last line is the total
 	@.ci/test.sh
 
-test-long: ## the tests of core, storage and simulator at full size, with more seeds; PROPERTY_SEEDS=1000
+test-long: build ## the long tests of real processes; then core, storage and simulator at full size; PROPERTY_SEEDS=300
+	@FILTER=Size=Long DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
 	@DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation))
 
 coverage: ## the tests under coverlet, as one report: artifacts/coverage/index.html

@@ -3,10 +3,13 @@
 #     N passed, N failed[, N skipped]
 # which counts what ran. Exit code 0: at least one test ran, none failed, and every project could be built and ran to its end.
 # Output of a project is shown when it fails; otherwise one line for each project. With COVERAGE=DIRECTORY, coverlet writes its results there.
+# Tests with the trait Size=Long are left to `make test-long`, which sets FILTER.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 exec </dev/null
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
+# Compilers, tests and nodes are short-lived here: mapping their compiled code twice costs them up to a quarter of their time.
+export DOTNET_EnableWriteXorExecute=0
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -19,20 +22,22 @@ build() {
   exit 1
 }
 
-options=()
-[ -z "${COVERAGE:-}" ] || options=(--settings tests/coverage.runsettings --results-directory "$COVERAGE")
+options=(--filter "${FILTER:-Size!=Long}")
+[ -z "${COVERAGE:-}" ] || options+=(--settings tests/coverage.runsettings --results-directory "$COVERAGE")
 
 if [ $# -gt 0 ]; then
   projects=("$@")
   for project in "$@"; do build dotnet build "$project" -c Release --nologo -v quiet; done
 else
   echo "Building ..."
-  build dotnet build DEngine.sln -c Release --nologo -v quiet
+  # The analyzers would double the time. `dotnet build` and CI run them.
+  build dotnet build DEngine.sln -c Release --nologo -v quiet -p:RunAnalyzers=false
   projects=(tests/*.Tests/*.csproj)
   # Tidy and the published server would see, or lack, coverlet's instrumentation.
   if [ -z "${COVERAGE:-}" ]; then
     projects+=(tests/Tidy/*.csproj)
-    build make --no-print-directory build
+    # Always: make does not see a source that was deleted or moved.
+    build make --no-print-directory --always-make build
     export DENGINE_PROGRAM=$PWD/dist/dengine
   fi
 fi
@@ -50,7 +55,7 @@ run() {
   shift
   for project in "$@"; do
     name=$(basename "$project" .csproj) start=$SECONDS
-    nice -n "$niceness" dotnet test "$project" -c Release --no-build --nologo ${options[@]+"${options[@]}"} >"$work/$name.out" 2>&1
+    nice -n "$niceness" dotnet test "$project" -c Release --no-build --nologo "${options[@]}" >"$work/$name.out" 2>&1
     code=$?
     passed=$(count Passed "$work/$name.out") failed=$(count Failed "$work/$name.out") skipped=$(count Skipped "$work/$name.out")
     [ "$code" -eq 0 ] || cat "$work/$name.out"
@@ -65,16 +70,17 @@ run() {
 }
 
 # Tests on real clocks wait much of the time. The others only compute, and get the CPU that those leave.
-on_clocks=() computing=()
+processes=() on_clocks=() computing=()
 for project in "${projects[@]}"; do
   case "$project" in
-    *Server.Tests* | *Hosting.Tests* | *Network.Tests* | *Runtime.Tests*) on_clocks+=("$project") ;;
+    *Server.Tests*) processes+=("$project") ;;
+    *Hosting.Tests* | *Network.Tests* | *Runtime.Tests*) on_clocks+=("$project") ;;
     *) computing+=("$project") ;;
   esac
 done
-# A pipeline, not a job in the background: Ctrl+C must reach both.
+# A pipeline, not a job in the background: Ctrl+C must reach all three.
 exec 3>&1
-run 15 ${computing[@]+"${computing[@]}"} >&3 | run 0 ${on_clocks[@]+"${on_clocks[@]}"}
+run 15 ${computing[@]+"${computing[@]}"} >&3 | run 0 ${on_clocks[@]+"${on_clocks[@]}"} >&3 | run 0 ${processes[@]+"${processes[@]}"}
 
 awk -v projects=${#projects[@]} '
   { passed += $1; failed += $2; skipped += $3 }

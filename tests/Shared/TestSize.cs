@@ -3,5 +3,5 @@ namespace DEngine.Tests.Shared;
 /// <summary>Exhaustive tests run a small case in <c>make test</c>, and a large one in <c>make test-long</c>.</summary>
 internal static class TestSize
 {
-    public static int Of(int quick, int full) => Environment.GetEnvironmentVariable("DENGINE_FULL_SIZE") == "1" ? full : quick;
+    public static T Of<T>(T quick, T full) => Environment.GetEnvironmentVariable("DENGINE_FULL_SIZE") == "1" ? full : quick;
 }

@@ -17,14 +17,15 @@ namespace DEngine.Storage.Faster.Tests;
 /// </summary>
 public sealed class LogCrashTests(ITestOutputHelper output)
 {
+    public static TheoryData<ulong, int, int> Scripts => TestSize.Of<TheoryData<ulong, int, int>>(
+        quick: new() { { 2, 60, 2 } }, full: new() { { 1, 160, 3 }, { 2, 60, 8 }, { 3, 60, 8 } });
+
     [Theory]
-    [InlineData(1, 160, 3)]
-    [InlineData(2, 60, 8)]
-    [InlineData(3, 60, 8)]
+    [MemberData(nameof(Scripts))]
     public void Nothing_synced_is_lost_and_nothing_superseded_returns_whichever_operation_the_crash_falls_on(ulong seed, int entries, int shuffles)
     {
-        var script = new LogScript(seed, TestSize.Of(60, entries));
-        var options = new CrashOptions { Shuffles = TestSize.Of(1, shuffles) };
+        var script = new LogScript(seed, entries);
+        var options = new CrashOptions { Shuffles = shuffles };
         CrashReport report = CrashAtEveryOperation.Run(() => new LogLife(script), options);
         output.WriteLine($"seed {seed}: {script.Steps.Count} steps, {report}");
         Assert.True(report.CrashPoints > 100);

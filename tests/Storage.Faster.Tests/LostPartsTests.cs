@@ -15,6 +15,7 @@ using DEngine.Storage.Tests;
 using DEngine.Storage.Wal;
 using DEngine.Testing;
 using DEngine.Testing.Disk;
+using DEngine.Tests.Shared;
 
 namespace DEngine.Storage.Faster.Tests;
 
@@ -153,7 +154,7 @@ public sealed class LostPartsTests
     [Fact]
     public void After_a_crash_at_any_operation_of_the_first_starts_the_log_is_still_the_directory_s_own()
     {
-        CrashReport starts = CrashAtEveryOperation.Run(() => new FirstStarts());
+        CrashReport starts = CrashAtEveryOperation.Run(() => new FirstStarts(), new CrashOptions { Shuffles = TestSize.Of(1, new CrashOptions().Shuffles) });
         Assert.True(starts.Recoveries > 60, $"{starts}");
     }
 

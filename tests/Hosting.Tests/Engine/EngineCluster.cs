@@ -12,7 +12,7 @@ internal sealed class EngineCluster : IAsyncDisposable
     /// <summary>For everything that happens by itself: generous, since tests share the machine.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    private static int _nextPort = 10_000 + Random.Shared.Next(20_000);
+    private static int _nextPort = Random.Shared.Next(10_000);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-hosting-");
     private readonly Action<DEngineOptions>? _configure;
@@ -157,12 +157,12 @@ internal sealed class EngineCluster : IAsyncDisposable
         Fatal.Enqueue(error);
     }
 
-    /// <summary>Below the range that outgoing connections take theirs from, so that a node can come back to its port.</summary>
+    /// <summary>Below the range that outgoing connections take theirs from, so that a node can come back to its port; and below that of the server's tests.</summary>
     private static int FreePort()
     {
         while (true)
         {
-            int port = 10_000 + (Interlocked.Increment(ref _nextPort) % 20_000);
+            int port = 10_000 + (Interlocked.Increment(ref _nextPort) % 10_000);
             using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             try
             {

@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Core.Orders;
 using DEngine.Core.Recovery;
 using DEngine.Engine;
 using DEngine.Protocol.Messages;
@@ -30,5 +31,15 @@ public sealed class EngineObserverTests
         Tell(RecoveryStage.Ended);
         Tell(RecoveryStage.MembersMissing);
         Assert.False(metrics.IsRecovering);
+    }
+
+    [Fact]
+    public void The_log_warns_of_a_learner_that_makes_no_progress()
+    {
+        using var loggers = new RecordingLoggers();
+        using var metrics = new EngineMetrics(1);
+        var members = new MembersLog(new NodeId(1), default, new Membership(new NodeId(1)), null, loggers);
+        new EngineObserver(1, loggers, new ClusterBoard(_ => ""), metrics, members, "").OnEvent(new LearnerStalls(new NodeId(2), 7));
+        Assert.Contains("Learner 2 makes no progress", Assert.Single(loggers.LinesOf(EngineLog.EngineCategory)), StringComparison.Ordinal);
     }
 }

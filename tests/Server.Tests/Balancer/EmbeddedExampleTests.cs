@@ -34,6 +34,7 @@ public sealed class EmbeddedExampleTests(ITestOutputHelper output) : IDisposable
     }
 
     [HAProxyFact]
+    [Trait("Size", "Long")]
     public async Task Behind_HAProxy_no_acknowledged_write_is_lost_by_a_kill_of_the_leader_or_a_rolling_restart()
     {
         await _example.StartAsync(1, 2, 3);

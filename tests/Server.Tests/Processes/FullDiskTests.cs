@@ -106,6 +106,7 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [SmallDiskFact]
+    [Trait("Size", "Long")]
     public async Task A_follower_without_room_for_the_leaders_snapshot_says_so_and_takes_it_when_there_is()
     {
         using RealCluster cluster = new(Snapshots);

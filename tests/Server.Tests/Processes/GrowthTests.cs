@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>Real nodes join and leave under a writer.</summary>
+[Trait("Size", "Long")]
 public sealed class GrowthTests(ITestOutputHelper output)
 {
     [Fact]

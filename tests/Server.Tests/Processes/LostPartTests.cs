@@ -3,6 +3,7 @@ using System.Net;
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>Real nodes whose newest file of the log is gone or cut short while they are down (D10).</summary>
+[Trait("Size", "Long")]
 public sealed class LostPartTests
 {
     private const string CannotBeRead = "a snapshot that it rests on, is damaged or gone";

@@ -12,6 +12,7 @@ public sealed class FasterStateTests
     private static readonly byte[] Value = new byte[1 << 20];
 
     [SmallDiskFact]
+    [Trait("Size", "Long")]
     public async Task One_hot_key_does_not_fill_a_small_disk()
     {
         using RealCluster cluster = new(Faster, nodes: 1);

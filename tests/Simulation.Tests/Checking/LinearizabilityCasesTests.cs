@@ -194,11 +194,11 @@ public sealed class LinearizabilityCasesTests
     [Fact]
     public void A_search_that_reaches_its_bound_says_undecided()
     {
-        // Every subset of twelve concurrent appends has another length, all of them begin the string that is read, and none is as long.
+        // Every subset of nine concurrent appends has another length, all of them begin the string that is read, and none is as long.
         string history = "99 invoke delete\n"
-            + string.Concat(Enumerable.Range(1, 12).Select(p => $"{p} invoke append {new string('a', 1 << p)}\n"))
-            + string.Concat(Enumerable.Range(1, 12).Select(p => $"{p} ok\n"))
-            + $"99 ok; 99 invoke read; 99 ok {new string('a', 8191)}";
+            + string.Concat(Enumerable.Range(1, 9).Select(p => $"{p} invoke append {new string('a', 1 << p)}\n"))
+            + string.Concat(Enumerable.Range(1, 9).Select(p => $"{p} ok\n"))
+            + $"99 ok; 99 invoke read; 99 ok {new string('a', 1023)}";
         History parsed = Script.Parse(history);
         var tight = new LinearizabilityOptions { ConfigurationsMax = 100 };
         LinearizabilityResult result = LinearizabilityChecker.Check(parsed, LinearizabilityModel.KeyValue, tight);

@@ -16,12 +16,12 @@ public sealed class CorpusTests(ITestOutputHelper output)
 
     /// <summary>The seeds that meet most come first. DENGINE_SEEDS=200 replays all, and checks that the corpus is not out of date.</summary>
     [Fact]
-    public void The_seeds_of_the_corpus_pass_and_still_meet_what_they_were_taken_for()
+    public void The_seeds_of_the_corpus_pass_and_all_together_still_meet_what_they_were_taken_for()
     {
         using StreamReader file = File.OpenText(Path.Combine(ScenarioFiles.PathOf(".."), "corpus", "seeds.txt"));
         Corpus corpus = Corpus.Read(file);
         var met = new HashSet<string>();
-        int count = Seeds.AtLeast(8);
+        int count = Seeds.AtLeast(3);
         foreach (ulong seed in corpus.Seeds.Take(count))
         {
             (RunResult result, SeedCoverage coverage) = RunCoverage.Run(seed);

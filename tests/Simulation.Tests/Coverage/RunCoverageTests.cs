@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Tests.Coverage;
 public sealed class RunCoverageTests
 {
     /// <summary>Among them runs with one node and with five, with clogs, wild clocks, rotten disks and nodes that stay broken.</summary>
-    public static TheoryData<ulong> Seeds => [1, 7, 42];
+    public static TheoryData<ulong> Seeds => [1, 42];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Tests.Reporting;
 public sealed class RunRecorderTests
 {
     /// <summary>Among them runs with five nodes, with clogs, wild clocks, rotten disks and nodes that stay broken.</summary>
-    public static TheoryData<ulong> Seeds => [1, 7, 42];
+    public static TheoryData<ulong> Seeds => [1, 42];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -29,10 +29,8 @@ public sealed class ContentsTests
         var traces = new HashSet<ulong>();
         var operations = new HashSet<(ClientFunction, ReadConsistency, bool FromFollower)>();
         int count = Seeds.AtLeast(40);
-        for (ulong seed = 1; seed <= (ulong)count; seed++)
+        foreach ((ulong seed, RunScript recording, RunResult result) in ParallelEnumerable.Range(1, count).WithMergeOptions(ParallelMergeOptions.NotBuffered).Select(Run))
         {
-            var recording = new RunScript();
-            RunResult result = Simulator.Run(RunPlan.Draw(seed), new RunOptions { Recording = recording });
             Assert.False(result.IsFailure, result.ToString());
             Assert.True(traces.Add(result.TraceHash), $"seed {seed} repeats an earlier trace");
             contents.Add(result);
@@ -54,6 +52,12 @@ public sealed class ContentsTests
         Assert.InRange(contents.Percentile(Quantity.EntryBytes, 100), 512 << 10, long.MaxValue);
         Assert.InRange(contents.Percentile(Quantity.TreeLevels, 95), 3, long.MaxValue);
         Assert.All(Enum.GetValues<Quantity>(), quantity => Assert.NotEqual(0, contents.Percentile(quantity, 100)));
+    }
+
+    private static (ulong Seed, RunScript Recording, RunResult Result) Run(int seed)
+    {
+        var recording = new RunScript();
+        return ((ulong)seed, recording, Simulator.Run(RunPlan.Draw((ulong)seed), new RunOptions { Recording = recording }));
     }
 
     private static void AssertEveryKind(HashSet<(ClientFunction, ReadConsistency, bool FromFollower)> met)

@@ -1,4 +1,5 @@
 using DEngine.Simulation.Scenarios;
+using DEngine.Tests.Shared;
 using Xunit.Abstractions;
 
 namespace DEngine.Simulation.Tests.Scenarios;
@@ -25,7 +26,7 @@ public sealed class CrashPointTests(ITestOutputHelper output)
     public void What_was_acknowledged_outlives_the_power_of_everyone_whenever_it_goes()
     {
         int cases = 0;
-        foreach ((string loss, string slowDisks) in Circumstances)
+        foreach ((string loss, string slowDisks) in TestSize.Of(Circumstances[..1], Circumstances))
         {
             for (int node = 1; node <= 3; node++)
             {
@@ -35,7 +36,7 @@ public sealed class CrashPointTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"{cases} crash points, all of them survived");
-        Assert.InRange(cases, 200, 2000);
+        Assert.InRange(cases, TestSize.Of(30, 200), 2000);
     }
 
     /// <summary>Tries the first, the second and so on, until one lies beyond the end of the work; gives how many there were.</summary>

@@ -17,15 +17,16 @@ namespace DEngine.Storage.Tests.Wal;
 /// </summary>
 public sealed class CrashTests(ITestOutputHelper output)
 {
+    public static TheoryData<ulong, int, int> Scripts => TestSize.Of<TheoryData<ulong, int, int>>(
+        quick: new() { { 1, 100, 2 } }, full: new() { { 1, 330, 4 }, { 2, 60, 12 }, { 3, 60, 12 } });
+
     [Theory]
-    [InlineData(1, 330, 4)]
-    [InlineData(2, 60, 12)]
-    [InlineData(3, 60, 12)]
+    [MemberData(nameof(Scripts))]
     public void Nothing_synced_is_lost_and_nothing_superseded_returns_whichever_operation_the_crash_falls_on(ulong seed, int entries, int shuffles)
     {
-        var script = new LogScript(seed, TestSize.Of(Math.Min(entries, 100), entries));
+        var script = new LogScript(seed, entries);
         var counters = new Counters();
-        CrashReport report = CrashAtEveryOperation.Run(() => new LogLife(script, counters), new CrashOptions { Shuffles = TestSize.Of(2, shuffles) });
+        CrashReport report = CrashAtEveryOperation.Run(() => new LogLife(script, counters), new CrashOptions { Shuffles = shuffles });
         output.WriteLine($"seed {seed}: {script.Steps.Count} steps, {report}, {counters}");
         Assert.True(report.CrashPoints > 100 && counters.Torn > 0 && counters.Lost > 0 && counters.Repeated > 0);
     }

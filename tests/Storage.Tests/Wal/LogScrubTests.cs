@@ -9,6 +9,7 @@ using DEngine.Storage.Wal.Format;
 using DEngine.Storage.Wal.Recovery;
 using DEngine.Testing;
 using DEngine.Testing.Disk;
+using DEngine.Tests.Shared;
 using Xunit.Abstractions;
 
 namespace DEngine.Storage.Tests.Wal;
@@ -201,7 +202,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     public void No_crash_while_damage_is_got_rid_of_hides_any_of_it(long sequence, int offset, int bytes)
     {
         string file = sequence == 0 ? HardStateFile.Name : SegmentName.Of(sequence);
-        var options = new CrashOptions { Threads = 2, CrashesDuringRecovery = false };
+        var options = new CrashOptions { Threads = 2, CrashesDuringRecovery = false, Shuffles = TestSize.Of(1, new CrashOptions().Shuffles) };
         CrashReport report = CrashAtEveryOperation.Run(() => new ScrubScenario(file, offset, bytes), options);
         output.WriteLine(report.ToString());
     }

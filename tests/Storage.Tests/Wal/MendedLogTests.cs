@@ -9,6 +9,7 @@ using DEngine.Storage.Wal.Format;
 using DEngine.Storage.Wal.Recovery;
 using DEngine.Testing;
 using DEngine.Testing.Disk;
+using DEngine.Tests.Shared;
 using static DEngine.Storage.Tests.GappedLog;
 
 namespace DEngine.Storage.Tests.Wal;
@@ -63,17 +64,12 @@ public sealed class MendedLogTests
     }
 
     /// <summary>The segments of a filled gap go one after the other.</summary>
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    [InlineData(5)]
-    [InlineData(6)]
-    [InlineData(7)]
-    [InlineData(8)]
-    public void No_crash_while_a_filled_gap_is_dropped_keeps_the_log_from_opening(ulong seed) =>
-        CrashAtEveryOperation.Run(() => new DropScenario(seed), new CrashOptions { Threads = 2, CrashesDuringRecovery = false });
+    [Fact]
+    public void No_crash_while_a_filled_gap_is_dropped_keeps_the_log_from_opening()
+    {
+        foreach (int seed in Enumerable.Range(1, TestSize.Of(2, 8)))
+            CrashAtEveryOperation.Run(() => new DropScenario((ulong)seed), new CrashOptions { Threads = 2, CrashesDuringRecovery = false });
+    }
 
     /// <summary>
     /// A node that recovers loses more, so nothing is put back. The damaged segment is dropped before a leader has sent the rest, and what was behind the

@@ -6,8 +6,8 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Tests.Shared;
-using Snapshot = DEngine.Core.Tests.PropertyTests.Recovery.FoundStorage.Snapshot;
 using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
+using Snapshot = DEngine.Core.Tests.PropertyTests.Recovery.FoundStorage.Snapshot;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 

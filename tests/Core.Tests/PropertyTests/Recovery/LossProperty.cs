@@ -7,9 +7,9 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Tests.Shared;
-using Standing = DEngine.Core.Tests.PropertyTests.Recovery.PollRecord.Standing;
 using static DEngine.Core.Tests.PropertyTests.Recovery.LoneNode;
 using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
+using Standing = DEngine.Core.Tests.PropertyTests.Recovery.PollRecord.Standing;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 

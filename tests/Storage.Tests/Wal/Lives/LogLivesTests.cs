@@ -1,9 +1,10 @@
 namespace DEngine.Storage.Tests.Wal.Lives;
+using DEngine.Tests.Shared;
 
 /// <summary>A log lives through everything at once, as no test with a plan of its own would have it.</summary>
 public sealed class LogLivesTests
 {
-    private const int Runs = 4000;
+    private static readonly int Runs = TestSize.Of(1333, 4000);
 
     [Theory]
     [InlineData(false)]
@@ -12,7 +13,7 @@ public sealed class LogLivesTests
     {
         int damaged = 0;
         int refused = 0;
-        for (ulong seed = 1; seed <= Runs; seed++)
+        for (ulong seed = 1; seed <= (ulong)Runs; seed++)
         {
             LogLives lives = Run(seed, isMemoryFirst);
             damaged += lives.DamagedStarts;
