@@ -62,6 +62,23 @@ public sealed class SyntaxTests : IDisposable
             _place.Mistakes(Workplace.LoadPath(_place.In("n1.toml"))));
     }
 
+    [Fact]
+    public void A_file_in_UTF_16_is_named_as_such()
+    {
+        File.WriteAllText(_place.In("n1.toml"), _place.Cluster(""), Encoding.Unicode);
+        Assert.Contains("a file in UTF-16", Assert.Single(_place.Mistakes(Workplace.LoadPath(_place.In("n1.toml")))), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("cluster_id = \"shop", "the closing quote is missing")]
+    [InlineData("cluster_id = [1, 2\nadvertise_address = \"a:1\"", "the array of line 7 lacks its ]")]
+    [InlineData("cluster_id = \"C:\\Users\\me\"", "write a path with / or in single quotes")]
+    [InlineData("cluster_id\u00A0= \"shop\"", "the invisible character U+00A0")]
+    [InlineData("[raft.snapshot]\nenable = True", "true or false in lower case")]
+    [InlineData("[raft.election]\nelection_timeout_min = 1000ms", "without a unit")]
+    public void A_usual_slip_is_named_in_plain_words(string lines, string hint) =>
+        Assert.Contains(hint, string.Concat(_place.Mistakes(_place.Load(_place.Cluster(lines)))), StringComparison.Ordinal);
+
     [Theory]
     [InlineData("node_id = ", "[", "")]
     [InlineData("node_id = ", "{a=", "")]

@@ -45,6 +45,9 @@ internal sealed partial class TomlReader
         if (utf8.StartsWith(Encoding.UTF8.Preamble))
             utf8 = utf8[Encoding.UTF8.Preamble.Length..];
 
+        if (utf8.StartsWith(Encoding.Unicode.Preamble) || utf8.StartsWith(Encoding.BigEndianUnicode.Preamble))
+            return Unreadable(new TomlError(new TomlPosition(1, 1), "a file in UTF-16", "UTF-8 text; save the file as UTF-8"));
+
         Span<char> text = new char[utf8.Length];
         if (Utf8.ToUtf16(utf8, text, out int read, out int written, replaceInvalidSequences: false) == OperationStatus.Done)
             return Read(text[..written].ToString());
@@ -81,7 +84,8 @@ internal sealed partial class TomlReader
         if (document.Diagnostics.MinBy(error => PositionOf(error.Span)) is { } first)
         {
             _firstError = PositionOf(first.Span);
-            _errors.Add(Describe(first));
+            ArraySyntax? open = document.Descendants().OfType<ArraySyntax>().FirstOrDefault(array => MayBeUnclosed(array) && array.Span.Start.Line < first.Span.Start.Line);
+            _errors.Add(Describe(first, open?.Span.Start.Line + 1));
         }
 
         ReadSection(document.KeyValues, _tables.Root);
@@ -189,7 +193,7 @@ internal sealed partial class TomlReader
 
     private string TextOf(StringValueSyntax text) => _hasStandIns ? (text.Value ?? "").Replace(StandIn, Replacement) : text.Value ?? "";
 
-    private TomlError Describe(DiagnosticMessage error)
+    private TomlError Describe(DiagnosticMessage error, int? openArrayLine)
     {
         string[] lines = _text.Split('\n');
         string allowed = $"TOML 1.1 ({TomlText.Bare(error.Message, MessageCharactersMax)})";
@@ -197,14 +201,10 @@ internal sealed partial class TomlReader
             return new TomlError(new TomlPosition(lines.Length - 1, lines[^2].Length + 1), "the end of the file", allowed);
 
         string line = lines[error.Span.Start.Line].Trim();
-        string hint = UnquotedText().IsMatch(line) ? "; text needs straight quotes" : "";
+        string hint = TomlHints.For(lines[error.Span.Start.Line], openArrayLine);
         return new TomlError(PositionOf(error.Span), line.Length == 0 ? "an empty line" : TomlText.Bare(line), allowed + hint);
     }
 
     [GeneratedRegex(@"\\[ \t]+\n")]
     private static partial Regex ContinuedLine();
-
-    /// <summary>A word, a path, an address or typographic quotes after an equals sign.</summary>
-    [GeneratedRegex(@"^[^#]*?=[ \t]*(?!(?:true|false)\b)(?:[\p{L}./“”‘’]|[\d.]+:)", RegexOptions.IgnoreCase)]
-    private static partial Regex UnquotedText();
 }

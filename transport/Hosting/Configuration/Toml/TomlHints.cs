@@ -1,0 +1,42 @@
+using System.Text.RegularExpressions;
+
+namespace DEngine.Configuration.Toml;
+
+/// <summary>Names the usual slips in plain words. Tomlyn's messages speak of tokens.</summary>
+internal static partial class TomlHints
+{
+    /// <param name="line">The line of the error.</param>
+    /// <param name="openArrayLine">Where an array begins that is still open at the error; null: none is.</param>
+    /// <returns>A clause to append to the message, or nothing.</returns>
+    public static string For(string line, int? openArrayLine) =>
+        Invisible().Match(line) is { Success: true } found ? $"; the line has the invisible character U+{(int)found.Value[0]:X4}"
+        : openArrayLine is not null && Statement().IsMatch(line) ? $"; the array of line {openArrayLine} lacks its ]"
+        : Backslash().IsMatch(line) ? "; write a path with / or in single quotes"
+        : UnclosedText().IsMatch(line) ? "; the closing quote is missing"
+        : CapitalBoolean().IsMatch(line) ? "; write true or false in lower case"
+        : NumberWithUnit().IsMatch(line) ? "; write the number without a unit"
+        : UnquotedText().IsMatch(line) ? "; text needs straight quotes"
+        : "";
+
+    [GeneratedRegex(@"[\p{Zs}\p{Cf}-[ ]]")]
+    private static partial Regex Invisible();
+
+    [GeneratedRegex(@"^\s*(?:[\w.]+\s*=|\[)")]
+    private static partial Regex Statement();
+
+    [GeneratedRegex(@"^[^#""]*""[^""\\]*\\[^""]")]
+    private static partial Regex Backslash();
+
+    [GeneratedRegex(@"^[^#""']*(?:""[^""]*|'[^']*)$")]
+    private static partial Regex UnclosedText();
+
+    [GeneratedRegex(@"^[^#=]*=\s*(?:True|False|TRUE|FALSE)\b")]
+    private static partial Regex CapitalBoolean();
+
+    [GeneratedRegex(@"^[^#=]*=\s*\d+ ?[a-zA-Z]+\s*(?:#|$)")]
+    private static partial Regex NumberWithUnit();
+
+    /// <summary>A word, a path, an address or typographic quotes after an equals sign.</summary>
+    [GeneratedRegex(@"^[^#]*?=[ \t]*(?!(?:true|false)\b)(?:[\p{L}./“”‘’]|[\d.]+:)", RegexOptions.IgnoreCase)]
+    private static partial Regex UnquotedText();
+}
