@@ -320,7 +320,7 @@ public sealed class TcpPort : IAsyncDisposable
             $"{Sender(hello)} has a log of another history ({hello?.Directory.History}) than this node ({_identity.Directory.History}): one of the two was restored "
             + $"from a backup, or formed anew; stop the one that is wrong, empty its data directory, and say `dengine replace` for it",
         HandshakeStatus.UnsupportedVersion => $"it speaks versions {hello?.VersionMin} to {hello?.VersionMax} of the wire format, this node {Handshake.WireVersion}",
-        HandshakeStatus.BadHello or HandshakeStatus.Ok or HandshakeStatus.Stopping => "its greeting was damaged",
+        HandshakeStatus.BadHello or HandshakeStatus.Ok or HandshakeStatus.Stopping => "its greeting was damaged, or is that of release c70f3e9",
         _ => $"its greeting was answered {status}",
     };
 

@@ -19,14 +19,14 @@ internal static partial class OldDirectory
             : WriteAheadLog.IsIn(disk) ? new OldWriteAheadLog(disk, options)
             : null;
         if (!DirectoryMigration.IsDue(disk, hasLog: log is not null)) return;
-        Migrating(logger, owner.Node.Value, disk.DirectoryPath);
+        Migrating(logger, owner.Node.Value, disk.DirectoryPath, owner.Cluster);
         DirectoryMigration.Run(disk, owner, log);
         Migrated(logger, owner.Node.Value, disk.DirectoryPath);
     }
 
-    [LoggerMessage(110, LogLevel.Warning, "[Node {Node}] Migrating {Directory} from the formats of release c70f3e9. If this is interrupted, start the node again")]
-    private static partial void Migrating(ILogger logger, uint node, string directory);
+    [LoggerMessage(110, LogLevel.Warning, "[Node {Node}] Migrating {Directory} from the formats of release c70f3e9, for cluster \"{Cluster}\". If this is interrupted, start the node again")]
+    private static partial void Migrating(ILogger logger, uint node, string directory, string cluster);
 
-    [LoggerMessage(111, LogLevel.Warning, "[Node {Node}] Migrated {Directory}. Release c70f3e9 cannot use it any more")]
+    [LoggerMessage(111, LogLevel.Warning, "[Node {Node}] Migrated {Directory}. Release c70f3e9 cannot use it any more, and cannot talk to this node: update all nodes now")]
     private static partial void Migrated(ILogger logger, uint node, string directory);
 }

@@ -86,7 +86,7 @@ internal sealed class ClusterSurvey
         return voters.Length - away.Length >= majority
             ? null
             : $"a majority is missing: {majority} of {voters.Length} voters must run, and node {view.NodeId} lacks "
-                + string.Join(", ", away.Select(voter => $"node {voter.Id} at {voter.Address}"))
+                + string.Join(", ", away.Select(voter => string.IsNullOrEmpty(voter.Address) ? $"node {voter.Id} (no address: list it in initial_cluster)" : $"node {voter.Id} at {voter.Address}"))
                 + $". {advice}; if they are lost for good, see `dengine recover`";
 
         bool IsDown(MemberAnswer voter) => voter.Problem == EngineMember.Unreachable || SignOf(voter)?.Attempt.End == TryEnd.Broken;
