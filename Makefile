@@ -53,6 +53,7 @@ $(STAMP): $(SOURCES)
 packages: ## the NuGet packages, with their symbols: artifacts/packages
 	@dotnet pack DEngine.sln -c $(CONFIGURATION) -o $(PACKAGES) --artifacts-path artifacts/build --nologo -v quiet \
 		-p:EnableNETAnalyzers=false -p:EnforceCodeStyleInBuild=false -p:ContinuousIntegrationBuild=true
+	@echo "The packages are in $(PACKAGES)"
 
 test: ## the tests; the last line is the total
 	@.ci/test.sh
