@@ -1,5 +1,6 @@
-namespace DEngine.Storage.Tests.Wal.Lives;
 using DEngine.Tests.Shared;
+
+namespace DEngine.Storage.Tests.Wal.Lives;
 
 /// <summary>A log lives through everything at once, as no test with a plan of its own would have it.</summary>
 public sealed class LogLivesTests
