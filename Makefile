@@ -33,7 +33,8 @@ build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
 PROGRAMS := transport/Server/DEngine.Server.csproj simulation/CommandLine/dengine-sim.csproj
 
 # The analyzers are left to `dotnet build` and CI: here they would only make the first start slower.
-PUBLISH := dotnet publish -c $(CONFIGURATION) -o dist --nologo -v quiet -p:RunAnalyzers=false \
+ANALYZERS ?= false
+PUBLISH := dotnet publish -c $(CONFIGURATION) -o dist --nologo -v quiet -p:RunAnalyzers=$(ANALYZERS) \
 	-p:PublishDocumentationFiles=false -p:PublishReferencesDocumentationFiles=false
 
 # Compiled to code of this machine, so that a program does not begin by compiling itself. The compiler for that is a package.

@@ -31,7 +31,7 @@ if [ $# -gt 0 ]; then
 else
   echo "Building ..."
   # The analyzers would double the time. `dotnet build` and CI run them.
-  build dotnet build DEngine.sln -c Release --nologo -v quiet -p:RunAnalyzers=false
+  build dotnet build DEngine.sln -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}"
   projects=(tests/*.Tests/*.csproj)
   # Tidy and the published server would see, or lack, coverlet's instrumentation.
   if [ -z "${COVERAGE:-}" ]; then

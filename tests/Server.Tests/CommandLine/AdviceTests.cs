@@ -7,6 +7,7 @@ using DEngine.Server.Tests.Processes;
 namespace DEngine.Server.Tests.CommandLine;
 
 [Collection(nameof(Flood))]
+[Trait("Size", "Long")]
 public sealed class AdviceTests
 {
     [Fact]

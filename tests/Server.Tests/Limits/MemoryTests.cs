@@ -27,6 +27,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     [Theory]
     [InlineData("HTTP")]
     [InlineData("native")]
+    [Trait("Size", "Long")]
     public async Task Four_hundred_writers_of_a_megabyte_are_refused_before_memory_grows(string way)
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 3);

@@ -5,6 +5,7 @@ using DEngine.Server.Tests.CommandLine;
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>What is left to an operator when files, or most nodes, are gone.</summary>
+[Trait("Size", "Long")]
 public sealed class RescueTests
 {
     [Theory]
