@@ -15,6 +15,9 @@ public sealed class ClusterOptions
     /// <summary>The members at the first start. Later the log knows better and wins. Required, at least one voter.</summary>
     public IReadOnlyList<ClusterMember> InitialCluster { get; set; } = [];
 
+    /// <summary>Whether an empty directory may form a cluster. False: it waits until the members reach it. Default: true.</summary>
+    public bool Bootstrap { get; set; } = true;
+
     /// <summary>The directory of the log, the term and vote, and snapshots. Default "./db", relative to the working directory.</summary>
     public string DbRootDir { get; set; } = "./db";
 

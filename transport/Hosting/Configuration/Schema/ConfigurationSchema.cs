@@ -60,6 +60,8 @@ internal static class ConfigurationSchema
         new ConfigurationField<DEngineOptions, IReadOnlyList<ClusterMember>>(FieldPaths.InitialCluster, new MembersType(),
             o => o.Cluster.InitialCluster, (o, v) => o.Cluster.InitialCluster = v,
             "The members at the first start. After that, the log holds the membership.") { IsRequired = true },
+        new ConfigurationField<DEngineOptions, bool>("cluster.bootstrap", new BooleanType(), o => o.Cluster.Bootstrap, (o, v) => o.Cluster.Bootstrap = v,
+            "False: an empty directory never forms a cluster; it waits for the members. Set it once the cluster exists."),
         Path(FieldPaths.DbRootDir, isRequired: true, o => o.Cluster.DbRootDir, (o, v) => o.Cluster.DbRootDir = v ?? "",
             "The directory for log and snapshots, relative to the working directory."),
         Path(FieldPaths.LogDir, isRequired: true, o => o.Cluster.LogDir, (o, v) => o.Cluster.LogDir = v ?? "",
