@@ -32,7 +32,18 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
     /// <param name="json">How the three types are written, such as the options of a source-generated context; null: by reflection.</param>
     /// <exception cref="NotSupportedException">A part of the state can be changed in place, or would be missing from a snapshot.</exception>
     protected JsonStateMachine(TState initial, JsonSerializerOptions? json = null)
+        : this(initial, version: 0, json)
     {
+    }
+
+    /// <param name="initial">The state before the first command; the same on every node.</param>
+    /// <param name="version">Of this code, from 1; 0: none is declared. See docs/releases.md.</param>
+    /// <param name="json">How the three types are written, such as the options of a source-generated context; null: by reflection.</param>
+    /// <exception cref="NotSupportedException">A part of the state can be changed in place, or would be missing from a snapshot.</exception>
+    protected JsonStateMachine(TState initial, int version, JsonSerializerOptions? json = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(version);
+        DeclaredVersion = version;
         json = StateShape.Strict(json);
         _stateJson = (JsonTypeInfo<TState>)json.GetTypeInfo(typeof(TState));
         _commandJson = (JsonTypeInfo<TCommand>)json.GetTypeInfo(typeof(TCommand));
@@ -44,6 +55,9 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
 
     /// <summary>The newest published state of this node. Any thread.</summary>
     public TState State => _published.State;
+
+    /// <summary>0: none is declared.</summary>
+    internal int DeclaredVersion { get; }
 
     /// <summary>Bytes of a piece of its snapshots.</summary>
     internal int PieceBytes { get; init; } = 64 << 10;
