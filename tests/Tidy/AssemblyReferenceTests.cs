@@ -18,7 +18,8 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Network"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Runtime"],
         ["DEngine.Simulation"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Testing"],
         ["DEngine.Hosting"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster", "DEngine.Runtime", "DEngine.Network"],
-        ["dengine"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting"],
+        ["DEngine.AspNetCore"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Network", "DEngine.Hosting"],
+        ["dengine"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore"],
         ["dengine-sim"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Simulation"],
     };
 
@@ -35,6 +36,7 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Network"] = ["System.", "Microsoft.Win32.Primitives"],
         ["DEngine.Simulation"] = ["System."],
         ["DEngine.Hosting"] = ["System.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Tomlyn"],
+        ["DEngine.AspNetCore"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives"],
         ["dengine"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Spectre.Console"],
         ["dengine-sim"] = ["System.", "Spectre.Console"],
     };
@@ -51,7 +53,7 @@ public sealed class AssemblyReferenceTests
             where IsOurs(other) && !MayReferTo[name].Contains(other)
             select new Finding(name, $"refers to {other}, allowed are: {string.Join(", ", MayReferTo[name])}"),
             "protocol <- core <- storage <- storage/Faster, protocol <- client, core + client <- runtime <- network, storage/Testing <- simulation, "
-            + "all of these but the simulation <- hosting <- server.");
+            + "all of these but the simulation <- hosting <- AspNetCore <- server.");
     }
 
     [Theory]
