@@ -192,7 +192,10 @@ public sealed class Membership : IEquatable<Membership>
     {
         ArgumentNullException.ThrowIfNull(known);
         Member[] members = [.. _members.Select(member => member.Learning(known(member.Id)))];
-        return new Membership(members, history: history, level: IsInitial ? LevelOf(members) : Level, losses: Losses, removed: _removed);
+
+        // Only the voters form a cluster. A learner that has not started yet must not hold a new cluster at the first level.
+        FeatureLevel level = IsInitial ? LevelOf(Array.FindAll(members, member => member.IsVoter)) : Level;
+        return new Membership(members, history: history, level: level, losses: Losses, removed: _removed);
     }
 
     /// <summary>The same members after a loss that they have accepted.</summary>

@@ -51,6 +51,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         DirectoryStanding standing = peer is null ? DirectoryStanding.Member : raft.StandingOf(peer, _began.Value);
         bool mayComeBack = standing is DirectoryStanding.Member or DirectoryStanding.Replaced;
         if (!mayComeBack) return Refuse(ReplacementReason.WrongDirectory) with { Standing = standing };
+        if (peer is not null && raft.IsOutdated(node)) return Refuse(ReplacementReason.Outdated) with { Level = raft.Membership.Level };
         if (peer is null && !isListed) return Refuse(ReplacementReason.Unknown);
         if (peer is null && becomesVoter && !mayBeNew && !raft.MayHaveLeft(node)) return Refuse(ReplacementReason.NeverMember);
         if (peer is null && !mayBeNew && raft.Membership.WasRemoved(node)) return Refuse(ReplacementReason.WasRemoved);

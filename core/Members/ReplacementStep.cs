@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using DEngine.Core.Identity;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Members;
 
@@ -58,6 +59,9 @@ public enum ReplacementReason : byte
 
     /// <summary>Refused: the node was removed for good, and the log no longer says whether it voted.</summary>
     WasRemoved = 12,
+
+    /// <summary>Refused: the node's program does not know the cluster's feature level, <see cref="ReplacementStep.Level"/>.</summary>
+    Outdated = 13,
 }
 
 /// <summary>What became of one step in the replacement of a member.</summary>
@@ -68,4 +72,8 @@ public enum ReplacementReason : byte
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReplacementStep(
     ReplacementStage Stage, ReplacementReason Reason = ReplacementReason.None, MembershipTarget? Change = null,
-    DirectoryStanding Standing = DirectoryStanding.Member);
+    DirectoryStanding Standing = DirectoryStanding.Member)
+{
+    /// <summary>The cluster's feature level, where the reason is <see cref="ReplacementReason.Outdated"/>.</summary>
+    public FeatureLevel Level { get; init; }
+}

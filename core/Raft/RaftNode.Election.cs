@@ -48,6 +48,7 @@ public sealed partial class RaftNode
         }
 
         if (Role != Role.PreCandidate || response.Term != Term + 1 || !IsAnswerToThis(response.Candidate)) return;
+        if (RefusesOutdated(from)) return;
         if (_election.Count(from, NodeIdentity.None, Membership)) StartElection(leadershipTransfer: false);
     }
 
@@ -87,6 +88,7 @@ public sealed partial class RaftNode
         }
 
         if (Role != Role.Candidate || response.Term != Term || !response.Granted || !IsAnswerToThis(response.Candidate)) return;
+        if (RefusesOutdated(from)) return;
         if (_election.Count(from, response.Voter, Membership, response.GivenUpTerm)) BecomeLeader();
     }
 

@@ -1,5 +1,6 @@
 using DEngine.Core.Members;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Raft;
 
@@ -24,12 +25,38 @@ public sealed partial class RaftNode
         {
             bool isHeard = member.Id == Id || (_progress.Find(member.Id) is { } peer && _now - peer.LastContact < _options.ElectionTimeoutMax);
             if (!isHeard) return MembershipStatus.NotCaughtUp;
+
+            // A new leader gives its peers time to answer, and until then only the log says which program they ran.
+            if (_progress.Find(member.Id) is { HeardAt: null }) status = MembershipStatus.NotReady;
         }
 
+        if (status != MembershipStatus.Proposed) return status;
         FeatureLevel newest = Membership.LevelOf(known.Members);
         if (newest <= level) return MembershipStatus.Unchanged;
         AppendMembership(known.With(newest));
         level = newest;
         return status;
+    }
+
+    /// <summary>Whether a peer's program, as last heard, cannot read what this node's log may hold.</summary>
+    internal bool IsOutdated(NodeId peer) => SaidBy(peer).Incarnation.Level is var known && known < Membership.Level && known != FeatureLevel.None;
+
+    /// <summary>
+    /// Leaders and candidates treat an outdated peer as one that is down: it would vote and confirm rounds, and never take an entry. So if a majority is put
+    /// back before the raise is committed, its leader steps down, and the older programs elect one that removes the raise.
+    /// </summary>
+    private bool RefusesOutdated(NodeId peer)
+    {
+        if (!IsOutdated(peer)) return false;
+        Effects.Events.Add(new OutdatedProgram(peer, SaidBy(peer).Incarnation.Level, Membership.Level));
+        return true;
+    }
+
+    /// <summary>Whether this node cannot read an entry or a snapshot of a level. It takes nothing that follows either.</summary>
+    private bool RefusesLevel(FeatureLevel level)
+    {
+        if (level <= _options.KnownLevel) return false;
+        Effects.Events.Add(new OutdatedProgram(Id, _options.KnownLevel, level));
+        return true;
     }
 }

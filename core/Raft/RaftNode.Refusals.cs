@@ -14,11 +14,12 @@ public sealed partial class RaftNode
     /// <summary>A peer has said what no correct node says.</summary>
     public void Refuse(NodeId from, ImpossibleWord word, long said, long known) => Effects.Events.Add(new RefusedWord(from, word, said, known));
 
-    /// <summary>Whether one of the entries names the members in a form that this node cannot read: it could not go on behind that entry.</summary>
+    /// <summary>Whether one of the entries is of a newer level, or names the members in an unreadable form: this node could not go on behind it.</summary>
     public bool RefusesMembers(NodeId from, ReadOnlySpan<Entry> entries)
     {
         foreach (ref readonly Entry entry in entries)
         {
+            if (RefusesLevel(entry.Stamp.Level)) return true;
             if (entry.Kind != EntryKind.Membership || MembershipFormat.TryRead(entry.Payload.Span) is not null) continue;
             Refuse(from, ImpossibleWord.UnreadableMembers, entry.Index, 0);
             return true;

@@ -135,6 +135,7 @@ public sealed partial class RaftNode
         peer = _progress.Find(from);
         if (peer is null || !IsThatMember(peer, follower, Math.Abs(round))) return false;
         if (RefusesRound(from, Math.Abs(round))) return false;
+        if (RefusesOutdated(from)) return false;
         peer.LastContact = now;
         peer.HeardAt = now;
         if (round > peer.ConfirmedRound)

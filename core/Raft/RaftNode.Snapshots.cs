@@ -95,7 +95,7 @@ public sealed partial class RaftNode
     {
         AdvanceTo(now);
         LogPosition last = snapshot.Last;
-        if (!IsVouchedFor(snapshot) || (lacksData && (IsLeader || RefusesOmitted(Leader))))
+        if (!IsVouchedFor(snapshot) || (lacksData && (IsLeader || RefusesOmitted(Leader))) || RefusesLevel(membership?.Level ?? default))
         {
             Effects.Snapshots.Add(new SnapshotRequest.Remove(snapshot));
             return false;

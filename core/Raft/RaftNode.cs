@@ -62,7 +62,7 @@ public sealed partial class RaftNode
         Invariant.Holds(log.Last.Term <= hardState.Term, "the log holds no entry of a term that was never reached", log.Last, hardState);
         Id = id;
         Identity = directory.Directory;
-        Incarnation = directory.Incarnation;
+        Incarnation = directory.Incarnation.IsNone ? directory.Incarnation : directory.Incarnation with { Level = options.KnownLevel };
         _past = directory.Past;
         _historyAtStart = directory.History;
         _gate = new PeerGate(options.ElectionTimeoutMin);

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Raft;
 
@@ -39,6 +40,12 @@ public sealed record RaftOptions
     /// <summary>A promotable learner that makes no progress for so long is removed, and reported after half of it; above 0.</summary>
     public TimeSpan StaleLearnerTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>
+    /// The newest feature level that this node announces and reads, from <see cref="FeatureLevel.First"/> to <see cref="FeatureLevel.Newest"/>. Tests lower it
+    /// to run the node as an older program.
+    /// </summary>
+    public FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;
+
     /// <summary>Of so many confirmation rounds a leader knows when they began; a power of two.</summary>
     internal int RoundsRemembered { get; init; } = 256;
 
@@ -65,6 +72,7 @@ public sealed record RaftOptions
         Check(InflightBytesMax > 0, nameof(InflightBytesMax), "must be above 0");
         Check(StaleLearnerTimeout > TimeSpan.Zero, nameof(StaleLearnerTimeout), "must be above 0");
         Check(LearnerLagMax >= 0, nameof(LearnerLagMax), "must be 0 or above");
+        Check(KnownLevel >= FeatureLevel.First && !KnownLevel.IsNewer, nameof(KnownLevel), "must be a level that this program knows");
     }
 
     private static void Check(bool allowed, string option, string rule)

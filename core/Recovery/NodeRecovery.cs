@@ -51,6 +51,9 @@ public sealed record NodeRecovery
         }
     }
 
+    /// <summary>The feature level that a program must know to go on with this.</summary>
+    internal FeatureLevel Level => Members?.Level ?? Restore?.BackupLevel ?? FeatureLevel.None;
+
     /// <summary>What the log's storage has to say; with what a damaged snapshot adds to it.</summary>
     public required LogRecovery Storage { get; init; }
 
@@ -60,9 +63,15 @@ public sealed record NodeRecovery
     /// <param name="options">As everything was read with.</param>
     /// <param name="stateMachine">As everything was read with.</param>
     /// <param name="directory">The directory in its present life, whatever history it belongs to.</param>
-    public NodeStart Begin(NodeId id, Membership members, NodeOptions options, IStateMachine stateMachine, in DirectoryStamp directory) => new(
-        id, members, options, HardState, Log, stateMachine, Snapshot, Restore, Storage.Recovery, Storage.Pieces, Storage.MayBeFilled,
-        directory with { History = History }, Storage.Committed);
+    /// <exception cref="InvalidDataException">The data is of a feature level above the one that the options know.</exception>
+    public NodeStart Begin(NodeId id, Membership members, NodeOptions options, IStateMachine stateMachine, in DirectoryStamp directory)
+    {
+        FeatureLevel needed = (Storage.Pieces ?? []).SelectMany(piece => piece).Select(entry => entry.Stamp.Level).Append(Level).Max();
+        if (needed > options.Raft.KnownLevel) throw new InvalidDataException(needed.Refusal("The data directory", options.Raft.KnownLevel));
+        return new(
+            id, members, options, HardState, Log, stateMachine, Snapshot, Restore, Storage.Recovery, Storage.Pieces, Storage.MayBeFilled,
+            directory with { History = History }, Storage.Committed);
+    }
 
     /// <summary>
     /// Reads everything; blocks. A log that a snapshot has overtaken is cut, and a damaged snapshot is set aside, durably, before this returns.

@@ -47,11 +47,13 @@ public static class SnapshotFormat
         uint version = BinaryPrimitives.ReadUInt32LittleEndian(bytes[8..]);
         if (version != Version)
             throw new InvalidDataException($"The snapshot is of format version {version}; this program reads version {Version}. Use the program that wrote it.");
-        var level = FeatureLevel.From(BinaryPrimitives.ReadUInt16LittleEndian(bytes[12..]));
+        FeatureLevel level = LevelIn(bytes);
         if (level.IsNewer) throw new InvalidDataException(level.Refusal("The snapshot"));
         last = new LogPosition(BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]));
         return true;
     }
+
+    internal static FeatureLevel LevelIn(ReadOnlySpan<byte> header) => FeatureLevel.From(BinaryPrimitives.ReadUInt16LittleEndian(header[12..]));
 
     /// <summary>Fills in the header of a chunk whose payload is in place behind it; gives the checksum.</summary>
     public static uint WriteChunkHeader(Span<byte> chunk, SnapshotSection section, uint previous)

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Snapshots;
 
@@ -30,6 +31,9 @@ public sealed class SnapshotRestore : IDisposable
 
     /// <summary>The members at the snapshot's end; null: it does not name them (a backup that a new cluster begins with).</summary>
     public Membership? Membership { get; private set; }
+
+    /// <summary>The feature level in the header of the snapshot that a node starts with. A backup has no <see cref="Membership"/> to say it.</summary>
+    internal FeatureLevel BackupLevel { get; set; }
 
     /// <summary>What the snapshot says of itself; it has been compared with what was read.</summary>
     /// <exception cref="InvalidDataException">Nothing: the snapshot is not whole, or an earlier version wrote it.</exception>

@@ -56,7 +56,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
             ?? new WriteAheadLog(copy, Log with { Owner = owner, IsForReading = true, BootId = bootId, LifeKnown = life });
         using SnapshotFiles snapshots = new(copy);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);
-        using SnapshotCapture capture = ApplyAll(found, machine).Capture(level: found.Members?.Level ?? default);
+        using SnapshotCapture capture = ApplyAll(found, machine).Capture(level: found.Level);
         var writer = new BackupWriter(capture);
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
         string missing = found.Storage.Recovery switch

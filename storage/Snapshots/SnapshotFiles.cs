@@ -76,6 +76,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
         string name = SnapshotName.Of(snapshot.Last);
         using IDiskFile file = _disk.Open(name);
         SnapshotReader reader = SnapshotReader.Open(file, mayRepair: true);
+        restore.BackupLevel = reader.Level;
         while (reader.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> piece)) Read(reader, section, piece, restore, snapshot.Last);
         if (!reader.IsWhole || reader.Last != snapshot.Last) throw LogDamage.Snapshot(name, reader.Sound, snapshot.Last.Index);
         if (reader.Repairs.Count > 0)

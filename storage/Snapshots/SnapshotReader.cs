@@ -1,5 +1,6 @@
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Wal;
@@ -25,6 +26,9 @@ internal sealed class SnapshotReader
 
     /// <summary>Where its last entry is; the origin when not even the header can be believed.</summary>
     public LogPosition Last { get; private set; }
+
+    /// <summary>The feature level in its header.</summary>
+    public FeatureLevel Level { get; private set; }
 
     /// <summary>Bytes in which a bit has turned over, with what they were when they were written.</summary>
     public IReadOnlyList<(long Offset, byte Value)> Repairs => _repairs;
@@ -67,6 +71,7 @@ internal sealed class SnapshotReader
         if (!SnapshotFormat.TryReadHeader(header[..count], out LogPosition last, out uint checksum)
             && !(_mayRepair && SnapshotRepair.TryRepairHeader(header[..count], out last, out checksum, out flipped))) return;
         (Last, Sound, Checksum) = (last, SnapshotFormat.HeaderBytes, checksum);
+        Level = SnapshotFormat.LevelIn(header);
         if (flipped >= 0) _repairs.Add((flipped, header[flipped]));
     }
 

@@ -41,10 +41,10 @@ public sealed class GoldenDataTests
     }
 
     [Fact]
-    public void This_version_writes_what_it_has_published()
+    public void At_the_first_level_this_version_writes_what_was_published()
     {
         SimulatedDisk disk = Written();
-        string directory = Path.Combine(Data, FeatureLevel.Newest.ToString());
+        string directory = Path.Combine(Data, FeatureLevel.First.ToString());
         if (Environment.GetEnvironmentVariable("DENGINE_REWRITE_GOLDEN") is not null)
         {
             Directory.CreateDirectory(directory);

@@ -11,7 +11,7 @@ namespace DEngine.Protocol.Identity;
 public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable<FeatureLevel>
 {
     /// <summary>Of this program: it reads everything up to this level. Raise it with the version when a format gets something new.</summary>
-    public static FeatureLevel Newest => new(0, 1);
+    public static FeatureLevel Newest => Second;
 
     /// <summary>The first that was published: every program knows it.</summary>
     public static FeatureLevel First => new(0, 1);
@@ -41,7 +41,10 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
 
     /// <summary>Says what is needed to read something of a newer level.</summary>
     /// <param name="what">Example: <c>The log</c>.</param>
-    public string Refusal(string what) => $"{what} is of feature level {this}, and this program reads up to {Newest}. Nothing has been changed. Install DEngine {this} or later.";
+    public string Refusal(string what) => Refusal(what, Newest);
+
+    internal string Refusal(string what, FeatureLevel known) =>
+        $"{what} is of feature level {this}, and this program reads up to {known}. Nothing has been changed. Install DEngine {this} or later.";
 
     public int CompareTo(FeatureLevel other) => Value.CompareTo(other.Value);
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Members;
@@ -63,6 +64,9 @@ public enum OrderStatus : byte
 
     /// <summary>Refused: a witness cannot lead.</summary>
     Witness = 41,
+
+    /// <summary>Refused: the node's program does not know the cluster's feature level, which the answer names. From level 0.2 on.</summary>
+    Outdated = 42,
 }
 
 /// <summary>What a node says about an order.</summary>
@@ -72,6 +76,9 @@ public enum OrderStatus : byte
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OrderAnswer(OrderStatus Status, NodeId Node = default, string? Address = null)
 {
+    /// <summary>The cluster's feature level, where the status is <see cref="OrderStatus.Outdated"/>.</summary>
+    public FeatureLevel Level { get; init; }
+
     /// <summary>The order is done or refused: asking again changes nothing.</summary>
     public bool IsFinal => Status >= OrderStatus.Done;
 }

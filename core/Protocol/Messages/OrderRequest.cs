@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -43,10 +44,17 @@ public readonly record struct OrderResponse(ulong Id, ulong Token, OrderAnswer A
 
     public TermRule SentIn => TermRule.Any;
 
-    public static OrderResponse Read(ref BodyReader body) =>
-        new(body.UInt64(), body.UInt64(), new OrderAnswer(body.Enum<OrderStatus>(), new NodeId(body.UInt32()), body.Address()));
+    public static OrderResponse Read(ref BodyReader body)
+    {
+        OrderResponse read = new(body.UInt64(), body.UInt64(), new OrderAnswer(body.Enum<OrderStatus>(), new NodeId(body.UInt32()), body.Address()));
+        return read.Answer.Status == OrderStatus.Outdated ? read with { Answer = read.Answer with { Level = FeatureLevel.From(body.UInt16()) } } : read;
+    }
 
-    public void Write(ref BodyWriter body) => body.UInt64(Id).UInt64(Token).Byte((byte)Answer.Status).UInt32(Answer.Node.Value).Address(Answer.Address);
+    public void Write(ref BodyWriter body)
+    {
+        body.UInt64(Id).UInt64(Token).Byte((byte)Answer.Status).UInt32(Answer.Node.Value).Address(Answer.Address);
+        if (Answer.Status == OrderStatus.Outdated) body.UInt16(Answer.Level.Value);
+    }
 
     public string Describe() => Answer.Node.IsNone ? $"{Answer.Status}" : $"{Answer.Status} {Answer.Node}";
 }

@@ -114,6 +114,11 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
             if (raft.Membership.IsMember(peer.Id) && now - peer.LastContact >= options.ElectionTimeoutMax) return MembershipStatus.NotCaughtUp;
         }
 
+        foreach (PeerProgress peer in raft.Peers)
+        {
+            if (raft.Membership.IsMember(peer.Id) && peer.HeardAt is null) return MembershipStatus.NotReady;
+        }
+
         return raft.Membership.Level < FeatureLevel.Newest ? MembershipStatus.Proposed : MembershipStatus.Unchanged;
     }
 

@@ -223,7 +223,7 @@ internal sealed partial class Member
         if (_hardState.Term < _snapshot.Last.Term) _hardState = new HardState(_snapshot.Last.Term, NodeId.None);
         var random = DeterministicRandom.For(7, Id.Value);
         return new RaftNode(
-            Id, _cluster.Membership, _cluster.Options, _hardState, log, random, _cluster.Now, _snapshot, _cluster.Snapshots, _recovery,
+            Id, _cluster.Membership, _cluster.Options with { KnownLevel = Level }, _hardState, log, random, _cluster.Now, _snapshot, _cluster.Snapshots, _recovery,
             BeginLife(), committed: _committed = Math.Min(_committed, log.LastIndex));
     }
 
@@ -237,7 +237,7 @@ internal sealed partial class Member
     {
         if (Identity.IsNone) return default;
         _past = _past.After(_life);
-        _life = new Incarnation(_life.Starts + 1, ++_nonces, Level);
+        _life = new Incarnation(_life.Starts + 1, ++_nonces);
         return new DirectoryStamp(Identity, _life, HistoryId.None, _past, ProtectsMs: ProtectedMs);
     }
 

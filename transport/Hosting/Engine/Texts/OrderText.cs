@@ -1,3 +1,4 @@
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 
@@ -37,7 +38,11 @@ internal static class OrderText
             OrderStatus.AddressTaken => $"{answer.Address} is the address of node {node}. Use another one, or move or remove that node first.",
             OrderStatus.OtherAddress => $"The initial_cluster of node {node} gives it the address {answer.Address}, not {order.Address}: correct one of the two.",
             OrderStatus.WasRemoved => $"Node {node} has been removed, and stays out until an operator says `dengine join {node}`.",
+            OrderStatus.Outdated => Outdated(node, answer.Level),
             _ => throw new InvariantViolationException($"{answer.Status} is no reason"),
         };
     }
+
+    public static string Outdated(uint node, FeatureLevel needed) =>
+        $"Node {node} runs a program that does not know the cluster's feature level {needed}. Install DEngine {needed} or later on it, and start it again.";
 }

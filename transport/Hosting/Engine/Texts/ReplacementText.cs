@@ -20,6 +20,7 @@ internal static class ReplacementText
         ReplacementReason.Unknown => $"There is no node {node} in initial_cluster, or among the members.",
         ReplacementReason.NeverMember => $"Node {node} never was a member: `dengine join {node}` adds it. {NewMachine}",
         ReplacementReason.WasRemoved => $"Node {node} has been removed: `dengine join {node}` adds it again.",
+        ReplacementReason.Outdated => OrderText.Outdated(node, refused.Level),
         ReplacementReason.NotReplaced => $"Node {node} votes on the directory that the members know it by: nothing to replace.",
         ReplacementReason.WrongDirectory =>
             $"Node {node} runs on {NameOf(refused.Standing)}. Stop it, keep a copy of that directory if you need it, say `dengine reset` with the node's configuration, start it, and ask again.",
