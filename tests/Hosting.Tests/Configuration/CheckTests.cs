@@ -61,6 +61,18 @@ public sealed class CheckTests : IDisposable
         ], result.Mistakes.Select(m => m.ToString()));
     }
 
+    [Theory]
+    [InlineData("127.0.0.1:0", "127.0.0.1:0", "")]
+    [InlineData("127.0.0.1:9081", "127.0.0.1:0", "Cluster.InitialCluster[0].Address")]
+    [InlineData("127.0.0.1:0", "127.0.0.1:0 127.0.0.1:9082", "Cluster.ListenAddress Cluster.InitialCluster[0].Address")]
+    public void Port_0_is_for_a_cluster_of_one(string listening, string members, string mistaken)
+    {
+        DEngineOptions options = Good();
+        options.Cluster.ListenAddress = listening;
+        options.Cluster.InitialCluster = [.. members.Split(' ').Select((address, i) => new ClusterMember { Id = (uint)i + 1, Address = address })];
+        Assert.Equal(mistaken, string.Join(' ', ConfigurationLoader.Check(options).Mistakes.Select(m => m.Field)));
+    }
+
     [Fact]
     public void New_options_lack_only_who_and_where()
     {

@@ -30,6 +30,7 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         CheckTimes();
         CheckMembers();
         CheckOwnAddress();
+        CheckPortZero();
         CheckPorts();
         CheckDirectory(FieldPaths.DbRootDir, options.Cluster.DbRootDir);
         if (isServer)
@@ -127,6 +128,25 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         {
             ledger.Notice($"{FieldPaths.ListenAddress}: this node listens on port {listening.Port}, "
                 + $"but {FieldPaths.InitialCluster} sends the others to {announced}; right only if something forwards the one to the other");
+        }
+    }
+
+    /// <summary>Only the node itself learns which port the system chose.</summary>
+    private void CheckPortZero()
+    {
+        IReadOnlyList<ClusterMember> members = options.Cluster.InitialCluster;
+        bool listensOnZero = AddressType.HasPortZero(options.Cluster.ListenAddress);
+        const string Shared = "a port from 1 to 65535: the other members cannot find port 0 (tests of several nodes use TestCluster)";
+        if (listensOnZero && members.Count > 1)
+            ledger.ReportAcross(FieldPaths.ListenAddress, $"\"{options.Cluster.ListenAddress}\"", Shared);
+
+        for (int i = 0; i < members.Count; i++)
+        {
+            if (!AddressType.HasPortZero(members[i].Address) || (listensOnZero && members.Count == 1))
+                continue;
+
+            string allowed = members.Count > 1 ? Shared : $"port 0 only if {FieldPaths.ListenAddress} has it too";
+            ledger.ReportAcross($"{FieldPaths.InitialCluster}[{i}].address", $"\"{members[i].Address}\"", allowed, FieldPaths.InitialCluster);
         }
     }
 

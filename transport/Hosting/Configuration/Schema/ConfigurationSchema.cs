@@ -19,8 +19,8 @@ internal static class ConfigurationSchema
     [
         new ConfigurationField<ClusterMember, uint>("id", new IntegerType<uint>(1, uint.MaxValue, ""), m => m.Id, (m, v) => m.Id = v,
             "The member's id; unique in the cluster.") { IsRequired = true },
-        new ConfigurationField<ClusterMember, string?>("address", new AddressType(isRequired: true), m => m.Address, (m, v) => m.Address = v ?? "",
-            "Its address for the other nodes; unique in the cluster.") { IsRequired = true },
+        new ConfigurationField<ClusterMember, string?>("address", new AddressType(isRequired: true, allowsPortZero: true),
+            m => m.Address, (m, v) => m.Address = v ?? "", "Its address for the other nodes; unique in the cluster.") { IsRequired = true },
         new ConfigurationField<ClusterMember, MemberRole>("role", Roles, m => m.Role, (m, v) => m.Role = v,
             "Learner or voter; follower, candidate and leader all mean voter."),
         new ConfigurationField<ClusterMember, MemberStatus>("status", Statuses, m => m.Status, (m, v) => m.Status = v,
@@ -53,9 +53,11 @@ internal static class ConfigurationSchema
     [
         new ConfigurationField<DEngineOptions, uint>(FieldPaths.NodeId, new IntegerType<uint>(1, uint.MaxValue, ""),
             o => o.Cluster.NodeId, (o, v) => o.Cluster.NodeId = v, "This node's id in initial_cluster.") { IsRequired = true },
-        Address(FieldPaths.ListenAddress, isRequired: true, o => o.Cluster.ListenAddress, (o, v) => o.Cluster.ListenAddress = v ?? "",
-            "Where this node listens for peers, clients and HTTP."),
-        Address("cluster.advertise_address", isRequired: false, o => o.Cluster.AdvertiseAddress, (o, v) => o.Cluster.AdvertiseAddress = v,
+        new ConfigurationField<DEngineOptions, string?>(FieldPaths.ListenAddress, new AddressType(isRequired: true, allowsPortZero: true),
+            o => o.Cluster.ListenAddress, (o, v) => o.Cluster.ListenAddress = v ?? "",
+            "Where this node listens for peers, clients and HTTP. In a cluster of one, port 0 takes a free port.") { IsRequired = true },
+        new ConfigurationField<DEngineOptions, string?>("cluster.advertise_address", new AddressType(isRequired: false),
+            o => o.Cluster.AdvertiseAddress, (o, v) => o.Cluster.AdvertiseAddress = v,
             "The address given to clients; by default the one in initial_cluster."),
         new ConfigurationField<DEngineOptions, IReadOnlyList<ClusterMember>>(FieldPaths.InitialCluster, new MembersType(),
             o => o.Cluster.InitialCluster, (o, v) => o.Cluster.InitialCluster = v,
@@ -226,11 +228,6 @@ internal static class ConfigurationSchema
         string path, Func<DEngineOptions, bool> get, Action<DEngineOptions, bool> set, string summary,
         [CallerArgumentExpression(nameof(get))] string getter = "") =>
         new(path, new BooleanType(), get, set, summary, getter);
-
-    private static ConfigurationField<DEngineOptions, string?> Address(
-        string path, bool isRequired, Func<DEngineOptions, string?> get, Action<DEngineOptions, string?> set, string summary,
-        [CallerArgumentExpression(nameof(get))] string getter = "") =>
-        new(path, new AddressType(isRequired), get, set, summary, getter) { IsRequired = isRequired };
 
     /// <summary>A path that must be there may still have a default.</summary>
     private static ConfigurationField<DEngineOptions, string?> Path(

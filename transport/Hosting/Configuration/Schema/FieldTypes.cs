@@ -99,11 +99,16 @@ internal abstract class TextType(bool isRequired) : ScalarType<string?>
     protected abstract bool IsFine(string value);
 }
 
-internal sealed class AddressType(bool isRequired) : TextType(isRequired)
+/// <param name="isRequired">Whether null is a mistake.</param>
+/// <param name="allowsPortZero">Whether the system may choose the port. The checks across fields allow that in a cluster of one.</param>
+internal sealed class AddressType(bool isRequired, bool allowsPortZero = false) : TextType(isRequired)
 {
     public override string Range => "HOST:PORT or [IPv6]:PORT, port 1 to 65535";
 
-    protected override bool IsFine(string value) => NodeAddress.TryParse(value, out _);
+    public static bool HasPortZero(string? value) =>
+        value is not null && value.EndsWith(":0", StringComparison.Ordinal) && NodeAddress.TryParse($"{value[..^1]}1", out _);
+
+    protected override bool IsFine(string value) => NodeAddress.TryParse(value, out _) || (allowsPortZero && HasPortZero(value));
 }
 
 internal sealed class PathType(bool isRequired) : TextType(isRequired)
