@@ -13,7 +13,7 @@ namespace DEngine;
 /// A client of a cluster over the native protocol. Keeps one connection, to any node, and goes to another when that one fails or finds no leader; a
 /// write that was under way is repeated there in the client's session, and so applied once. Any thread.
 /// </summary>
-public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
+public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, IDisposable
 {
     private readonly DEngineClientOptions _options;
     private readonly KeyValueRequests _requests;
@@ -59,8 +59,12 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
         _ticking = VitalTask.RunAsync(TickAsync, Fail);
     }
 
-    /// <summary>A client of the nodes at these addresses, HOST:PORT, with the default options.</summary>
-    public static DEngineClient Connect(params string[] endpoints) => new(new DEngineClientOptions { Endpoints = endpoints });
+    /// <summary>A client of the nodes at these addresses.</summary>
+    /// <param name="endpoints">
+    /// Each is HOST:PORT, or a connection string such as <c>a:9081,b:9081,requestTimeout=2000</c>.
+    /// </param>
+    /// <exception cref="ArgumentException">An endpoint or option cannot be read, or there is no endpoint.</exception>
+    public static DEngineClient Connect(params string[] endpoints) => new(ConnectionString.Parse(string.Join(',', endpoints)));
 
     /// <summary>The node that the client is connected to at the moment; null while it is looking for one.</summary>
     public uint? ConnectedNode
@@ -89,6 +93,11 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
         KeyValueReply reply = await WriteAsync(_requests.CompareAndSwap(key.Span, expected, value.Span), cancellationToken).ConfigureAwait(false);
         return new ConditionalResult(reply.Succeeded, reply.Revision);
     }
+
+    /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, byte[], ReadOnlyMemory{byte}, CancellationToken)"/>
+    public ValueTask<ConditionalResult> CompareAndSwapAsync(
+        ReadOnlyMemory<byte> key, byte[]? expected, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
+        CompareAndSwapAsync(key, expected?.AsMemory(), value, cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask<KeyValueEntry?> GetAsync(
@@ -132,6 +141,9 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
         await _closing.ConfigureAwait(false);
     }
 
+    /// <summary>The same as <see cref="DisposeAsync"/>, and blocks until it is done.</summary>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
     private async Task CloseAsync()
     {
         await _disposing.CancelAsync().ConfigureAwait(false);
@@ -141,9 +153,9 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable
         _work.Dispose();
     }
 
-    private static NodeAddress Parse(string endpoint) => NodeAddress.TryParse(endpoint, out NodeAddress address)
-        ? address
-        : throw new ArgumentException($"\"{endpoint}\" is no endpoint: HOST:PORT or [IPv6]:PORT is.", nameof(endpoint));
+    private static NodeAddress Parse(string endpoint) => ConnectionString.ParseEndpoint(endpoint ?? "", out NodeAddress address) is { } mistake
+        ? throw new ArgumentException($"{nameof(DEngineClientOptions.Endpoints)}: {mistake}", nameof(endpoint))
+        : address;
 
     private async ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {

@@ -36,12 +36,25 @@ public interface IKeyValueClient
 
     /// <summary>Sets the value of a key if it is what the caller expects.</summary>
     /// <param name="key">1 byte to the configured limit.</param>
-    /// <param name="expected">The value that the key must have; null: the key must not exist.</param>
+    /// <param name="expected">
+    /// The value that the key must have; null: the key must not exist. For an entry that may be null write <c>entry?.Value</c>: C# turns the null of
+    /// <c>condition ? null : memory</c> into an empty value.
+    /// </param>
     /// <param name="value">The new value.</param>
     /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
     ValueTask<ConditionalResult> CompareAndSwapAsync(
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default);
+
+    /// <summary>Sets the value of a key if it is what the caller expects. A null array means that the key must not exist, not that its value is empty.</summary>
+    /// <param name="key">1 byte to the configured limit.</param>
+    /// <param name="expected">The value that the key must have; null: the key must not exist.</param>
+    /// <param name="value">The new value.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    sealed ValueTask<ConditionalResult> CompareAndSwapAsync(
+        ReadOnlyMemory<byte> key, byte[]? expected, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
+        CompareAndSwapAsync(key, expected?.AsMemory(), value, cancellationToken);
 
     /// <summary>Reads keys in ascending order of their bytes, all of one instant.</summary>
     /// <param name="prefix">Only keys that begin so; empty for all.</param>

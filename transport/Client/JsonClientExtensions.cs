@@ -1,19 +1,24 @@
-using System.Text;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
-/// <summary>Values as JSON. The type's information comes from a source-generated context, such as <c>AppJson.Default.User</c>.</summary>
+/// <summary>
+/// Values as JSON. The type's information comes from a source-generated context, such as <c>AppJson.Default.User</c>, or else by reflection with
+/// <see cref="JsonSerializerOptions.Default"/>.
+/// </summary>
 public static class JsonClientExtensions
 {
+    private const string NeedsReflection = "In a trimmed application, pass the JsonTypeInfo of a source-generated JsonSerializerContext.";
+
     /// <inheritdoc cref="IKeyValueClient.PutAsync"/>
     public static ValueTask<long> PutJsonAsync<T>(
         this IKeyValueClient client, string key, T value, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client.PutAsync(Encoding.UTF8.GetBytes(key), JsonSerializer.SerializeToUtf8Bytes(value, type), cancellationToken);
+        return client.PutAsync(KeyValueClientExtensions.Bytes(key), JsonSerializer.SerializeToUtf8Bytes(value, type), cancellationToken);
     }
 
     /// <inheritdoc cref="IKeyValueClient.GetAsync"/>
@@ -25,14 +30,36 @@ public static class JsonClientExtensions
             : null;
 
     /// <summary>Sets a key if it still has the bytes that <paramref name="expected"/> was read from; null: if the key does not exist.</summary>
-    /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync"/>
+    /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, byte[], ReadOnlyMemory{byte}, CancellationToken)"/>
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
         this IKeyValueClient client, string key, JsonEntry<T>? expected, T value, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         return client.CompareAndSwapAsync(
-            Encoding.UTF8.GetBytes(key), expected?.Stored.Value, JsonSerializer.SerializeToUtf8Bytes(value, type), cancellationToken);
+            KeyValueClientExtensions.Bytes(key), expected?.Stored.Value, JsonSerializer.SerializeToUtf8Bytes(value, type), cancellationToken);
     }
+
+    /// <inheritdoc cref="IKeyValueClient.PutAsync"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<long> PutJsonAsync<T>(this IKeyValueClient client, string key, T value, CancellationToken cancellationToken = default) =>
+        client.PutJsonAsync(key, value, Reflected<T>(), cancellationToken);
+
+    /// <inheritdoc cref="GetJsonAsync{T}(IKeyValueClient, string, JsonTypeInfo{T}, ReadConsistency?, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<JsonEntry<T>?> GetJsonAsync<T>(
+        this IKeyValueClient client, string key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
+        client.GetJsonAsync(key, Reflected<T>(), consistency, cancellationToken);
+
+    /// <inheritdoc cref="CompareAndSwapJsonAsync{T}(IKeyValueClient, string, JsonEntry{T}, T, JsonTypeInfo{T}, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
+        this IKeyValueClient client, string key, JsonEntry<T>? expected, T value, CancellationToken cancellationToken = default) =>
+        client.CompareAndSwapJsonAsync(key, expected, value, Reflected<T>(), cancellationToken);
+
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    private static JsonTypeInfo<T> Reflected<T>() => JsonSerializer.IsReflectionEnabledByDefault
+        ? (JsonTypeInfo<T>)JsonSerializerOptions.Default.GetTypeInfo(typeof(T))
+        : throw new NotSupportedException($"{typeof(T).Name} cannot be read or written as JSON, because reflection is off. {NeedsReflection}");
 }
 
 /// <summary>A value that was read from JSON.</summary>

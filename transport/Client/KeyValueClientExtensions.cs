@@ -4,9 +4,14 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
-/// <summary>The same with text, as UTF-8.</summary>
+/// <summary>
+/// The same with text, as UTF-8. A string with half of a surrogate pair has no UTF-8, and is refused with an <see cref="InvalidRequestException"/>.
+/// </summary>
 public static partial class KeyValueClientExtensions
 {
+    /// <summary>The default encoder writes U+FFFD for every lone surrogate, so that different strings would be one key.</summary>
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
     /// <inheritdoc cref="IKeyValueClient.PutAsync"/>
     public static ValueTask<long> PutAsync(this IKeyValueClient client, string key, string value, CancellationToken cancellationToken = default)
     {
@@ -29,13 +34,27 @@ public static partial class KeyValueClientExtensions
         return client.DeleteAsync(Bytes(key), cancellationToken);
     }
 
-    /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync"/>
+    /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, byte[], ReadOnlyMemory{byte}, CancellationToken)"/>
     public static ValueTask<ConditionalResult> CompareAndSwapAsync(
         this IKeyValueClient client, string key, string? expected, string value, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         return client.CompareAndSwapAsync(Bytes(key), BytesOrNone(expected), Bytes(value), cancellationToken);
     }
+
+    /// <summary>Sets the value of a key that does not exist. Does not succeed, and changes nothing, when it exists.</summary>
+    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    public static ValueTask<ConditionalResult> PutIfAbsentAsync(
+        this IKeyValueClient client, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.CompareAndSwapAsync(key, expected: null, value, cancellationToken);
+    }
+
+    /// <inheritdoc cref="PutIfAbsentAsync(IKeyValueClient, ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>
+    public static ValueTask<ConditionalResult> PutIfAbsentAsync(
+        this IKeyValueClient client, string key, string value, CancellationToken cancellationToken = default) =>
+        client.PutIfAbsentAsync(Bytes(key), Bytes(value), cancellationToken);
 
     /// <inheritdoc cref="IKeyValueClient.ScanAsync"/>
     public static ValueTask<ScanPage> ScanAsync(
@@ -51,15 +70,24 @@ public static partial class KeyValueClientExtensions
     }
 
     /// <summary>Not a conditional expression: there null would become an empty array's memory, which means something else.</summary>
-    private static ReadOnlyMemory<byte>? BytesOrNone(string? text)
+    private static ReadOnlyMemory<byte>? BytesOrNone(string? text, [CallerArgumentExpression(nameof(text))] string name = "")
     {
         if (text is null) return null;
-        return Bytes(text);
+        return Bytes(text, name);
     }
 
-    private static ReadOnlyMemory<byte> Bytes(string text, [CallerArgumentExpression(nameof(text))] string name = "")
+    internal static ReadOnlyMemory<byte> Bytes(string text, [CallerArgumentExpression(nameof(text))] string name = "")
     {
         ArgumentNullException.ThrowIfNull(text, name);
-        return Encoding.UTF8.GetBytes(text);
+        try
+        {
+            return StrictUtf8.GetBytes(text);
+        }
+        catch (EncoderFallbackException half)
+        {
+            throw new InvalidRequestException(
+                $"The argument \"{name}\" is not valid Unicode: U+{(int)half.CharUnknown:X4} at index {half.Index} is half of a surrogate pair. "
+                + "Cut strings between characters, or pass bytes.");
+        }
     }
 }

@@ -1,0 +1,164 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using DEngine.Protocol.Messages;
+
+namespace DEngine;
+
+/// <summary>
+/// Reads endpoints and options from text, such as <c>a:9081,b:9081,requestTimeout=2000</c>, and collects every mistake. The client, its configuration
+/// section and the command line all use it.
+/// </summary>
+internal sealed class ConnectionString
+{
+    private const string Scheme = "http://";
+    private const string EndpointForms = "HOST:PORT, [IPv6]:PORT or http://HOST:PORT";
+    private const string TimeoutForms = "a time above 0: milliseconds such as 2000, or 2s, 500ms, 00:00:02, infinite";
+    private const int ShownCharactersMax = 80;
+
+    private static readonly Option[] Known =
+    [
+        new(nameof(DEngineClientOptions.ClusterId), "a cluster's name", (o, text) => text.Length > 0 ? o with { ClusterId = text } : null),
+        new(nameof(DEngineClientOptions.RequestTimeout), TimeoutForms, (o, text) => ToTimeout(text) is { } time ? o with { RequestTimeout = time } : null),
+        new(nameof(DEngineClientOptions.SilenceTimeout), TimeoutForms, (o, text) => ToTimeout(text) is { } time ? o with { SilenceTimeout = time } : null),
+        new(nameof(DEngineClientOptions.DefaultConsistency), "linearizable, lease or eventual",
+            (o, text) => ToConsistency(text) is { } consistency ? o with { DefaultConsistency = consistency } : null),
+        new(nameof(DEngineClientOptions.DiscoversMembers), "true or false", (o, text) => bool.TryParse(text, out bool on) ? o with { DiscoversMembers = on } : null),
+        new(nameof(DEngineClientOptions.RequestsMax), "a number from 1", (o, text) => ToNumber(text) is > 0 and int count ? o with { RequestsMax = count } : null),
+        new(nameof(DEngineClientOptions.KeyBytesMax), "a number from 1", (o, text) => ToNumber(text) is > 0 and int bytes ? o with { KeyBytesMax = bytes } : null),
+        new(nameof(DEngineClientOptions.ValueBytesMax), "a number from 0", (o, text) => ToNumber(text) is { } bytes ? o with { ValueBytesMax = bytes } : null),
+    ];
+
+    private readonly List<NodeAddress> _endpoints = [];
+    private readonly List<string> _mistakes = [];
+    private DEngineClientOptions _options = new() { Endpoints = [] };
+    private bool _hasEndpoint;
+
+    /// <summary>Only then is a number a port: behind an option it is a decimal comma, as in <c>requestTimeout=1,5</c>.</summary>
+    private bool _followsEndpoint;
+
+    /// <exception cref="ArgumentException">It has mistakes; the message lists all of them.</exception>
+    public static DEngineClientOptions Parse(string connectionString)
+    {
+        ArgumentNullException.ThrowIfNull(connectionString);
+        const string Place = "connection string";
+        ConnectionString read = new();
+        read.Add(connectionString, Place);
+        return read.TryFinish(Place, out DEngineClientOptions? options, out IReadOnlyList<string> mistakes)
+            ? options
+            : throw new ArgumentException(string.Join(Environment.NewLine, mistakes), nameof(connectionString));
+    }
+
+    /// <summary>Reads a list of endpoints without options.</summary>
+    /// <param name="text">Such as <c>a:9081,9082,http://b:9081</c>.</param>
+    /// <param name="endpoints">At least one.</param>
+    /// <param name="mistake">The first one, as "found …, allowed: …".</param>
+    public static bool TryParseEndpoints(
+        string text, [NotNullWhen(true)] out IReadOnlyList<NodeAddress>? endpoints, [NotNullWhen(false)] out string? mistake)
+    {
+        ConnectionString read = new();
+        foreach (string part in Split(text)) read.AddEndpoint(part, place: "");
+        bool isRead = read.TryFinish(place: "", out _, out IReadOnlyList<string> mistakes);
+        (endpoints, mistake) = isRead ? (read._endpoints, null) : ((IReadOnlyList<NodeAddress>?)null, mistakes[0]);
+        return isRead;
+    }
+
+    /// <summary>Reads one endpoint.</summary>
+    /// <returns>The mistake, as "found …, allowed: …"; null when there is none.</returns>
+    public static string? ParseEndpoint(string text, out NodeAddress address)
+    {
+        string bare = text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? text[Scheme.Length..].TrimEnd('/') : text;
+        if (NodeAddress.TryParse(bare, out address)) return null;
+
+        // These two may hold a password, which must not reach a log.
+        if (text.Contains('@', StringComparison.Ordinal)) return $"found an address with a user name, allowed: {EndpointForms}; this version has no logins";
+        if (text.IndexOf('=', StringComparison.Ordinal) is >= 0 and int equals) return $"found the option {Quote(text[..equals])}, allowed: {EndpointForms}";
+
+        string hint = text.StartsWith("https://", StringComparison.OrdinalIgnoreCase) ? "; TLS is not in this version"
+            : NodeAddress.TryParse($"{bare}:9081", out NodeAddress completed) ? $"; add the node's port, as in {completed}"
+            : "";
+        return $"found {Quote(text)}, allowed: {EndpointForms}{hint}";
+    }
+
+    /// <summary>Adds the endpoints and options of a connection string. Of two values for one option the later counts.</summary>
+    /// <param name="text">The connection string.</param>
+    /// <param name="place">Where it comes from, for its mistakes; may be empty.</param>
+    public void Add(string text, string place)
+    {
+        foreach (string part in Split(text))
+        {
+            if (part.Split('=', 2, StringSplitOptions.TrimEntries) is [var name, var value] && !name.Contains(':', StringComparison.Ordinal))
+                Set(name, value, place);
+            else
+                AddEndpoint(part, place);
+        }
+    }
+
+    /// <summary>Sets an option by the name of its property, in any case.</summary>
+    public void Set(string name, string value, string place)
+    {
+        _followsEndpoint = false;
+        string plain = name.Replace("_", "", StringComparison.Ordinal);
+        if (Array.Find(Known, known => known.Name.Equals(plain, StringComparison.OrdinalIgnoreCase)) is not { } option)
+            Report(place, $"found the unknown option {Quote(name)}, allowed: {string.Join(", ", Known.Select(known => known.Name))}");
+        else if (option.Apply(_options, value.Trim()) is { } changed)
+            _options = changed;
+        else
+            Report(place, $"found {name}={Quote(value)}, allowed: {option.Allowed}");
+    }
+
+    /// <summary>The options, or every mistake.</summary>
+    public bool TryFinish(string place, [NotNullWhen(true)] out DEngineClientOptions? options, out IReadOnlyList<string> mistakes)
+    {
+        if (!_hasEndpoint) Report(place, $"found no endpoint, allowed: {EndpointForms}, or several with commas between them");
+        mistakes = _mistakes;
+        options = _mistakes.Count == 0 ? _options with { Endpoints = [.. _endpoints.Select(endpoint => endpoint.ToString())] } : null;
+        return options is not null;
+    }
+
+    private void AddEndpoint(string text, string place)
+    {
+        bool mayBePort = _followsEndpoint && _endpoints.Count > 0;
+        _hasEndpoint = _followsEndpoint = true;
+        if (mayBePort && ToNumber(text) is > 0 and <= ushort.MaxValue and int port)
+            _endpoints.Add(_endpoints[^1] with { Port = port });
+        else if (ParseEndpoint(text, out NodeAddress address) is { } mistake)
+            Report(place, mistake);
+        else
+            _endpoints.Add(address);
+    }
+
+    private void Report(string place, string mistake) => _mistakes.Add(place.Length == 0 ? mistake : $"{place}: {mistake}");
+
+    private static string[] Split(string text) => text.Split([',', ';'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    private static int? ToNumber(string text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : null;
+
+    private static ReadConsistency? ToConsistency(string text) =>
+        text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out ReadConsistency consistency) ? consistency : null;
+
+    /// <summary>A number alone is milliseconds, as in StackExchange.Redis. <see cref="TimeSpan"/> would read it as days.</summary>
+    private static TimeSpan? ToTimeout(string text)
+    {
+        if (text.Equals("infinite", StringComparison.OrdinalIgnoreCase)) return Timeout.InfiniteTimeSpan;
+        if (text.Count(':') == 2) return TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out TimeSpan span) && span > TimeSpan.Zero ? span : null;
+
+        (string number, double unitMs) = text.EndsWith("ms", StringComparison.OrdinalIgnoreCase) ? (text[..^2], 1)
+            : text.EndsWith("s", StringComparison.OrdinalIgnoreCase) ? (text[..^1], 1000)
+            : (text, 1);
+        NumberStyles style = NumberStyles.AllowTrailingWhite | (unitMs > 1 ? NumberStyles.AllowDecimalPoint : NumberStyles.None);
+        return double.TryParse(number, style, CultureInfo.InvariantCulture, out double count) && count * unitMs is >= 1 and <= int.MaxValue
+            ? TimeSpan.FromMilliseconds(count * unitMs)
+            : null;
+    }
+
+    private static string Quote(string text)
+    {
+        IEnumerable<string> shown = text.Take(ShownCharactersMax).Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? $"{c}" : $"\\u{(int)c:X4}");
+        return $"\"{string.Concat(shown)}{(text.Length > ShownCharactersMax ? "…" : "")}\"";
+    }
+
+    /// <param name="Name">Of the property.</param>
+    /// <param name="Allowed">For messages.</param>
+    /// <param name="Apply">The options with this value; null when the text is not allowed.</param>
+    private sealed record Option(string Name, string Allowed, Func<DEngineClientOptions, string, DEngineClientOptions?> Apply);
+}
