@@ -43,6 +43,7 @@ internal sealed class RestoredCluster
     {
         (_backup, _random) = (backup, random);
         _id = BackupFileJudge.Verify(backup, ref _random);
+        LevelChecker.JudgeBackup(backup.Bytes, backup.Entries[^1]);
         _plan = PlainPlan.Beside(old, _random.NextUInt64()) with { Machine = old.Machine, TreeFill = old.TreeFill };
         SnapshotPolicy quick = old.Node.Snapshots with { ChunkBytes = 32 << 10, WindowBytes = 64 << 10, BytesPerSecondMax = 0 };
         _plan = _plan with { Node = old.Node with { Snapshots = quick } };

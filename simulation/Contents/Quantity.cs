@@ -95,4 +95,13 @@ internal enum Quantity : byte
 
     /// <summary>Operations that were under way when their client restarted.</summary>
     LostOperations,
+
+    /// <summary>Times that a leader has proposed a higher feature level.</summary>
+    Upgrades,
+
+    /// <summary>Starts that have refused their data as too new.</summary>
+    OutdatedStarts,
+
+    /// <summary>Messages that were refused because the program of the sender or the receiver is too old.</summary>
+    OutdatedMessages,
 }

@@ -22,6 +22,8 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
 
     public ClientRestartDraw ClientRestarts { get; } = new(plan, world);
 
+    public UpdateDraw Updates { get; } = new(plan, world);
+
     public FrameFate FateOf(in FrameName frame)
     {
         DeterministicRandom random = _draws.Of(Concern.FrameFate, frame.Subject, frame.Ordinal);
@@ -53,6 +55,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         ScheduleNext();
         Backups.Begin();
         ClientRestarts.ScheduleNext();
+        Updates.ScheduleNext();
         if (_readers.IsOn) _readers.ScheduleNext();
     }
 

@@ -176,4 +176,7 @@ internal enum Concern
 
     /// <summary>When which client restarts; by purpose and ordinal.</summary>
     ClientRestart,
+
+    /// <summary>In which runs programs are mixed; and, by purpose and ordinal, what an operator does about them.</summary>
+    Programs = 2300,
 }

@@ -40,6 +40,8 @@ public sealed record FaultPlan
     /// <summary>How readily clients restart, from 0 (never) to 1: at any time, and at moments such as a leader's commit or answer.</summary>
     public double ClientRestarts { get; init; }
 
+    internal Updates Updates { get; init; }
+
     /// <summary>An operator takes the vote from no node when so few have one.</summary>
     public int VotersMin { get; init; } = 2;
 
@@ -85,7 +87,7 @@ public sealed record FaultPlan
     public FaultPlan With(FaultKind kind, int weight) => this with { Weights = Weights.SetItem((int)kind, weight) };
 
     /// <summary>The same plan with every kind of fault and every moment turned off.</summary>
-    internal FaultPlan Nothing() => this with { Weights = [.. new int[Weights.Length]], Moments = [.. new double[Moments.Length]], ClientRestarts = 0 };
+    internal FaultPlan Nothing() => this with { Weights = [.. new int[Weights.Length]], Moments = [.. new double[Moments.Length]], Updates = Updates.None, ClientRestarts = 0 };
 
     /// <summary>The same plan without anything that ends a process.</summary>
     internal FaultPlan Sparing()

@@ -5,6 +5,7 @@ using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans.Regimes;
+using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Plans;
 
@@ -59,10 +60,15 @@ public sealed record RunPlan
     /// <summary>Runs beside the store, and each addition carries a command for it; null: there is none.</summary>
     internal OwnMachine? Machine { get; init; }
 
+    /// <summary>So many nodes, the first ones, begin with a program that knows feature level 0.1 only.</summary>
+    internal int OldNodes { get; init; }
+
     /// <summary>Of the tree of each store.</summary>
     internal NodeFill TreeFill { get; init; } = NodeFill.Default;
 
     internal MemberAttributes AttributesOf(int position) => position is 2 or 4 && position <= 2 * Witnesses ? MemberAttributes.Witness : default;
+
+    internal NodeProgram FirstProgramOf(int position) => position < OldNodes ? NodeProgram.Old : NodeProgram.New;
 
     /// <summary>The options of a node.</summary>
     internal NodeOptions OptionsOf(int position)

@@ -30,7 +30,7 @@ internal static class MembershipJudge
         return "";
     }
 
-    /// <summary>A cluster that was formed before the run has no feature level yet. Its leader raises that if all members answer.</summary>
+    /// <summary>A cluster that was formed before the run is at the first feature level. Its leader raises that if all members know more.</summary>
     /// <returns>That the new level is not committed by that leader; empty: it is, none is proposed, or another node leads.</returns>
     public static string FindNoUpgrade(SimulatedWorld world, TimeSpan patience)
     {

@@ -80,6 +80,7 @@ internal sealed partial class SimulatedWorld
     {
         SimulatedWorld home = node.Truth.Home;
         home.Checker.Check(node.Position, running);
+        home.Levels.JudgeEnd(node.Id, running.Raft.Log.Last, node.Program.Level);
         home.Accounts.Check(node.Position, running);
         if (isPass) home.Memberships.OnPass(node.Position, running);
         if (isPass && !node.IsWitness && !node.HasGoneWrong) ReadPromises.JudgeCounts(node.Branch, node.Id, running.Sessions, node.View());
@@ -233,6 +234,9 @@ internal sealed partial class SimulatedWorld
                 break;
             case EventKind.ClientRestarts:
                 ((SwarmNemesis)_nemesis).ClientRestarts.OnDue((int)due.Number);
+                break;
+            case EventKind.UpdateDue:
+                ((SwarmNemesis)_nemesis).Updates.OnDue();
                 break;
             case EventKind.WireBreaks:
                 Wires.Strike(due.Number, isReset: due.From != 0);

@@ -105,6 +105,9 @@ internal sealed partial class SimulatedWorld
             case WipeStep wipe:
                 Wipe(node, wipe.Down);
                 return true;
+            case InstallStep install:
+                Install(node, install.Level);
+                return true;
             case ImageStep:
                 node.TakeImage();
                 return true;
@@ -200,6 +203,9 @@ internal sealed partial class SimulatedWorld
             case AcceptLossStep:
                 AcceptLoss(node);
                 return false;
+            case UpgradeStep:
+                if (node.PausedUntil <= Queue.Now) node.Upgrade();
+                return false;
             case SaveSnapshotStep:
                 node.SaveSnapshot();
                 return false;
@@ -242,6 +248,7 @@ internal sealed partial class SimulatedWorld
         Contents.OnSettled(this);
         Network.Settle();
         Operator.GiveUp();
+        UpdateOutdated();
         Watcher?.OnSettled(Queue.Now);
         int mayBreak = Checker.CommittedMembership is null ? 0 : (_nodes.Length - 1) / 2;
         foreach (SimulatedNode node in _nodes)
@@ -334,6 +341,10 @@ internal sealed partial class SimulatedWorld
         {
             // It is not started again before something has been done about that.
             node.Crash(Unsynced.Stays);
+        }
+        catch (InvalidDataException refusal)
+        {
+            OnDataTooNew(node, refusal.Message);
         }
         catch (IOException failure)
         {

@@ -67,11 +67,13 @@ internal sealed partial class SimulatedWorld
         Member[] members =
         [
             .. ids.SkipLast(plan.Spares).Select((id, i) =>
-                new Member(id, MembershipRole.Voter, IdentityOf(i, 0), new(1, NonceOf(i, 0), FeatureLevel.Newest), plan.AttributesOf(i), Addresses.Of(i))),
+                new Member(
+                    id, MembershipRole.Voter, IdentityOf(i, 0), new(1, NonceOf(i, 0), plan.FirstProgramOf(i).Level), plan.AttributesOf(i), Addresses.Of(i))),
         ];
-        _formed = new Membership(members, history: FormedHistory());
+        _formed = new Membership(members, history: FormedHistory(), level: FeatureLevel.First);
         _told = new Membership(members.Select(member => member with { Identity = default, Incarnation = default }), isInitial: true);
         Checker = new SafetyChecker(plan.NodeCount, Branches, Commands, Excuses, plan.IsForming ? null : _formed);
+        Levels = new LevelChecker(Checker);
         Accounts = new AccountChecker(Checker);
         Limits = new LimitsChecker(plan);
         Passes = new PassChecker(plan);

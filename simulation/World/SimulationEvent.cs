@@ -100,6 +100,9 @@ internal enum EventKind : byte
 
     /// <summary>Decides: a client restarts, at a moment of node <c>Number</c>; -1: at any time.</summary>
     ClientRestarts,
+
+    /// <summary>Decides: an operator changes a node's program, or asks for the newest feature level.</summary>
+    UpdateDue,
 }
 
 /// <summary>One thing that is going to happen.</summary>

@@ -64,14 +64,13 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
             throw new ViolationException($"MEM {raft.Id} answers {string.Join(", ", changes)} with {status}; the members were {before}, and are {after}");
     }
 
-    /// <summary>Asks for the newest feature level, which every program here knows.</summary>
+    /// <summary>Asks for the newest feature level. <see cref="LevelChecker"/> judges whether the members know what is proposed.</summary>
     /// <returns>Whether it has been proposed.</returns>
     public bool Upgrade(TimeSpan now)
     {
-        MembershipStatus due = AnswerToUpgrade(now);
-        FeatureLevel dueLevel = due == MembershipStatus.Proposed ? FeatureLevel.Newest : raft.Membership.Level;
+        (FeatureLevel before, MembershipStatus? obstacle) = (raft.Membership.Level, FindObstacle(raft));
         MembershipStatus status = raft.RaiseFeatureLevel(now, out FeatureLevel level);
-        Expect("an upgrade", (status, level, raft.Membership.Level), (due, dueLevel, dueLevel));
+        Expect("an upgrade", (status, level, level > before), (obstacle ?? status, raft.Membership.Level, status == MembershipStatus.Proposed));
         return status == MembershipStatus.Proposed;
     }
 
@@ -92,7 +91,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
                 AskForReplacements(now);
                 break;
             default:
-                if (AnswerToUpgrade(now) != MembershipStatus.Proposed) Upgrade(now);
+                if (FindObstacle(raft) is not null || raft.Membership.Level == raft.Incarnation.Level) Upgrade(now);
                 break;
         }
 
@@ -104,22 +103,6 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
         if (after.Find(change.Node) is not { Role: not MembershipRole.Leaving } member) return change.Target == MembershipTarget.Removed;
         return change.Target == (member.IsVoter ? MembershipTarget.Voter : MembershipTarget.Learner) && member.Address == (change.Address ?? member.Address)
             && (before.IsMember(change.Node) || member.Attributes == change.Attributes);
-    }
-
-    private MembershipStatus AnswerToUpgrade(TimeSpan now)
-    {
-        if (FindObstacle(raft) is { } obstacle) return obstacle;
-        foreach (PeerProgress peer in raft.Peers)
-        {
-            if (raft.Membership.IsMember(peer.Id) && now - peer.LastContact >= options.ElectionTimeoutMax) return MembershipStatus.NotCaughtUp;
-        }
-
-        foreach (PeerProgress peer in raft.Peers)
-        {
-            if (raft.Membership.IsMember(peer.Id) && peer.HeardAt is null) return MembershipStatus.NotReady;
-        }
-
-        return raft.Membership.Level < FeatureLevel.Newest ? MembershipStatus.Proposed : MembershipStatus.Unchanged;
     }
 
     private void AskForChanges(TimeSpan now)
@@ -169,7 +152,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
         ReplacementReason waits = raft.MembershipIndex > raft.CommitIndex || members.IsJoint ? ReplacementReason.NotCommitted : ReplacementReason.NotHeard;
         foreach (Member member in members.Members)
         {
-            if (raft.ProgressOf(member.Id) is not { IsReplaced: false } peer) continue;
+            if (raft.ProgressOf(member.Id) is not { IsReplaced: false } peer || raft.IsOutdated(member.Id)) continue;
             Ask(member.Id, Replacement.Of(member.Id, raft), peer.Recovery is { Reason: RecoveryReason.Superseded } ? ReplacementReason.WrongDirectory : waits);
         }
     }

@@ -43,6 +43,7 @@ internal static class Obstacles
         CrashStep { Unsynced: Unsynced.Stays } or ClockJumpStep => IfDown(node),
         RestartStep when node.Node is not null => $"{node.Id} still runs",
         RestartStep when node.IsBroken || node.Aftermath == Aftermath.Down => $"{node.Id} is down for good",
+        InstallStep install when node.Installed.Level == install.Level => $"{node.Id} has that program already",
         RollbackStep when node.Image is null => $"there is no image of {node.Id}",
         DiskResumeStep resume when !IsEndless(HangsUntil(node, resume.Part), now) => "only what hangs without 'for' can resume",
         DiskAdvanceStep advance when !node.HasWaitingJob(advance.Part) => "no job waits there; the disk must hang without 'for', and time must pass",
@@ -52,12 +53,12 @@ internal static class Obstacles
     private static string? ToProcess(NodeStep step, SimulatedNode node, SimulatedWorld world) => step switch
     {
         not (StopStep or CrashInPassStep or PauseStep or ResumeStep or SlowStep or ProposeStep or ReadStormStep or ThreadReadStep or WrongEffectStep
-            or ForgeStep or SendStep or AcceptLossStep or SaveSnapshotStep or MembershipStep or OrderStep or TransferStep) => null,
+            or ForgeStep or SendStep or AcceptLossStep or SaveSnapshotStep or MembershipStep or OrderStep or TransferStep or UpgradeStep) => null,
         _ when node.Node is null => IfDown(node),
         _ when node.HasLeftLoop || (step is StopStep && node.IsStopping) => $"{node.Id} is stopping",
-        MembershipStep or OrderStep or TransferStep or ForgeStep when node.PausedUntil > world.Queue.Now => $"{node.Id} is paused",
+        MembershipStep or OrderStep or TransferStep or UpgradeStep or ForgeStep when node.PausedUntil > world.Queue.Now => $"{node.Id} is paused",
         ResumeStep when node.PausedUntil <= world.Queue.Now => $"{node.Id} is not paused",
-        MembershipStep or TransferStep or ReadStormStep when !node.IsLeader => $"{node.Id} does not lead",
+        MembershipStep or TransferStep or UpgradeStep or ReadStormStep when !node.IsLeader => $"{node.Id} does not lead",
         ProposeStep when node.Node.Raft.Leader.IsNone => $"{node.Id} knows no leader",
         AcceptLossStep when !node.Node.Raft.IsRecovering => $"{node.Id} is not recovering",
         SaveSnapshotStep when node.Node.AppliedIndex == node.Node.Raft.Snapshot.Last.Index => $"{node.Id} has applied nothing that a snapshot lacks",

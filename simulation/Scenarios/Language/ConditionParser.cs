@@ -1,4 +1,5 @@
 using DEngine.Core.Raft;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Wire;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Contents;
@@ -87,6 +88,11 @@ internal sealed class ConditionParser(RunPlan plan)
                 return node => new ReplacedCondition($"{Name(node)} replaced", node);
             case "older-image":
                 return node => new OlderImageCondition($"{Name(node)} older-image", node);
+            case "outdated":
+                return node => new OutdatedCondition($"{Name(node)} outdated", node);
+            case "level":
+                FeatureLevel level = StepParser.ReadLevel(words);
+                return node => new LevelCondition($"{Name(node)} level {level}", node, level);
             case "members":
                 return ReadMembers(words);
             case "is":
@@ -108,7 +114,7 @@ internal sealed class ConditionParser(RunPlan plan)
         }
 
         if (!Enum.TryParse(word, ignoreCase: true, out JudgedNumber number))
-            throw words.Wrong($"'{word}' is nothing that can be said of a node; leads, down, is, replaced, older-image, members, has lease, log, holds, term, commit, applied, last, durable, first, snapshot, refused and missing are");
+            throw words.Wrong($"'{word}' is nothing that can be said of a node; leads, down, is, replaced, older-image, outdated, level, members, has lease, log, holds, term, commit, applied, last, durable, first, snapshot, refused and missing are");
         Bound bound = ReadBound(words);
         return node => new NumberCondition($"{Name(node)} {word} {bound}", node, number, bound);
     }

@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire;
 using DEngine.Simulation.Nemesis;
@@ -30,6 +31,8 @@ internal sealed class StepParser(RunPlan plan)
         ["propose"] = words => new ProposeStep(words.Node(plan), words.AtEnd ? 1 : words.Times()),
         ["snapshot"] = words => new SaveSnapshotStep(words.Node(plan)),
         ["accept-loss"] = words => new AcceptLossStep(words.Node(plan)),
+        ["install"] = words => new InstallStep(words.Node(plan), ReadLevel(words)),
+        ["upgrade"] = words => new UpgradeStep(words.Node(plan)),
         ["corrupt"] = words => new WrongEffectStep(words.Node(plan)),
         ["echo"] = ReadEcho,
         ["heal"] = _ => new HealStep(),
@@ -386,6 +389,11 @@ internal sealed class StepParser(RunPlan plan)
         if (lastFirst) words.Expect("first");
         return new ReleaseStep(links, kind, count, lastFirst);
     }
+
+    public static FeatureLevel ReadLevel(Words words) =>
+        words.Skip($"{FeatureLevel.First}") ? FeatureLevel.First
+        : words.Skip($"{FeatureLevel.Second}") ? FeatureLevel.Second
+        : throw words.Wrong($"'{words.Peek}' is no feature level; {FeatureLevel.First} and {FeatureLevel.Second} are");
 
     public static MessageKind? ReadKind(Words words)
     {

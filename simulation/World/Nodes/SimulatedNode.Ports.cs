@@ -61,6 +61,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         long confirmed = IsLeader ? Running.Raft.ConfirmedRound : long.MaxValue;
         _conduct!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
         _administration!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
+        int told = Running.Raft.Effects.Events.Count;
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.LifeAt(this, from));
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
             Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);
@@ -70,7 +71,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _world.Contents.OnTaken(Running, _plan.Node, compared, confirmed);
         _world.Directories.OnTaken(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
         _administration.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes);
-        _conduct.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, sent.IsForged);
+
+        // Like a forged frame, one that is refused for a program's age obliges the node to nothing.
+        bool isOutdated = Running.Raft.Effects.Events.FindIndex(told, happened => happened is OutdatedProgram) >= 0;
+        _conduct.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, sent.IsForged || isOutdated);
         OnInput();
     }
 
@@ -130,6 +134,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public bool Upgrade()
     {
         bool isProposed = _administration!.Changes.Upgrade(Now);
+        if (isProposed) _world.Contents.Add(Quantity.Upgrades);
         OnInput();
         return isProposed;
     }
@@ -264,6 +269,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         CountEffect(PassEffect.Submission);
         WitnessChecker.OnAppended(this, batch);
         Home.Checker.OnAppended(Running, batch);
+        Home.Levels.OnAppended(Id, batch);
         Home.Memberships.OnAppended(Position, Running, batch);
         Home.Recoveries.OnSubmitted(Position, Id, batch);
         DurableShadow disk = Home.Checker.DiskOf(Position);
@@ -282,6 +288,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         CountEffect(PassEffect.Submission);
         _conduct!.OnSubmitted(request, _isInPass);
+        if (request is SnapshotRequest.Save save) Home.Levels.OnSaving(Id, save.Capture);
         if (request is SnapshotRequest.Store store) Holdings.OnLent(store.Bytes);
         _snapshots.Submit(request);
     }
@@ -395,6 +402,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 throw new ViolationException($"WIT {peer} sends entries without data to {Id}, which is no witness");
             case WitnessEvent { Stage: WitnessStage.Ahead }:
                 _saidWitnessIsAheadAt = _world.Queue.Now;
+                break;
+            case OutdatedProgram outdated when !IsEstranged:
+                _world.Levels.OnOutdated(Id, outdated);
+                _world.Contents.Add(Quantity.OutdatedMessages);
                 break;
             case RefusedWord refused:
                 _world.OnRefused(this, refused);

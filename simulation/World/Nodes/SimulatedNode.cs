@@ -77,6 +77,7 @@ internal sealed partial class SimulatedNode
         _draws = new Draws(plan.Seed);
         Position = position;
         Id = new NodeId((uint)position + 1);
+        Program = Installed = plan.FirstProgramOf(position);
         double off = (2 * _draws.Of(Concern.ClockRate, position).NextDouble()) - 1;
         Clock = new SimulatedClock(1 + (plan.Clocks.Drift * (plan.Clocks.IsAtBounds ? Math.Sign(off) : off)));
         Faults = new DiskFaults { Told = (fault, operation) => world.FaultWatcher?.OnDiskFault(world.Queue.Now, this, fault, operation) };
@@ -163,10 +164,12 @@ internal sealed partial class SimulatedNode
 
     /// <summary>Starts the process: recovers what the disk holds and joins in.</summary>
     /// <exception cref="IOException">The log cannot be opened.</exception>
+    /// <exception cref="InvalidDataException">The data is too new for the program.</exception>
     /// <exception cref="SimulatedCrashException">It ended while it was starting.</exception>
     public void Start(Membership membership)
     {
         Life++;
+        (Program, NeedsNewerProgram) = (Installed, false);
         PausedUntil = TimeSpan.Zero;
         _putOff.Clear();
         _pumpScheduled = false;
@@ -209,8 +212,9 @@ internal sealed partial class SimulatedNode
         Home.Reads.OnStarted(Position, mayForget: Faults.TakeRefusal() || !wasAsStopped || recovery.Storage.Recovery != RecoveryReason.None);
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
+        _world.Levels.OnStarted(Id, life.Incarnation, Program.Level);
+        NodeStart start = recovery.Begin(Id, membership, OptionsOfProgram(), machine, life.Stamp) with { Listed = _world.FileOf(this) };
         _worker.Start(watched);
-        NodeStart start = recovery.Begin(Id, membership, _plan.OptionsOf(Position), machine, life.Stamp) with { Listed = _world.FileOf(this) };
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
         _conduct = new ConductChecker(

@@ -1,0 +1,96 @@
+using DEngine.Core.Members;
+using DEngine.Core.Persistence;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Invariants;
+
+/// <summary>
+/// Feature levels, judged by the programs that the simulator has started and not by what nodes say. The level never falls along a log, and rises only to what
+/// all members have run. Entries and snapshots are of the level in effect. No node holds or passes an entry that its program cannot read.
+/// </summary>
+internal sealed class LevelChecker(SafetyChecker checker)
+{
+    private readonly Dictionary<LogPosition, FeatureLevel> _levels = [];
+    private readonly Dictionary<(NodeId Node, Incarnation Life), FeatureLevel> _programs = [];
+    private readonly HashSet<NodeId> _reported = [];
+
+    /// <summary>Of any entry, committed or not.</summary>
+    public FeatureLevel Highest { get; private set; } = FeatureLevel.First;
+
+    /// <summary>A backup says the level of its last entry, so that an older program refuses it. Every program reads the first.</summary>
+    public static void JudgeBackup(ReadOnlySpan<byte> file, in Entry last)
+    {
+        FeatureLevel said = SnapshotFormat.LevelIn(file);
+        if (said < last.Stamp.Level && last.Stamp.Level > FeatureLevel.First)
+            throw new ViolationException($"LVL a backup says that it is of level {said}, and holds {last.Position} of level {last.Stamp.Level}");
+    }
+
+    public bool IsReported(SimulatedNode node) => _reported.Contains(node.Id);
+
+    public void OnStarted(NodeId node, Incarnation life, FeatureLevel known)
+    {
+        _programs[(node, life)] = known;
+        _reported.Remove(node);
+    }
+
+    public void OnStartRefused(SimulatedNode node, string message)
+    {
+        FeatureLevel needed = node.IsEstranged ? FeatureLevel.Newest : Highest;
+        if (node.Program.Level >= needed || !message.Contains($"Install DEngine {needed}", StringComparison.Ordinal))
+            throw new ViolationException($"LVL {node.Id} knows level {node.Program.Level}, its data is of {needed} at most, and it does not start: {message}");
+        _reported.Add(node.Id);
+    }
+
+    public void OnOutdated(NodeId reporter, OutdatedProgram report)
+    {
+        bool hasRunIt = _programs.Any(program => program.Key.Node == report.Node && program.Value == report.Known);
+        if (!hasRunIt || report.Known >= report.Needed || report.Needed > Highest) throw new ViolationException($"LVL {reporter} reports {report}, which is not so");
+        _reported.Add(report.Node);
+    }
+
+    public void OnAppended(NodeId node, PersistBatch batch)
+    {
+        foreach (ref readonly Entry entry in batch.Entries)
+        {
+            // Presets and hand-made frames have no level.
+            if (entry.Stamp.Level != FeatureLevel.None && _levels.TryAdd(entry.Position, entry.Stamp.Level)) JudgeNew(node, entry);
+        }
+    }
+
+    /// <summary>Levels do not fall along a log, so its last entry stands for all that a node holds, applies or has skipped by a snapshot.</summary>
+    public void JudgeEnd(NodeId node, LogPosition last, FeatureLevel known)
+    {
+        if (known < Highest && _levels.GetValueOrDefault(last) > known)
+            throw new ViolationException($"LVL {node} knows level {known}, and its log goes up to {last} of level {_levels[last]}");
+    }
+
+    public void OnSaving(NodeId node, SnapshotCapture capture)
+    {
+        if (_levels.TryGetValue(capture.Last, out FeatureLevel level) && capture.Level != level)
+            throw new ViolationException($"LVL {node} writes a snapshot of level {capture.Level} up to {capture.Last}, where the cluster is at {level}");
+    }
+
+    private void JudgeNew(NodeId leader, in Entry entry)
+    {
+        FeatureLevel level = entry.Stamp.Level;
+        if (level > Highest) Highest = level;
+        FeatureLevel before = entry.Index == 1
+            ? checker.Formed?.Level ?? FeatureLevel.None
+            : _levels.GetValueOrDefault(new LogPosition(checker.PreviousTermOf(entry.Position) ?? 0, entry.Index - 1));
+        Membership? members = entry.Kind == EntryKind.Membership ? MembershipFormat.TryRead(entry.Payload.Span) : null;
+        if (level < before || level != (members?.Level ?? (before == FeatureLevel.None ? level : before)))
+            throw new ViolationException($"LVL {leader} appends {entry} of level {level} behind an entry of level {before}");
+        if (members is null || level == before) return;
+
+        // The voters alone form a cluster, at the newest level that all of them know.
+        bool isForming = checker.Formed is null && before == FeatureLevel.None;
+        FeatureLevel common = members.Members.ToArray().Where(member => member.IsVoter || !isForming)
+            .Min(member => _programs.GetValueOrDefault((member.Id, member.Incarnation), FeatureLevel.First));
+        if (isForming ? level != common : level > common)
+            throw new ViolationException($"LVL {leader} sets level {level} by {entry.Position}, and the programs of {members} have level {common} in common");
+    }
+}

@@ -1,0 +1,53 @@
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Nemesis;
+
+/// <summary>When an operator updates which node, puts one back, or asks for the newest feature level.</summary>
+internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
+{
+    private const int TurnsPerRun = 24;
+
+    private readonly Draws _draws = new(plan.Seed);
+    private long _turns;
+
+    public void ScheduleNext()
+    {
+        if (plan.Faults.Updates == Updates.None) return;
+        DeterministicRandom random = _draws.Of(Concern.Programs, 1, ++_turns);
+        world.Queue.FirstAfter(random.Between(new TimeSpan(1), plan.SafetyPhase * 2 / TurnsPerRun), new SimulationEvent(EventKind.UpdateDue));
+    }
+
+    public void OnDue()
+    {
+        if (world.IsSettled) return;
+        DeterministicRandom random = _draws.Of(Concern.Programs, 2, _turns);
+        ScheduleNext();
+        bool isRolling = plan.Faults.Updates == Updates.Rolling;
+        SimulatedNode[] old = Array.FindAll(world.Nodes.ToArray(), node => node.Installed.Level < FeatureLevel.Newest);
+        if (isRolling && old.Length > 0 && random.Chance(0.6)) Install(old[random.Next(old.Length)].Position, FeatureLevel.Newest, ref random);
+        else if (isRolling && random.Chance(0.15)) PutBack(ref random);
+        else if (world.LeaderOr(-1) is >= 0 and var leader && world.Members.Level < FeatureLevel.Newest) Upgrade(leader, isRolling, ref random);
+    }
+
+    /// <summary>Nodes that go back just then have not got the entry, and the leader still takes them for new.</summary>
+    private void Upgrade(int leader, bool isRolling, ref DeterministicRandom random)
+    {
+        world.Perform(new UpgradeStep(leader));
+        while (isRolling && world.Members.Level == FeatureLevel.Newest && random.Chance(0.4)) PutBack(ref random);
+    }
+
+    private void PutBack(ref DeterministicRandom random) => Install((int)random.Next(plan.NodeCount), FeatureLevel.First, ref random);
+
+    private void Install(int node, FeatureLevel level, ref DeterministicRandom random)
+    {
+        world.Perform(new InstallStep(node, level));
+        TimeSpan down = random.Between(TimeSpan.FromMilliseconds(1), plan.Node.Raft.ElectionTimeoutMin);
+        world.Perform(random.Chance(0.5) ? new StopStep(node, down) : new CrashStep(node, Unsynced.Stays, down));
+    }
+}

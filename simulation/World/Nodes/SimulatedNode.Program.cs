@@ -1,0 +1,22 @@
+using DEngine.Core.Nodes;
+
+namespace DEngine.Simulation.World.Nodes;
+
+/// <summary>Which program the node runs.</summary>
+internal sealed partial class SimulatedNode
+{
+    /// <summary>What the next start runs.</summary>
+    public NodeProgram Installed { get; set; }
+
+    /// <summary>What this life runs; while the process is down, what the last one ran.</summary>
+    public NodeProgram Program { get; private set; }
+
+    /// <summary>The last start has refused the data directory as too new. The node stays down until another program is installed.</summary>
+    public bool NeedsNewerProgram { get; set; }
+
+    private NodeOptions OptionsOfProgram()
+    {
+        NodeOptions options = _plan.OptionsOf(Position);
+        return options with { Raft = options.Raft with { KnownLevel = Program.Level } };
+    }
+}

@@ -1,0 +1,38 @@
+using DEngine.Protocol.Identity;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.World;
+
+/// <summary>What an operator does about the programs of the nodes.</summary>
+internal sealed partial class SimulatedWorld
+{
+    public LevelChecker Levels { get; }
+
+    private void Install(SimulatedNode node, FeatureLevel level)
+    {
+        node.Installed = node.Installed with { Level = level };
+        if (node.NeedsNewerProgram) StartLater(node, TimeSpan.Zero);
+    }
+
+    private void OnDataTooNew(SimulatedNode node, string message)
+    {
+        Levels.OnStartRefused(node, message);
+        Contents.Add(Quantity.OutdatedStarts);
+        node.Crash(Unsynced.Stays);
+        node.NeedsNewerProgram = true;
+        if (IsSettled) Install(node, FeatureLevel.Newest);
+    }
+
+    /// <summary>Once a leader has raised the level, an old program is a fault like any other, and heals. Else the cluster has to get on as mixed as it is.</summary>
+    private void UpdateOutdated()
+    {
+        foreach (SimulatedNode node in _nodes)
+        {
+            if (node.NeedsNewerProgram || node.Installed.Level < Levels.Highest) node.Installed = node.Installed with { Level = FeatureLevel.Newest };
+            if (node.Node is not null && node.Program.Level < Levels.Highest) node.Crash(Unsynced.Stays);
+        }
+    }
+}
