@@ -40,6 +40,9 @@ public sealed record RaftOptions
     /// <summary>A promotable learner that makes no progress for so long is removed, and reported after half of it; above 0.</summary>
     public TimeSpan StaleLearnerTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>False: an empty directory takes no part in forming a cluster, and waits for the members of one (Z6).</summary>
+    public bool Bootstrap { get; init; } = true;
+
     /// <summary>
     /// The newest feature level that this node announces and reads, from <see cref="FeatureLevel.First"/> to <see cref="FeatureLevel.Newest"/>. Tests lower it
     /// to run the node as an older program.
