@@ -36,6 +36,11 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
         leader.ProgressOf(learner) is not { CountedMatch: > 0 and var match } || leader.Log.LastIndex - match > options.LearnerLagMax
         || leader.Membership.IdentityOf(learner).IsNone;
 
+    /// <summary>The learner also lacks what the leader had an election timeout ago, so it must not get a vote.</summary>
+    public static bool IsFarBehind(RaftNode leader, RaftOptions options, NodeId learner) => Lags(leader, options, learner)
+        && (leader.ProgressOf(learner) is not { CountedMatch: > 0 and var match } || leader.Membership.IdentityOf(learner).IsNone
+            || match < leader.Log.Base.Index || leader.ClusterTime - leader.Log[match + 1].Stamp.Time >= options.ElectionTimeoutMin);
+
     public static bool IsMajority(NodeId[] voters, Func<NodeId, bool> agrees) => 2 * voters.Count(agrees) > voters.Length;
 
     /// <summary>Has the node asked for a change, and judges what comes of it.</summary>
@@ -46,11 +51,12 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
         NodeId[] voters = [.. before.Voters.ToArray().Union(Named(true)).Except(Named(false)).Order()];
         bool Alive(NodeId voter) => IsAlive(raft, options, voter, now);
         bool lags = Named(true).Any(node => !before.IsVoter(node) && Lags(raft, options, node));
+        bool isFarBehind = Named(true).Any(node => !before.IsVoter(node) && IsFarBehind(raft, options, node));
         MembershipStatus status = ask();
         Membership after = raft.Membership;
         bool isTrue = obstacle is not null ? status == obstacle : status switch
         {
-            MembershipStatus.Proposed => !lags && IsMajority(voters, Alive) && changes.All(change => IsMade(change, before, after))
+            MembershipStatus.Proposed => !isFarBehind && IsMajority(voters, Alive) && changes.All(change => IsMade(change, before, after))
                 && raft.HoldsLeaseAt(now) == (raft.IsAlone || (hadLease && before.Voters.SequenceEqual(voters))),
             MembershipStatus.Unchanged => changes.All(change => IsMade(change, before, before)),
             MembershipStatus.NotMember => changes.Any(change => change.Target != MembershipTarget.Learner && !before.IsMember(change.Node)),
@@ -117,7 +123,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
         Ask(MembershipStatus.NoVoterLeft, [.. members.Where(m => !m.IsWitness).Select(m => new MembershipChange(m.Id, MembershipTarget.Learner))]);
         foreach (Member member in members)
         {
-            if (member is { IsVoter: false, IsWitness: false } && member.Id != raft.Id && Lags(raft, options, member.Id))
+            if (member is { IsVoter: false, IsWitness: false } && member.Id != raft.Id && IsFarBehind(raft, options, member.Id))
                 Ask(MembershipStatus.NotCaughtUp, new MembershipChange(member.Id, MembershipTarget.Voter));
         }
     }
