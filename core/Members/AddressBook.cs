@@ -78,7 +78,9 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
         }
 
         (_members, _peerChanges) = (raft.Membership, raft.PeerChanges);
-        Member[] named = [.. _members.Members, .. raft.Listed.Members];
+        // A node that has formed a cluster by itself leaves the only voter of its file alone, which would take it for a former member and stand down (Z6).
+        bool isOwnCluster = _members is { IsInitial: false, Members: [var only] } && only.Id == raft.Id;
+        Member[] named = [.. _members.Members, .. raft.Listed.Members.ToArray().Where(member => !(isOwnCluster && raft.Listed.IsAlone(member.Id)))];
         IEnumerable<NodeId> peers = named.Select(member => member.Id).Union(_guests.Select(guest => guest.Peer));
         _routes = [.. peers.Where(peer => peer != raft.Id).Select(RouteTo).Where(route => route.Addresses.Count > 0)];
         network.SetRoutes(_routes);
