@@ -95,11 +95,11 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
     [InlineData("""{"value":"v"}""", "key is missing")]
     [InlineData("""{"key":"","value":"v"}""", "key is empty")]
     [InlineData("""{"key":"k","key":"k","value":"v"}""", "key is given twice")]
-    [InlineData("""{"key":1,"value":"v"}""", "key is a string")]
-    [InlineData("""{"key":"k","value":{"a":1}}""", "value is a string")]
+    [InlineData("""{"key":1,"value":"v"}""", "key must be a string")]
+    [InlineData("""{"key":"k","value":{"a":1}}""", "value must be a string")]
     [InlineData("""{"key":"\ud800","value":"v"}""", "not well-formed")]
     [InlineData("""{"key":"k","value":"*","encoding":"base64"}""", "not base64")]
-    [InlineData("""{"key":"k","value":"v","encoding":"hex"}""", "encoding is")]
+    [InlineData("""{"key":"k","value":"v","encoding":"hex"}""", "encoding must be")]
     [InlineData("""{"key":"k","value":"v","ttl_secs":60}""", "not in this version")]
     public async Task A_body_that_is_wrong_is_told_what_is_wrong(string body, string expected)
     {

@@ -15,7 +15,7 @@ internal static class ConsistencyNames
             return null;
         return TryParse(text, out ReadConsistency consistency)
             ? consistency
-            : throw new ApiException(ApiError.InvalidRequest($"consistency is {Allowed}, not \"{text}\""));
+            : throw new ApiException(ApiError.InvalidRequest($"consistency must be {Allowed}, not \"{text}\""));
     }
 
     public static bool TryParse(string text, out ReadConsistency consistency)

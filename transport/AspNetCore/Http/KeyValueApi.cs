@@ -95,7 +95,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     {
         null or "utf8" => false,
         "base64" => true,
-        { } other => throw Invalid($"encoding is utf8 or base64, not \"{other}\""),
+        { } other => throw Invalid($"encoding must be utf8 or base64, not \"{other}\""),
     };
 
     private static int Limit(QueryText query)
@@ -104,7 +104,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
             return ScanLimitDefault;
         return Utf8Parser.TryParse(text, out int limit, out int read) && read == text.Length && limit is >= 1 and <= ScanLimitMax
             ? limit
-            : throw Invalid($"limit is a number from 1 to {ScanLimitMax}");
+            : throw Invalid($"limit must be a number from 1 to {ScanLimitMax}");
     }
 
     private static ApiException Invalid(string message) => new(ApiError.InvalidRequest(message));

@@ -59,7 +59,7 @@ internal sealed class QueryText
             {
                 if (i + 2 >= text.Length
                     || !byte.TryParse(text.Slice(i + 1, 2), System.Globalization.NumberStyles.AllowHexSpecifier, null, out bytes[length++]))
-                    throw Invalid("a % in the query is followed by two hexadecimal digits; a % itself is written %25");
+                    throw Invalid("a % in the query must be followed by two hexadecimal digits; a % itself is written %25");
                 i += 2;
             }
             else if (char.IsAscii(c))

@@ -68,6 +68,10 @@ internal static class RequestReader
     /// <summary>The same for bytes at hand. The result keeps nothing of the buffer.</summary>
     public static RequestBody Parse(ReadOnlySequence<byte> json, RequestFields required, RequestFields allowed, RequestLimits limits)
     {
+        // Editors on Windows begin a file with a byte order mark.
+        SequenceReader<byte> start = new(json);
+        if (start.IsNext("\uFEFF"u8, advancePast: true))
+            json = start.UnreadSequence;
         if (json.IsEmpty)
         {
             return required == RequestFields.None
@@ -149,7 +153,7 @@ internal static class RequestReader
                 throw Invalid("ttl_secs: keys that expire are not in this version; leave it out and delete the key yourself");
             case RequestFields.Address:
                 body.Address = System.Text.Encoding.UTF8.GetString(Text(ref reader, field));
-                if (!NodeAddress.TryParse(body.Address, out _)) throw Invalid("address is HOST:PORT, such as 10.0.0.4:9081");
+                if (!NodeAddress.TryParse(body.Address, out _)) throw Invalid("address must be HOST:PORT, such as 10.0.0.4:9081");
                 break;
             case RequestFields.NodeIds:
                 body.NodeIds = NodeNumbers(ref reader, field);
@@ -165,12 +169,12 @@ internal static class RequestReader
     private static uint NodeNumber(ref Utf8JsonReader reader, RequestFields field) =>
         reader.TokenType == JsonTokenType.Number && reader.TryGetUInt32(out uint id) && id != 0
             ? id
-            : throw Invalid($"{NameOf(field)} is a number from 1 to 4294967295");
+            : throw Invalid($"{NameOf(field)} must be a number from 1 to 4294967295");
 
     private static List<uint> NodeNumbers(ref Utf8JsonReader reader, RequestFields field)
     {
         if (reader.TokenType != JsonTokenType.StartArray)
-            throw Invalid($"{NameOf(field)} is a list of numbers of nodes");
+            throw Invalid($"{NameOf(field)} must be a list of node numbers");
         List<uint> nodes = [];
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray) nodes.Add(NodeNumber(ref reader, field));
         return nodes;
@@ -190,7 +194,7 @@ internal static class RequestReader
     private static byte[] Text(ref Utf8JsonReader reader, RequestFields field)
     {
         if (reader.TokenType != JsonTokenType.String)
-            throw Invalid($"{NameOf(field)} is a string");
+            throw Invalid($"{NameOf(field)} must be a string");
 
         byte[] text = new byte[reader.HasValueSequence ? reader.ValueSequence.Length : reader.ValueSpan.Length];
         int length;
@@ -217,7 +221,7 @@ internal static class RequestReader
             if (reader.ValueTextEquals("utf8"u8))
                 return false;
         }
-        throw Invalid("encoding is \"utf8\" or \"base64\"");
+        throw Invalid("encoding must be \"utf8\" or \"base64\"");
     }
 
     private static byte[] Decode(byte[]? text, RequestFields field, bool isBase64)
@@ -244,7 +248,7 @@ internal static class RequestReader
     public static void JudgeKey(int bytes, RequestLimits limits)
     {
         if (bytes == 0)
-            throw Invalid("the key is empty; a key has at least one byte");
+            throw Invalid("the key is empty; a key must have at least one byte");
         if (bytes > limits.KeyBytesMax)
             throw TooLarge($"the key has {bytes} bytes; at most {limits.KeyBytesMax} are allowed");
     }
