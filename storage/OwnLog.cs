@@ -1,0 +1,91 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.Scrub;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Disk;
+
+namespace DEngine.Storage;
+
+/// <summary>
+/// A log storage of the host's own, tied to the data directory. The two may lie on different media, so either can be lost alone. A node that kept its identity
+/// and lost its log would vote twice in a term (Z4). Two empty files in the directory let a start notice that.
+/// </summary>
+/// <param name="log">Not opened yet; disposed of with this.</param>
+/// <param name="disk">The data directory.</param>
+internal sealed class OwnLog(ILogStorage log, IDisk disk) : ILogStorage
+{
+    /// <summary>The directory has begun with an empty log of the host's own.</summary>
+    private const string BegunName = "identity.own-log";
+
+    /// <summary>That log has held a term or an entry. Made before the first of them is acknowledged.</summary>
+    private const string UsedName = "identity.own-log-used";
+
+    private bool _hasContent;
+    private bool _isMarkedUsed;
+
+    public long FreeBytes => log.FreeBytes;
+
+    public static bool IsIn(IDisk disk) => disk.Exists(BegunName);
+
+    public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default)
+    {
+        LogRecovery found = log.Open(onEntry, snapshot);
+        _hasContent = found.HardState.Term > 0 || found.LastPosition.Index > 0 || found.DroppedBefore > 1;
+        if (_hasContent && !IsIn(disk))
+        {
+            throw new ForeignStorageException(
+                "The log storage holds a log, but the data directory is new: the directory was lost, or this is another node's log. Put the directory back, or "
+                + "give the node its own log. If the directory is lost and the other members have a leader, empty the log storage too, start the node, and replace the member.");
+        }
+
+        if (!_hasContent && found.Recovery == RecoveryReason.None && disk.Exists(UsedName))
+        {
+            throw new StorageDamagedException(
+                "The log storage is empty, but the data directory says that it has held a log: the node would forget its votes. Put the log back. If it is lost "
+                + "and the other members have a leader, empty the data directory too, start the node, and replace the member.");
+        }
+
+        Mark(BegunName);
+        MarkIfUsed();
+        return found;
+    }
+
+    public void Write(PersistBatch batch)
+    {
+        log.Write(batch);
+        _hasContent |= batch.HardState is { Term: > 0 } || batch.EntryCount > 0;
+    }
+
+    public void Sync()
+    {
+        log.Sync();
+        MarkIfUsed();
+    }
+
+    public void Finish() => log.Finish();
+
+    public void GiveBack() => log.GiveBack();
+
+    public ScrubStep Scrub(int bytesMax) => log.Scrub(bytesMax);
+
+    public void Dispose() => log.Dispose();
+
+    private void MarkIfUsed()
+    {
+        if (!_hasContent || _isMarkedUsed) return;
+        Mark(UsedName);
+        _isMarkedUsed = true;
+    }
+
+    private void Mark(string name)
+    {
+        if (!disk.Exists(name))
+        {
+            using IDiskFile file = disk.Create(name);
+            file.Sync();
+        }
+
+        disk.SyncDirectory();
+    }
+}

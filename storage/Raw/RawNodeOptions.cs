@@ -1,0 +1,32 @@
+using DEngine.Core.Persistence;
+using DEngine.Storage.Identity;
+
+namespace DEngine;
+
+/// <summary>What a <see cref="RawNode"/> is started with.</summary>
+public sealed record RawNodeOptions
+{
+    /// <summary>This node's number; one of <see cref="Voters"/>.</summary>
+    public required uint NodeId { get; init; }
+
+    /// <summary>The numbers of all nodes, each 1 and up; the same on every node. All of them must run for the first election.</summary>
+    public required IReadOnlyList<uint> Voters { get; init; }
+
+    /// <summary>Keeps clusters apart: a message of another one is refused. 1 to 255 bytes of UTF-8.</summary>
+    public string ClusterId { get; init; } = "dengine";
+
+    /// <summary>A follower campaigns after one to two times this without a leader. A leader sends ten heartbeats in it. Above 0.</summary>
+    public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a proposal is retried before it is given up. Above 0.</summary>
+    public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>After so many entries the node writes a snapshot and shortens its log. 1 and up.</summary>
+    public long EntriesPerSnapshot { get; init; } = 100_000;
+
+    /// <summary>Makes the storage of the log, term and vote, not opened yet; the node disposes of it. Null: the write-ahead log on the node's disk.</summary>
+    public Func<DirectoryLife, ILogStorage>? LogStorage { get; init; }
+
+    /// <summary>Told of elections, snapshots and refused peers, as text for a log. It must not call the node.</summary>
+    public Action<string>? OnEvent { get; init; }
+}

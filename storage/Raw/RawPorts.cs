@@ -1,0 +1,94 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Output;
+using DEngine.Core.Persistence;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire.Frames;
+using DEngine.Protocol.Wire.Greeting;
+
+namespace DEngine.Storage.Raw;
+
+/// <summary>Gathers what the node inside a <see cref="RawNode"/> puts out: messages, work for the disk, and answers.</summary>
+internal sealed class RawPorts(RawNodeOptions options, LogWork log, SnapshotWork snapshots) : INetwork, IPersistence, ISnapshotPort, IReplySink, INodeObserver
+{
+    private readonly Dictionary<ulong, RawRequest> _requests = [];
+    private readonly byte[] _hello = new byte[Handshake.HelloBytesMax];
+    private List<RawMessage> _messages = [];
+    private DirectoryStamp _stamp;
+    private ulong _lastToken;
+
+    public IReadOnlyList<RawMessage> TakeMessages()
+    {
+        if (_messages.Count == 0) return [];
+        List<RawMessage> taken = _messages;
+        _messages = [];
+        return taken;
+    }
+
+    /// <returns>The token under which the node answers it.</returns>
+    public ulong Add(RawRequest request)
+    {
+        _requests.Add(++_lastToken, request);
+        return _lastToken;
+    }
+
+    /// <summary>No answer comes any more.</summary>
+    public void AbandonRequests()
+    {
+        foreach (RawRequest request in _requests.Values) request.Outcome = RawOutcome.Unknown;
+        _requests.Clear();
+    }
+
+    public void SetDirectory(in DirectoryStamp stamp) => _stamp = stamp;
+
+    /// <summary>There are no connections, so each frame follows a hello of its own, which names the sender and its directory (Z6).</summary>
+    public void Send(NodeId target, ReadOnlySpan<byte> frame)
+    {
+        int length = Handshake.Write(_hello, new ClientHello
+        {
+            VersionMin = Handshake.WireVersion,
+            VersionMax = Handshake.WireVersion,
+            Role = ConnectionRole.Peer,
+            ClusterId = options.ClusterId,
+            Sender = new NodeId(options.NodeId),
+            Target = target,
+            FrameBytesMax = FrameFormat.PeerFrameBytesMax,
+            Directory = _stamp,
+        });
+        byte[] bytes = [.. _hello.AsSpan(0, length), .. frame];
+        _messages.Add(new RawMessage(target.Value, bytes));
+    }
+
+    public void Submit(PersistBatch batch) => log.Add(batch);
+
+    public void Submit(SnapshotRequest request) => snapshots.Add(request);
+
+    public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) =>
+        Invariant.Broken("a raw node submits operations, not single attempts");
+
+    public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply)
+    {
+        RawRequest request = Take(token);
+        if (outcome == OperationOutcome.Applied) (request.Outcome, request.Reply) = (RawOutcome.Done, reply.ToArray());
+        else if (outcome == OperationOutcome.Unknown) request.Outcome = RawOutcome.Unknown;
+        else (request.Outcome, request.Reason) = (RawOutcome.Refused, outcome.ToString());
+    }
+
+    public void OnReadResult(ulong token, ReadStatus status, long appliedIndex)
+    {
+        RawRequest request = Take(token);
+        (request.Outcome, request.Reason) = status == ReadStatus.Ready ? (RawOutcome.Done, null) : (RawOutcome.Refused, status.ToString());
+    }
+
+    public void OnEvent(NodeEvent happened) => options.OnEvent?.Invoke(happened.ToString());
+
+    private RawRequest Take(ulong token)
+    {
+        bool isWaiting = _requests.Remove(token, out RawRequest? request);
+        Invariant.Holds(isWaiting, "a request is answered once");
+        return request!;
+    }
+}
