@@ -9,6 +9,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
 using DEngine.Engine;
+using DEngine.Engine.Texts;
 using DEngine.Network;
 using DEngine.Network.Clients;
 using DEngine.Network.Limits;
@@ -25,12 +26,13 @@ namespace DEngine;
 
 public sealed partial class EmbeddedEngine
 {
-    private EmbeddedEngine(DEngineOptions options, EngineServices services, EngineStorage storage, Socket listener)
+    private EmbeddedEngine(DEngineOptions options, EngineServices services, EngineStorage storage, Socket listener, IHttpApi? http)
     {
         var loggers = new ForgivingLoggers(services.LoggerFactory ?? NullLoggerFactory.Instance);
         _options = options;
         _services = services;
         _storage = storage;
+        _http = http;
         _log = loggers.CreateLogger(EngineLog.EngineCategory);
         storage.WaitForDescriptors(new DescriptorWait(_log, options.Cluster.NodeId));
         _board = new ClusterBoard(AddressOf);
@@ -45,7 +47,9 @@ public sealed partial class EmbeddedEngine
         };
         var observer = _observer = new EngineObserver(NodeId, loggers, _board, Metrics, _membersLog, DataDirectory);
         _network = new PeerNetwork(identity, transport, observer, OnFatal, (peer, said) => _loop!.PostGreeting(peer, said));
-        NodeStart start = storage.Recovery.Begin(identity.Node, listed, EngineSettings.ToNode(options), storage.StateMachine, storage.Life.Stamp);
+        NodeOptions node = EngineSettings.ToNode(options);
+        node = node with { Raft = node.Raft with { KnownLevel = services.KnownLevel } };
+        NodeStart start = storage.Recovery.Begin(identity.Node, listed, node, storage.StateMachine, storage.Life.Stamp);
         var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, Metrics.RecordSync, OnScrubbed, SetDirectory);
         _loop = new NodeLoop(start, ports, EngineSettings.ToLoop(options) with { HandOverTimeout = services.HandOverTimeout }, RandomSeed());
 
@@ -90,7 +94,7 @@ public sealed partial class EmbeddedEngine
     public static Task<EmbeddedEngine> StartAsync(string configPath, EngineServices? services, CancellationToken cancellationToken = default) =>
         StartAsync(Load(configPath), services, cancellationToken);
 
-    /// <summary>Starts a node as options say. They must not change any more.</summary>
+    /// <summary>Starts a node as options say. They must not change any more. The port that was chosen for port 0 is written into them.</summary>
     /// <inheritdoc cref="StartAsync(string, EngineServices, CancellationToken)"/>
     public static Task<EmbeddedEngine> StartAsync(DEngineOptions options, EngineServices? services = null, CancellationToken cancellationToken = default) =>
         StartAsync(ConfigurationLoader.Check(options), services, cancellationToken);
@@ -106,10 +110,55 @@ public sealed partial class EmbeddedEngine
         services = services with { RequestTimeout = Timeouts.Finite(services.RequestTimeout) };
         if (DescriptorLimit.Read() is < DescriptorLimit.Least and var files)
             throw new ConfigurationException([new ConfigurationMistake("start", null, "ulimit -n", $"{files} open files", $"{DescriptorLimit.Least} or more")]);
+        if (services is { HttpApi: not null, HttpConnections: not null })
+            throw new ArgumentException("HttpConnections and the HTTP API both take the HTTP of the node's port. Set one of them.", nameof(services));
         cancellationToken.ThrowIfCancellationRequested();
+        using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
+        IHttpApi? http = services.HttpApi is { } startHttp ? await startHttp(options, services.LoggerFactory ?? NullLoggerFactory.Instance).ConfigureAwait(false) : null;
+        if (http is not null) services = services with { HttpConnections = http.Offer };
+        if (services is { HttpConnections: null, LoggerFactory: { } loggers }) services = services with { LoggerFactory = CommandAdvice.AddTo(loggers) };
+        EmbeddedEngine engine;
+        try
+        {
+            engine = await OpenAsync(options, services, http, cancellationToken).ConfigureAwait(false);
+        }
+        catch when (http is not null)
+        {
+            await http.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+        finally
+        {
+            PortReservation.ResolveMemberAddress(options.Cluster);
+        }
+
+        http?.Attach(engine);
+        engine.Start(configuration.Notices);
+        return engine;
+    }
+
+    /// <summary>Starts a cluster of one with default options: node 1, on a free loopback port. For a first program, a tool or a test.</summary>
+    /// <param name="directory">Where its data is kept; made if it is missing.</param>
+    /// <param name="services">What the application gives beside.</param>
+    /// <param name="cancellationToken">Gives up before the node is started.</param>
+    /// <inheritdoc cref="StartAsync(string, EngineServices, CancellationToken)"/>
+    public static Task<EmbeddedEngine> StartInDirectoryAsync(string directory, EngineServices? services = null, CancellationToken cancellationToken = default)
+    {
+        const string anyPort = "127.0.0.1:0";
+        var cluster = new ClusterOptions
+        {
+            NodeId = 1,
+            ListenAddress = anyPort,
+            InitialCluster = [new ClusterMember { Id = 1, Address = anyPort }],
+            DbRootDir = Path.GetFullPath(directory),
+        };
+        return StartAsync(new DEngineOptions { Cluster = cluster }, services, cancellationToken);
+    }
+
+    private static async Task<EmbeddedEngine> OpenAsync(DEngineOptions options, EngineServices services, IHttpApi? http, CancellationToken cancellationToken)
+    {
         Socket listener = await ListenAsync(options, monitoringPort: null, cancellationToken).ConfigureAwait(false);
         EngineStorage? storage = null;
-        EmbeddedEngine engine;
         try
         {
             LostLogNote.ThrowIfIn(EngineStorage.DirectoryOf(options));
@@ -117,7 +166,7 @@ public sealed partial class EmbeddedEngine
             // Recovery reads the whole log: not on the caller's thread, which may be one that draws windows.
             storage = await Task.Run(() => EngineStorage.Open(options, services), cancellationToken).ConfigureAwait(false);
             storage.BeginPromises(EngineSettings.ToNode(options).Raft.ElectionTimeoutMin);
-            engine = new EmbeddedEngine(options, services, storage, listener);
+            return new EmbeddedEngine(options, services, storage, listener, http);
         }
         catch
         {
@@ -125,9 +174,6 @@ public sealed partial class EmbeddedEngine
             listener.Dispose();
             throw;
         }
-
-        engine.Start(configuration.Notices);
-        return engine;
     }
 
     internal static ConfigurationResult Load(string configPath) => ConfigurationLoader.Load(configPath, EnvironmentVariables(), [], isServer: false);
@@ -208,7 +254,7 @@ public sealed partial class EmbeddedEngine
         _board.Close();
         if (_services.OnFatal is not { } handler)
         {
-            Environment.FailFast($"DEngine node {NodeId} cannot go on: {error.Message}", error);
+            Environment.FailFast($"DEngine node {NodeId} cannot go on: {Advise(error.Message)}", error);
             return;
         }
 

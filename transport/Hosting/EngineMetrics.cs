@@ -24,6 +24,9 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>What a double holds exactly.</summary>
     private const ulong DigestShownMask = (1UL << 48) - 1;
 
+    /// <summary>Bounds of a histogram of durations: from a tenth of a millisecond to ten seconds.</summary>
+    internal static readonly double[] SecondsBounds = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+
     private readonly Meter _meter;
     private readonly Histogram<double> _syncDurations;
     private readonly long[] _reads = new long[3];
@@ -77,7 +80,8 @@ public sealed partial class EngineMetrics : IDisposable
         _ = _meter.CreateObservableGauge("dengine_has_leader", () => _loop?.Counters.Leader.IsNone == false ? 1 : 0, null, "1 while this node knows a leader");
         _ = _meter.CreateObservableCounter("dengine_leader_changes_total", () => Interlocked.Read(ref _leaderChanges), null, "Terms in which this node has known a leader");
         _ = _meter.CreateObservableGauge("dengine_is_member", () => _loop?.Counters.Standing == DirectoryStanding.Member ? 1 : 0, null, "0 when this node was removed, or its data directory does not count");
-        _syncDurations = _meter.CreateHistogram<double>("dengine_disk_sync_seconds", "s", "Duration of a group commit: write and sync");
+        _syncDurations = _meter.CreateHistogram(
+            "dengine_disk_sync_seconds", "s", "Duration of a group commit: write and sync", tags: null, new InstrumentAdvice<double> { HistogramBucketBoundaries = SecondsBounds });
     }
 
     /// <summary>The node.</summary>
@@ -186,6 +190,8 @@ public sealed partial class EngineMetrics : IDisposable
 
     /// <summary>Whether a majority of the voters was found to lack what it has acknowledged, and no loss has been accepted since.</summary>
     internal bool IsMajorityLost => Volatile.Read(ref _isMajorityLost);
+
+    internal Meter Meter => _meter;
 
     private InboxLoad Inbox => _loop?.InboxLoad ?? default;
 

@@ -1,5 +1,8 @@
 using System.Net.Sockets;
+using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
+using DEngine.Engine;
+using DEngine.Protocol.Identity;
 using Microsoft.Extensions.Logging;
 
 namespace DEngine;
@@ -12,6 +15,12 @@ public sealed record EngineServices
     /// for good. Each function makes a new, empty one, which the engine disposes of. See docs/state-machines.md.
     /// </summary>
     public IDictionary<string, Func<IStateMachine>> StateMachines { get; init; } = new Dictionary<string, Func<IStateMachine>>();
+
+    /// <summary>
+    /// Makes the storage of the log, term and vote at each start, not opened yet; the engine disposes of it. Identity and snapshots stay in the data directory.
+    /// Null: the one that <c>storage.log</c> names. See docs/testing.md.
+    /// </summary>
+    public Func<LogStorageContext, ILogStorage>? LogStorage { get; init; }
 
     /// <summary>Where the engine logs; null: nowhere.</summary>
     public ILoggerFactory? LoggerFactory { get; init; }
@@ -27,6 +36,12 @@ public sealed record EngineServices
     /// memory may no longer agree with the disk. Null: the reason is logged and the process is ended at once.
     /// </summary>
     public Action<Exception>? OnFatal { get; init; }
+
+    /// <summary>Set by the package DEngine.AspNetCore; it takes the place of <see cref="HttpConnections"/>.</summary>
+    internal HttpApiFactory? HttpApi { get; init; }
+
+    /// <summary>The newest feature level that the node announces and reads; tests lower it to run the node as an older program.</summary>
+    internal FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;
 
     /// <summary>The run of the machine that memory-first persistence relies on; tests let power fail with it.</summary>
     internal long MachineRun { get; init; } = DEngine.Engine.MachineRun.Id;

@@ -27,4 +27,33 @@ public sealed class RoutesTests(ServedNode node) : IClassFixture<ServedNode>
             Assert.True(text.EndsWith('\n') && !text.EndsWith("\n\n", StringComparison.Ordinal), $"{method} {path}{query}: {(int)response.StatusCode} {type} {text}");
         }
     }
+
+    [Theory]
+    [InlineData("/txn", "transactions")]
+    [InlineData("/lease", "expire")]
+    [InlineData("/lock", "locks")]
+    [InlineData("/watch", "watching")]
+    [InlineData("/v3/kv/put", "etcd")]
+    public async Task A_feature_of_a_later_version_is_refused_with_the_reason(string path, string reason)
+    {
+        foreach (Answer answer in new[] { await node.Get(path), await node.Post(path, "{}") })
+        {
+            Assert.Equal(501, answer.Code);
+            Assert.Contains(reason, answer.Body, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task The_header_Allow_names_HEAD_beside_GET()
+    {
+        using HttpResponseMessage response = await node.Client.DeleteAsync(new Uri("/get", UriKind.Relative));
+        Assert.Equal(["GET", "HEAD"], response.Content.Headers.Allow);
+    }
+
+    [Fact]
+    public async Task A_body_may_begin_with_a_byte_order_mark()
+    {
+        Assert.Equal(200, (await node.Post("/put", "\uFEFF{\"key\":\"marked\",\"value\":\"v\"}")).Code);
+        Assert.Equal("v", (await node.Get("/get?key=marked")).Field("value").GetString());
+    }
 }

@@ -3,7 +3,6 @@ using System.Text;
 using DEngine.Configuration;
 using DEngine.Network.Limits;
 using DEngine.Server.Http;
-using DEngine.Server.Metrics;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Server.Tests.Http;
@@ -14,12 +13,11 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
     private static int _numbers = 100;
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-server-");
-    private readonly MetricsCollector _metrics = new();
     private readonly NodeHandle _node = new();
     private HttpServer? _http;
     private EmbeddedEngine? _engine;
 
-    /// <summary>No other node of this process has it: metrics are collected from all of them, and told apart by it.</summary>
+    /// <summary>No other node of this process has it.</summary>
     public uint Id { get; } = (uint)Interlocked.Increment(ref _numbers);
 
     public int Port { get; } = FreePorts.Take(1)[0];
@@ -48,7 +46,7 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
         };
         RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(options.Backpressure.MaxPendingWriteBytes));
         HandedOverConnections connections = new(NullLogger.Instance);
-        Dictionary<string, HttpRoute> routes = Routes.Api(_node, limits, options.ReadConsistency, _metrics);
+        Dictionary<string, HttpRoute> routes = Routes.Api(_node, limits, options.ReadConsistency);
         Paths = [.. routes.Keys];
         _http = await HttpServer.StartAsync(connections, routes, limits.SwapBodyBytesMax, NullLoggerFactory.Instance);
         _engine = await EmbeddedEngine.StartAsync(options, new EngineServices { HttpConnections = connections.Offer });
@@ -67,7 +65,7 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
     public void Dispose()
     {
         Client.Dispose();
-        _metrics.Dispose();
+        _node.Dispose();
     }
 
     public Task<Answer> Post(string path, string body) => Post(path, Encoding.UTF8.GetBytes(body));

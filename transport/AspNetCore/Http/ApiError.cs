@@ -52,7 +52,9 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
         ErrorCodes.NotReady => NotReady(e.Message),
         ErrorCodes.StorageFull => new ApiError(StatusCodes.Status507InsufficientStorage, e.Code, e.Message),
         ErrorCodes.UnknownOutcome => new ApiError(StatusCodes.Status504GatewayTimeout, e.Code, e.Message),
-        _ => throw new ArgumentOutOfRangeException(nameof(e), e.Code, "no such error code"),
+
+        // An application may give an InvalidRequestException a code of its own.
+        _ => new ApiError(e is InvalidRequestException ? StatusCodes.Status400BadRequest : StatusCodes.Status500InternalServerError, e.Code, e.Message),
     };
 }
 

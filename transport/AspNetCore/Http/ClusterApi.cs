@@ -10,7 +10,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     {
         string? view = new QueryText(context.Request.QueryString.Value, "view").FindText("view");
         if (view is not (null or "own" or "leader"))
-            throw new ApiException(ApiError.InvalidRequest($"view is own or leader, not \"{view}\""));
+            throw new ApiException(ApiError.InvalidRequest($"view must be own or leader, not \"{view}\""));
         EngineStatus status = await node.Require().GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         string? members = view != "own" && status.Role != NodeRole.Leader && LeaderOf(status) is { } leader
             ? await LeaderView.MembersAsync(leader, context.RequestAborted).ConfigureAwait(false)
@@ -81,9 +81,6 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             json.WriteString("message"u8, accepted.Message);
         }).ConfigureAwait(false);
     }
-
-    public static Task NotInThisVersion(HttpContext context, string what) =>
-        throw new ApiException(ApiError.NotImplemented($"{what} not in this version; see the README for what is"));
 
     /// <summary>
     /// Alive: the process runs and answers. A node that must not run has ended instead. While another node contradicts this one's state the answer is an error,

@@ -12,7 +12,7 @@ namespace DEngine.Server.Http;
 internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRoute> routes, UnreadBodies unread, ILogger logger)
     : IHttpApplication<DefaultHttpContext>
 {
-    private readonly string _paths = string.Join(' ', routes.Keys.Order(StringComparer.Ordinal));
+    private readonly string _paths = string.Join(' ', routes.Keys.Where(path => routes[path].Method is not null).Order(StringComparer.Ordinal));
 
     /// <summary>A context is kept with its connection and used again for the next request.</summary>
     public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
@@ -79,9 +79,11 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
 
         // It may have a place of the health checks.
         context.Response.Headers.Connection = "close";
+        if (route is null && request.Path.StartsWithSegments("/v3", StringComparison.Ordinal))
+            throw new ApiException(ApiError.NotImplemented($"the API of etcd is not in this version; there are: {_paths}"));
         if (route is null)
             return ApiResponse.WriteErrorAsync(context, ApiError.NotFound($"there is no {request.Path.Value}; there are: {_paths}"));
-        context.Response.Headers.Allow = route.Method;
+        context.Response.Headers.Allow = route.Allowed;
         throw new ApiException(ApiError.MethodNotAllowed($"{request.Path.Value} takes {route.Method}, not {request.Method}"));
     }
 

@@ -1,17 +1,26 @@
+using DEngine.Server.Metrics;
+
 namespace DEngine.Server.Http;
 
 /// <summary>The engine as the handlers see it: not there yet, there, going away. Any thread.</summary>
-internal sealed class NodeHandle
+internal sealed class NodeHandle : IDisposable
 {
     public const string StandingHeader = "DEngine-Standing";
 
     private volatile EmbeddedEngine? _engine;
+    private volatile MetricsCollector? _metrics;
     private volatile bool _isStopping;
 
     /// <summary>Null while it is starting.</summary>
     public EmbeddedEngine? Engine => _engine;
 
-    public void Set(EmbeddedEngine engine) => _engine = engine;
+    /// <summary>Null while it is starting.</summary>
+    public MetricsCollector? Metrics => _metrics;
+
+    /// <summary>Once.</summary>
+    public void Set(EmbeddedEngine engine) => (_metrics, _engine) = (new MetricsCollector(engine.Metrics), engine);
+
+    public void Dispose() => _metrics?.Dispose();
 
     /// <summary>From now on this node is not ready, so that load balancers turn away before connections are cut.</summary>
     public void SetStopping() => _isStopping = true;

@@ -1,3 +1,4 @@
+using DEngine.Configuration;
 using DEngine.Network.Limits;
 
 namespace DEngine.Server.Http;
@@ -59,4 +60,7 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
 
     /// <summary>The same with two values.</summary>
     public long SwapBodyBytesMax => BodyBytesMax + (2L * ValueBytesMax);
+
+    public static RequestLimits Of(DEngineOptions options) =>
+        new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(2 * options.Backpressure.MaxPendingWriteBytes));
 }

@@ -7,12 +7,12 @@ namespace DEngine.Server.Http;
 internal static class Routes
 {
     /// <summary>On the node's own port.</summary>
-    public static Dictionary<string, HttpRoute> Api(NodeHandle node, RequestLimits limits, ReadConsistencyOptions reads, MetricsCollector metrics)
+    public static Dictionary<string, HttpRoute> Api(NodeHandle node, RequestLimits limits, ReadConsistencyOptions reads)
     {
         KeyValueApi keys = new(node, limits, reads);
         ClusterApi cluster = new(node, limits);
         bool IsCrowded() => node.Engine?.Metrics is { } numbers && numbers.ClientConnections >= numbers.ClientConnectionsMax / 2;
-        Dictionary<string, HttpRoute> routes = Monitoring(node, cluster, metrics, IsCrowded);
+        Dictionary<string, HttpRoute> routes = Monitoring(node, cluster, IsCrowded);
         routes.Add("/put", Post(keys.PutAsync));
         routes.Add("/get", Get(keys.GetAsync));
         routes.Add("/delete", Post(keys.DeleteAsync));
@@ -24,17 +24,20 @@ internal static class Routes
         routes.Add("/accept-loss", Order(cluster.AcceptLossAsync));
         routes.Add("/replace", Order(cluster.ReplaceAsync));
         routes.Add("/upgrade", Order(cluster.UpgradeAsync));
-        routes.Add("/watch", Get(context => ClusterApi.NotInThisVersion(context, "watching keys is")));
         routes.Add("/join", Order(cluster.JoinAsync));
         routes.Add("/promote", Order(cluster.PromoteAsync));
         routes.Add("/remove", Order(cluster.RemoveAsync));
+        routes.Add("/watch", Later("watching keys is not in this version; read them again with /get or /scan"));
+        routes.Add("/txn", Later("transactions are not in this version; /cas changes one key on a condition"));
+        routes.Add("/lease", Later("leases and keys that expire are not in this version; delete the key yourself"));
+        routes.Add("/lock", Later("locks are not in this version; /cas with \"expected\":null creates a key only if it is absent"));
         return routes;
     }
 
     /// <summary>On the port for metrics and health, when there is one: what shows state and changes none.</summary>
-    public static Dictionary<string, HttpRoute> Monitoring(NodeHandle node, ClusterApi cluster, MetricsCollector metrics, Func<bool> hangsUp) => new()
+    public static Dictionary<string, HttpRoute> Monitoring(NodeHandle node, ClusterApi cluster, Func<bool> hangsUp) => new()
     {
-        ["/metrics"] = Check(context => MetricsAsync(context, node, metrics), hangsUp),
+        ["/metrics"] = Check(context => MetricsAsync(context, node), hangsUp),
         ["/healthz"] = Check(cluster.HealthAsync, hangsUp),
         ["/readyz"] = Check(cluster.ReadyAsync, hangsUp),
         ["/primary"] = Check(cluster.PrimaryAsync, hangsUp),
@@ -53,6 +56,9 @@ internal static class Routes
 
     private static HttpRoute Post(Func<HttpContext, Task> handler) => new(HttpMethods.Post, handler);
 
+    /// <summary>A feature of a later version: every method gets the reason.</summary>
+    private static HttpRoute Later(string reason) => new(null, _ => throw new ApiException(ApiError.NotImplemented(reason)));
+
     /// <summary>An operator's order. What the engine refuses is well-formed, and conflicts with the state of the cluster.</summary>
     private static HttpRoute Order(Func<HttpContext, Task> handler) => Post(async context =>
     {
@@ -66,12 +72,12 @@ internal static class Routes
         }
     });
 
-    private static async Task MetricsAsync(HttpContext context, NodeHandle node, MetricsCollector metrics)
+    private static async Task MetricsAsync(HttpContext context, NodeHandle node)
     {
         PrometheusText page = new();
         if (node.Engine is { } engine)
             await ClusterMetrics.WriteToAsync(page, engine, context.RequestAborted).ConfigureAwait(false);
-        metrics.WriteTo(page);
+        node.Metrics?.WriteTo(page);
         ProcessMetrics.WriteTo(page);
         await ApiResponse.WriteTextAsync(context, PrometheusText.ContentType, page.ToUtf8()).ConfigureAwait(false);
     }

@@ -13,10 +13,7 @@ internal enum MetricKind
 /// <summary>One instrument's series, one for every combination of tags.</summary>
 internal sealed class MetricFamily(string name, Instrument instrument)
 {
-    /// <summary>Seconds: from a tenth of a millisecond to ten seconds.</summary>
-    private static readonly double[] SecondsBounds = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
-
-    /// <summary>Anything else: counts and bytes.</summary>
+    /// <summary>For counts and bytes.</summary>
     private static readonly double[] CountBounds = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 10_000, 100_000, 1_000_000, 10_000_000];
 
     public string Name { get; } = name;
@@ -33,7 +30,7 @@ internal sealed class MetricFamily(string name, Instrument instrument)
 
     /// <summary>Upper bounds of a histogram's buckets; null otherwise.</summary>
     public double[]? Bounds { get; } = KindOf(instrument) != MetricKind.Histogram ? null
-        : AdvisedBounds(instrument) ?? (instrument.Unit is "s" or "seconds" ? SecondsBounds : CountBounds);
+        : AdvisedBounds(instrument) ?? (instrument.Unit is "s" or "seconds" ? EngineMetrics.SecondsBounds : CountBounds);
 
     public SortedDictionary<string, MetricSeries> Series { get; } = new(StringComparer.Ordinal);
 

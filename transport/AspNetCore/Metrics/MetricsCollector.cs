@@ -14,11 +14,13 @@ internal sealed class MetricsCollector : IDisposable
     private readonly SortedDictionary<string, MetricFamily> _families = new(StringComparer.Ordinal);
     private readonly MeterListener _listener = new();
 
-    public MetricsCollector()
+    /// <param name="node">The one node to listen to, in a process that may have several; null: all of them.</param>
+    public MetricsCollector(EngineMetrics? node = null)
     {
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (instrument.Meter.Name == MeterName || instrument.Meter.Name.StartsWith(MeterName + ".", StringComparison.Ordinal))
+            bool isOfNode = node is null ? instrument.Meter.Name == MeterName : instrument.Meter == node.Meter;
+            if (isOfNode || instrument.Meter.Name.StartsWith(MeterName + ".", StringComparison.Ordinal))
                 listener.EnableMeasurementEvents(instrument, new Source(FamilyOf(instrument), [.. instrument.Meter.Tags ?? []]));
         };
         _listener.SetMeasurementEventCallback<byte>((i, value, tags, state) => Record(state, value, tags));

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
 using DEngine.Configuration;
+using DEngine.Configuration.Loading;
 using DEngine.Configuration.Schema;
 using DEngine.Core.Persistence;
 using DEngine.Core.Recovery;
@@ -87,6 +88,7 @@ internal sealed class EngineStorage : IDisposable
     /// <exception cref="InvalidDataException">The snapshot is of another version, or of a cluster with other session options.</exception>
     public static EngineStorage Open(DEngineOptions options, EngineServices services)
     {
+        if (services.LogStorage is not null) ThrowUnlessFitForOwnLog(options);
         string directory = DirectoryOf(options);
         var machines = new HostedMachines(services);
         EngineStorage storage = options.Storage.Log == LogStorageKind.Memory
@@ -141,7 +143,7 @@ internal sealed class EngineStorage : IDisposable
                 OldDirectory.Migrate(real, owner, EngineSettings.ToLog(options, services.MachineRun), loggers.CreateLogger(EngineLog.EngineCategory));
             }
 
-            bool hasLog = WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk);
+            bool hasLog = WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk) || OwnLog.IsIn(disk);
             return DirectoryIdentity.Begin(disk, owner, hasLog, Draw, (uint)Draw(), IsOnlyVoter(options.Cluster));
         }
         catch (WrongDirectoryException wrong)
@@ -193,6 +195,13 @@ internal sealed class EngineStorage : IDisposable
         var disk = new RealDisk(directory);
         try
         {
+            if (services.LogStorage is not null) return WithOwnLog(disk, options, directory, services, machines);
+            if (OwnLog.IsIn(disk))
+            {
+                throw new IOException(
+                    $"The log of {disk.DirectoryPath} is in a storage of the application's own. Nothing has been changed. Start the node with its EngineServices.LogStorage.");
+            }
+
             bool isFaster = options.Storage.Log == LogStorageKind.Faster;
             if (isFaster && WriteAheadLog.IsIn(disk)) throw OtherKind(disk, "a write-ahead log", "wal", "faster");
             if (!isFaster && FasterLogStorage.IsIn(disk)) throw OtherKind(disk, "a log on FASTER", "faster", "wal");
@@ -214,6 +223,34 @@ internal sealed class EngineStorage : IDisposable
             disk.Dispose();
             throw;
         }
+    }
+
+    private static EngineStorage WithOwnLog(RealDisk disk, DEngineOptions options, string directory, EngineServices services, HostedMachines machines)
+    {
+        if (WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk))
+        {
+            throw new IOException(
+                $"{disk.DirectoryPath} holds a log, and EngineServices.LogStorage names another one. Nothing has been changed. Leave LogStorage out to go on with "
+                + $"what is there. To change over, give the node an empty {FieldPaths.DbRootDir}, and let it come back as a new member.");
+        }
+
+        DirectoryLife life = BeginLife(disk, options, directory, services);
+        ILogStorage own = services.LogStorage!(new LogStorageContext { NodeId = options.Cluster.NodeId, DataDirectory = directory, Life = life })
+            ?? throw new InvalidOperationException("EngineServices.LogStorage returned null.");
+        string description = $"log in {own.GetType().Name}, snapshots in {disk.DirectoryPath}";
+        return new EngineStorage(disk, life, new OwnLog(own, disk), Describe(options, description), MakeStore(options, directory), machines);
+    }
+
+    /// <summary>MemFirst needs a log that can tell after a crash whether it has lost what it had not synced.</summary>
+    private static void ThrowUnlessFitForOwnLog(DEngineOptions options)
+    {
+        const string reason = "with EngineServices.LogStorage";
+        List<ConfigurationMistake> mistakes = [];
+        if (options.Storage.Log != LogStorageKind.Wal)
+            mistakes.Add(new("start", null, FieldPaths.StorageLog, $"\"{options.Storage.Log}\"", $"the default {reason}"));
+        if (options.Persistence.Strategy != PersistenceStrategy.DiskFirst)
+            mistakes.Add(new("start", null, FieldPaths.Strategy, $"\"{options.Persistence.Strategy}\"", $"\"DiskFirst\" {reason}"));
+        if (mistakes.Count > 0) throw new ConfigurationException(mistakes);
     }
 
     private static IStateMachine? MakeStore(DEngineOptions options, string directory)

@@ -4,6 +4,7 @@ using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.StateMachines;
+using DEngine.Storage;
 using DEngine.Storage.Backups;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Faster.Log;
@@ -50,6 +51,13 @@ internal static class StoppedDirectory
             }
 
             using RealDisk copy = new(scratch);
+            if (OwnLog.IsIn(copy))
+            {
+                throw new IOException(
+                    $"The log of {directory} is in a storage of the application's own, so the directory alone is no backup. Start the node, and save what it "
+                    + "has applied: WriteSnapshotAsync with ReadConsistency.Eventual needs no leader.");
+            }
+
             OldDirectory.Migrate(copy, new DirectoryOwner("", NodeId.None), new WriteAheadLogOptions { BootId = MachineRun.Id }, NullLogger.Instance);
             return Read(copy, receive, services);
         }

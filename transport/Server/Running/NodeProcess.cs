@@ -1,13 +1,9 @@
-using System.Net.Sockets;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
 using DEngine.Engine;
-using DEngine.Network;
-using DEngine.Network.Limits;
 using DEngine.Server.CommandLine;
 using DEngine.Server.Http;
 using DEngine.Server.Logging;
-using DEngine.Server.Metrics;
 using DEngine.Storage.Identity;
 
 namespace DEngine.Server.Running;
@@ -17,7 +13,6 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
 {
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(5);
     private readonly TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly NodeHandle _node = new();
 
     /// <summary>Runs until a signal comes or the engine has to stop.</summary>
     /// <returns>The process's exit code.</returns>
@@ -51,23 +46,14 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
 
     private async Task<int> RunAsync(StopSignal signal, LoggerFactory loggers, ILogger log)
     {
-        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(2 * options.Backpressure.MaxPendingWriteBytes));
-        using MetricsCollector metrics = new();
-        HandedOverConnections connections = new(loggers.CreateLogger(HandedOverConnections.Category));
-        await using HttpServer http = await HttpServer.StartAsync(
-            connections, Routes.Api(_node, limits, options.ReadConsistency, metrics), limits.SwapBodyBytesMax, loggers).ConfigureAwait(false);
-        HandedOverConnections checks = new(loggers.CreateLogger(HandedOverConnections.Category));
-        await using HttpServer monitoring = await HttpServer.StartAsync(
-            checks, Routes.Monitoring(_node, new ClusterApi(_node, limits), metrics, hangsUp: () => true), bodyBytesMax: 0, loggers).ConfigureAwait(false);
-        await using MonitoringPort? port = await ListenForMonitoringAsync().ConfigureAwait(false) is { } listener
-            ? new MonitoringPort(listener, checks.Offer, trouble => LogNotice(log, $"the port of the metrics takes no connections: {trouble}"), OnFatal)
-            : null;
+        using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
+        await using NodeHttp http = await NodeHttp.StartAsync(options, loggers, log, OnFatal).ConfigureAwait(false);
         using UnhandledExceptions unhandled = new(OnFatal);
         await using GarbageLimit garbage = new();
-        EngineServices services = new() { LoggerFactory = loggers, HttpConnections = connections.Offer, OnFatal = OnFatal };
+        EngineServices services = new() { LoggerFactory = loggers, HttpConnections = http.Offer, OnFatal = OnFatal };
 
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(configuration with { Notices = [] }, services).ConfigureAwait(false);
-        _node.Set(engine);
+        http.Attach(engine);
         LogStart(log, options.Cluster.NodeId, options.Cluster.ListenAddress, EngineStorage.DirectoryOf(options), options.Persistence.Strategy);
         foreach (string notice in Gather(configuration.Notices))
             LogNotice(log, notice);
@@ -76,7 +62,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         if (ended == _fatal.Task)
         {
             LogFatal(log, Reason(await _fatal.Task.ConfigureAwait(false)));
-            _node.SetStopping();
+            http.SetStopping();
             await engine.StopAsync().WaitAsync(StopTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return ExitCode.Fatal;
         }
@@ -86,9 +72,8 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
     }
 
     /// <summary>Requests under way are answered while the engine still runs; then leadership is handed over, and then the engine ends.</summary>
-    private async Task StopAsync(EmbeddedEngine engine, HttpServer http, ILogger log)
+    private async Task StopAsync(EmbeddedEngine engine, NodeHttp http, ILogger log)
     {
-        _node.SetStopping();
         using CancellationTokenSource enough = new(StopTime);
         try
         {
@@ -100,30 +85,6 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
             LogStopSlow(log, options.Cluster.NodeId, StopTime.TotalSeconds);
-        }
-    }
-
-    /// <summary>Null: there is no such port. Where the node itself can be reached from, its metrics can be too, and from nowhere else.</summary>
-    /// <exception cref="ConfigurationException">With the node's own port too, if that is taken as well.</exception>
-    private async Task<Socket?> ListenForMonitoringAsync()
-    {
-        if (!options.Monitoring.PrometheusEnabled)
-            return null;
-        try
-        {
-            return await EmbeddedEngine.ListenAsync(options, options.Monitoring.PrometheusPort, CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (ConfigurationException first)
-        {
-            try
-            {
-                (await EmbeddedEngine.ListenAsync(options, monitoringPort: null, CancellationToken.None).ConfigureAwait(false)).Dispose();
-            }
-            catch (ConfigurationException second)
-            {
-                throw new ConfigurationException([.. second.Mistakes, .. first.Mistakes], second);
-            }
-            throw;
         }
     }
 

@@ -1,0 +1,62 @@
+using System.Diagnostics.Metrics;
+using System.Net;
+using DEngine.Engine;
+using DEngine.Protocol.Messages;
+using Jobs;
+
+namespace DEngine.Hosting.Tests.Engine;
+
+public sealed class EmbeddedTestClusterTests
+{
+    [Fact]
+    public async Task An_applications_state_survives_the_stop_and_restart_of_the_leader()
+    {
+        EngineServices services = new() { StateMachines = { ["jobs"] = () => new JobQueue() }, RequestTimeout = EngineCluster.Patience };
+        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(3, services);
+        EmbeddedEngine first = await cluster.WaitForLeaderAsync();
+        await first.StateMachine<JobQueue>().ProposeAsync(new Enqueue("before"));
+
+        await cluster.StopNodeAsync(first.NodeId);
+        EmbeddedEngine second = await cluster.WaitForLeaderAsync();
+        await second.StateMachine<JobQueue>().ProposeAsync(new Enqueue("after"));
+        EmbeddedEngine back = await cluster.StartNodeAsync(first.NodeId);
+        await cluster.WaitForLeaderAsync();
+
+        Assert.NotEqual(first.NodeId, second.NodeId);
+        Assert.Equal(2, await back.StateMachine<JobQueue>().ReadAsync(ReadConsistency.Linearizable, queue => queue.State.Jobs.Count));
+    }
+
+    [Fact]
+    public async Task A_node_without_the_http_api_names_the_method_beside_a_command()
+    {
+        using RecordingLoggers loggers = new();
+        using PortReservation absent = new(IPAddress.Loopback);
+        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices { LoggerFactory = loggers }, options =>
+        {
+            // The second start lists a node that is no member.
+            if (Directory.Exists(Path.Combine(options.Cluster.DbRootDir, "1")))
+                options.Cluster.InitialCluster = [.. options.Cluster.InitialCluster, new() { Id = 2, Address = $"127.0.0.1:{absent.Port}" }];
+        });
+        InvalidRequestException refused = await Assert.ThrowsAsync<InvalidRequestException>(() => cluster[1].TransferLeadershipAsync(7));
+        Assert.Contains("EmbeddedEngine.GetStatusAsync for `dengine cluster`", refused.Message, StringComparison.Ordinal);
+
+        await cluster.StartNodeAsync(1);
+        await EngineCluster.UntilAsync(() => loggers.LinesOf(EngineLog.EngineCategory)
+            .Any(line => line.Contains("EmbeddedEngine.JoinMemberAsync for `dengine join`", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void The_histogram_of_syncs_advises_bounds_below_a_millisecond()
+    {
+        using EngineMetrics metrics = new(1);
+        using MeterListener listener = new();
+        List<Histogram<double>> histograms = [];
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter == metrics.Meter && instrument is Histogram<double> histogram) histograms.Add(histogram);
+        };
+        listener.Start();
+        Assert.NotEmpty(histograms);
+        Assert.All(histograms, histogram => Assert.True(histogram.Advice?.HistogramBucketBoundaries?[0] < 0.001));
+    }
+}

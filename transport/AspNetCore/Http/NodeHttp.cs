@@ -1,0 +1,106 @@
+using System.Net.Sockets;
+using DEngine.Configuration;
+using DEngine.Engine;
+using DEngine.Network;
+
+namespace DEngine.Server.Http;
+
+/// <summary>All HTTP of one node, in the server or embedded: the API on the node's own port, and health and metrics on theirs.</summary>
+internal sealed partial class NodeHttp : IHttpApi
+{
+    private readonly NodeHandle _node = new();
+    private readonly HandedOverConnections _connections;
+    private HttpServer? _api;
+    private HttpServer? _monitoring;
+    private MonitoringPort? _monitoringPort;
+
+    private NodeHttp(ILoggerFactory loggers) => _connections = new(loggers.CreateLogger(HandedOverConnections.Category));
+
+    /// <param name="options">The node's.</param>
+    /// <param name="loggers">For Kestrel and the handlers.</param>
+    /// <param name="log">For the port of the metrics.</param>
+    /// <param name="onFatal">Told of an unexpected exception at the port of the metrics; null: it is only logged.</param>
+    /// <exception cref="ConfigurationException">The port of the metrics cannot be opened.</exception>
+    public static async Task<NodeHttp> StartAsync(DEngineOptions options, ILoggerFactory loggers, ILogger log, Action<Exception>? onFatal)
+    {
+        NodeHttp http = new(loggers);
+        try
+        {
+            RequestLimits limits = RequestLimits.Of(options);
+            http._api = await HttpServer.StartAsync(
+                http._connections, Routes.Api(http._node, limits, options.ReadConsistency), limits.SwapBodyBytesMax, loggers).ConfigureAwait(false);
+            if (!options.Monitoring.PrometheusEnabled)
+                return http;
+
+            HandedOverConnections checks = new(loggers.CreateLogger(HandedOverConnections.Category));
+            http._monitoring = await HttpServer.StartAsync(
+                checks, Routes.Monitoring(http._node, new ClusterApi(http._node, limits), hangsUp: () => true), bodyBytesMax: 0, loggers).ConfigureAwait(false);
+            http._monitoringPort = new MonitoringPort(
+                await ListenForMonitoringAsync(options).ConfigureAwait(false), checks.Offer, trouble => LogTrouble(log, trouble), onFatal ?? (error => LogFailed(log, error)));
+            return http;
+        }
+        catch
+        {
+            await http.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>For an embedded node, whose application must outlive a fault of the metrics' port.</summary>
+    /// <param name="stopping">Cancelled when the application begins to stop.</param>
+    public static HttpApiFactory Factory(CancellationToken stopping) => async (options, given) =>
+    {
+        ForgivingLoggers loggers = new(given);
+        NodeHttp http = await StartAsync(options, loggers, loggers.CreateLogger(EngineLog.EngineCategory), onFatal: null).ConfigureAwait(false);
+        _ = stopping.Register(http.SetStopping);
+        return http;
+    };
+
+    public bool Offer(Socket socket) => _connections.Offer(socket);
+
+    public void Attach(EmbeddedEngine engine) => _node.Set(engine);
+
+    /// <inheritdoc cref="NodeHandle.SetStopping"/>
+    public void SetStopping() => _node.SetStopping();
+
+    public Task DrainAsync()
+    {
+        SetStopping();
+        return _api!.DrainAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (IAsyncDisposable part in new IAsyncDisposable?[] { _monitoringPort, _monitoring, _api }.OfType<IAsyncDisposable>())
+            await part.DisposeAsync().ConfigureAwait(false);
+        _node.Dispose();
+    }
+
+    /// <summary>Where the node itself can be reached from, its metrics can be too, and from nowhere else.</summary>
+    /// <exception cref="ConfigurationException">With the node's own port too, if that is taken as well.</exception>
+    private static async Task<Socket> ListenForMonitoringAsync(DEngineOptions options)
+    {
+        try
+        {
+            return await EmbeddedEngine.ListenAsync(options, options.Monitoring.PrometheusPort, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (ConfigurationException first)
+        {
+            try
+            {
+                (await EmbeddedEngine.ListenAsync(options, monitoringPort: null, CancellationToken.None).ConfigureAwait(false)).Dispose();
+            }
+            catch (ConfigurationException second)
+            {
+                throw new ConfigurationException([.. second.Mistakes, .. first.Mistakes], second);
+            }
+            throw;
+        }
+    }
+
+    [LoggerMessage(280, LogLevel.Warning, "the port of the metrics takes no connections: {Trouble}")]
+    private static partial void LogTrouble(ILogger logger, string trouble);
+
+    [LoggerMessage(281, LogLevel.Error, "the port of the metrics failed unexpectedly")]
+    private static partial void LogFailed(ILogger logger, Exception exception);
+}

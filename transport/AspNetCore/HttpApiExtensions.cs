@@ -1,0 +1,28 @@
+using DEngine.Server.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+
+namespace DEngine;
+
+/// <summary>
+/// Gives an embedded node the HTTP API of the server (docs/http.md), so that the <c>dengine</c> command line and Prometheus reach it. The API is served on the
+/// node's own port, and health and metrics also on <c>monitoring.prometheus_port</c> if that is enabled. Like the port itself, it has no authentication.
+/// </summary>
+public static class HttpApiExtensions
+{
+    /// <summary>Serves the HTTP API at the engine of <c>AddDEngine</c>. The application needs no web server of its own.</summary>
+    public static IServiceCollection AddDEngineHttpApi(this IServiceCollection services)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        services.TryAddSingleton(provider => NodeHttp.Factory(provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None));
+        return services;
+    }
+
+    /// <summary>A copy of the services with which <c>EmbeddedEngine.StartAsync</c> serves the HTTP API.</summary>
+    public static EngineServices WithHttpApi(this EngineServices services)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        return services with { HttpApi = NodeHttp.Factory(CancellationToken.None) };
+    }
+}

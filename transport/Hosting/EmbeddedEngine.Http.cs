@@ -1,0 +1,18 @@
+using DEngine.Engine;
+using DEngine.Engine.Texts;
+
+namespace DEngine;
+
+/// <content>The HTTP API that an application may opt in to.</content>
+public sealed partial class EmbeddedEngine
+{
+    private readonly IHttpApi? _http;
+
+    /// <summary>First step of a stop: requests under way are answered while the node still runs.</summary>
+    private Task DrainHttpAsync() => _http is null || Volatile.Read(ref _hasFailed) != 0 ? Task.CompletedTask : _http.DrainAsync();
+
+    private Task CloseHttpAsync() => _http?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+
+    /// <summary>A message that names a <c>dengine</c> command also names the method, if the command line cannot reach this node.</summary>
+    private string Advise(string message) => _services.HttpConnections is null ? CommandAdvice.AddTo(message) : message;
+}

@@ -1,0 +1,140 @@
+using System.Collections.Concurrent;
+using System.Net;
+using DEngine.Configuration;
+using DEngine.Engine;
+
+namespace DEngine;
+
+/// <summary>
+/// A cluster in one process, for an application's tests: real nodes on free loopback ports, with their data in a temporary directory. A fatal error of a node
+/// does not end the process: the next wait, or the disposal, throws it. Start and stop nodes from one thread at a time.
+/// </summary>
+public sealed class EmbeddedTestCluster : IAsyncDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-test-");
+    private readonly ConcurrentQueue<Exception> _failures = new();
+    private readonly PortReservation[] _ports;
+    private readonly EmbeddedEngine?[] _engines;
+    private readonly EngineServices _services;
+    private readonly Action<DEngineOptions>? _configure;
+    private bool _isDisposed;
+
+    private EmbeddedTestCluster(int nodes, EngineServices services, Action<DEngineOptions>? configure)
+    {
+        _ports = [.. Enumerable.Range(0, nodes).Select(_ => new PortReservation(IPAddress.Loopback))];
+        _engines = new EmbeddedEngine?[nodes];
+        _services = services;
+        _configure = configure;
+        Endpoints = [.. _ports.Select(reserved => $"127.0.0.1:{reserved.Port}")];
+    }
+
+    /// <summary>HOST:PORT of every node, running or not, for a <see cref="DEngineClient"/>. Node 1 comes first.</summary>
+    public IReadOnlyList<string> Endpoints { get; }
+
+    /// <summary>The nodes that run now.</summary>
+    public IReadOnlyList<EmbeddedEngine> Running => [.. _engines.OfType<EmbeddedEngine>().Where(engine => !engine.Completion.IsCompleted)];
+
+    /// <summary>A running node, by its number from 1 on.</summary>
+    /// <exception cref="InvalidOperationException">The node is stopped.</exception>
+    public EmbeddedEngine this[uint node] => _engines[IndexOf(node)] ?? throw new InvalidOperationException($"Node {node} is stopped. Call StartNodeAsync({node}) first.");
+
+    /// <summary>Starts a cluster, and waits until every node is ready.</summary>
+    /// <param name="nodes">How many; 1 and up.</param>
+    /// <param name="services">Given to every node: state machines, loggers.</param>
+    /// <param name="configure">Changes a node's options, before each of its starts.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="TimeoutException">The nodes were not ready within a minute.</exception>
+    public static async Task<EmbeddedTestCluster> StartAsync(
+        int nodes = 3, EngineServices? services = null, Action<DEngineOptions>? configure = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(nodes, 1);
+        var cluster = new EmbeddedTestCluster(nodes, services ?? new EngineServices(), configure);
+        try
+        {
+            for (uint node = 1; node <= nodes; node++) await cluster.StartNodeAsync(node, null, cancellationToken).ConfigureAwait(false);
+            await cluster.WaitForLeaderAsync(cancellationToken).ConfigureAwait(false);
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Waits until every running node is ready and follows the same running leader.</summary>
+    /// <returns>The leader.</returns>
+    /// <exception cref="TimeoutException">That did not happen within a minute; the message says what the nodes lack.</exception>
+    /// <exception cref="AggregateException">A node has had a fatal error.</exception>
+    public async Task<EmbeddedEngine> WaitForLeaderAsync(CancellationToken cancellationToken = default)
+    {
+        for (long began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancellationToken).ConfigureAwait(false))
+        {
+            ThrowIfFailed();
+            IReadOnlyList<EmbeddedEngine> running = Running;
+            if (running.Count == 0) throw new InvalidOperationException("No node is running. Call StartNodeAsync first.");
+            Readiness[] states = await Task.WhenAll(running.Select(engine => engine.GetReadinessAsync(cancellationToken))).ConfigureAwait(false);
+            if (running.FirstOrDefault(engine => engine.IsLeader) is { } leader && states.All(state => state.Leader?.NodeId == leader.NodeId)) return leader;
+            if (TimeProvider.System.GetElapsedTime(began) < Patience) continue;
+            throw new TimeoutException("The nodes have not agreed on a leader within a minute. "
+                + string.Join(' ', running.Zip(states, (engine, state) => $"Node {engine.NodeId}: {state.Reason ?? "ready."}")));
+        }
+    }
+
+    /// <summary>Stops a node in good order; its data stays. Does nothing if it is stopped.</summary>
+    public async Task StopNodeAsync(uint node)
+    {
+        if (Interlocked.Exchange(ref _engines[IndexOf(node)], null) is { } engine) await engine.StopAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Starts a node on its port and its data, after stopping it if it runs. Does not wait until it is ready: <see cref="WaitForLeaderAsync"/> does.</summary>
+    /// <param name="node">Its number.</param>
+    /// <param name="services">For this run of the node, such as the next release of a state machine; null: the cluster's.</param>
+    /// <param name="cancellationToken">Gives up before the node is started.</param>
+    public async Task<EmbeddedEngine> StartNodeAsync(uint node, EngineServices? services = null, CancellationToken cancellationToken = default)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        await StopNodeAsync(node).ConfigureAwait(false);
+        var options = new DEngineOptions
+        {
+            Cluster =
+            {
+                NodeId = node,
+                ListenAddress = Endpoints[IndexOf(node)],
+                InitialCluster = [.. Endpoints.Select((address, at) => new ClusterMember { Id = (uint)at + 1, Address = address })],
+                DbRootDir = _directory.FullName,
+            },
+        };
+        _configure?.Invoke(options);
+        services ??= _services;
+        services = services with { OnFatal = services.OnFatal ?? _failures.Enqueue };
+        return _engines[IndexOf(node)] = await EmbeddedEngine.StartAsync(options, services, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Stops all nodes and deletes their data.</summary>
+    /// <exception cref="AggregateException">A node has had a fatal error that no wait has reported.</exception>
+    public async ValueTask DisposeAsync()
+    {
+        if (_isDisposed) return;
+        _isDisposed = true;
+
+        await Task.WhenAll(_engines.Select((_, at) => StopNodeAsync((uint)at + 1))).ConfigureAwait(false);
+        Array.ForEach(_ports, reserved => reserved.Dispose());
+        _directory.Delete(recursive: true);
+        ThrowIfFailed();
+    }
+
+    private int IndexOf(uint node) => node >= 1 && node <= _engines.Length
+        ? (int)node - 1
+        : throw new ArgumentOutOfRangeException(nameof(node), node, $"The nodes are numbered from 1 to {_engines.Length}.");
+
+    private void ThrowIfFailed()
+    {
+        List<Exception> failures = [];
+        while (_failures.TryDequeue(out Exception? failure)) failures.Add(failure);
+        if (failures.Count > 0) throw new AggregateException("A node of the test cluster had to stop.", failures);
+    }
+}

@@ -1,0 +1,21 @@
+using System.Net.Sockets;
+using DEngine.Configuration;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Engine;
+
+/// <summary>A node's HTTP server. The package DEngine.AspNetCore implements it, so that this assembly needs no ASP.NET Core.</summary>
+internal interface IHttpApi : IAsyncDisposable
+{
+    /// <inheritdoc cref="EngineServices.HttpConnections"/>
+    bool Offer(Socket socket);
+
+    /// <summary>Gives it the node. Until then it answers that the node is starting.</summary>
+    void Attach(EmbeddedEngine engine);
+
+    /// <summary>Takes no more requests, and gives those under way a little time.</summary>
+    Task DrainAsync();
+}
+
+/// <summary>Starts an <see cref="IHttpApi"/>, before the node reads its log.</summary>
+internal delegate Task<IHttpApi> HttpApiFactory(DEngineOptions options, ILoggerFactory loggers);
