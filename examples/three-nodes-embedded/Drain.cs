@@ -1,20 +1,12 @@
 namespace ThreeNodesEmbedded;
 
-/// <summary>An instance that stops fails its health checks first and keeps serving, so that the balancer sends nothing to a closed port.</summary>
+/// <summary>The health checks fail from SIGTERM on. The instance keeps serving a little longer, so that the balancer sends nothing to a closed port.</summary>
 internal sealed class Drain : IHostedLifecycleService
 {
     /// <summary>Longer than the balancer needs: three checks, 200 ms apart, in haproxy.cfg.</summary>
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(1);
 
-    private volatile bool _hasBegun;
-
-    public bool HasBegun => _hasBegun;
-
-    public Task StoppingAsync(CancellationToken cancellationToken)
-    {
-        _hasBegun = true;
-        return Task.Delay(Duration, cancellationToken);
-    }
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.Delay(Duration, cancellationToken);
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

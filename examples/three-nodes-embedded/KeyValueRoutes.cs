@@ -1,4 +1,5 @@
 using DEngine;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ThreeNodesEmbedded;
 
@@ -7,37 +8,21 @@ internal static class KeyValueRoutes
 {
     public static void Map(RouteGroupBuilder routes)
     {
-        routes.AddEndpointFilter(AnswerErrorsAsync);
         routes.MapPost("/kv", async (Pair pair, IKeyValueClient store) =>
         {
             if (pair is not { Key: { } key, Value: { } value }) throw new InvalidRequestException("The body needs a key and a value.");
             await store.PutAsync(key, value);
             return Results.Ok(new { });
         });
-        routes.MapGet("/kv/{**key}", async (string key, IKeyValueClient store) =>
-            await store.GetAsync(key) is { } entry ? Results.Ok(new { value = entry.ValueText }) : Results.NotFound(new { error = "key_not_found" }));
+        routes.MapGet("/kv/{**key}", async (HttpContext context, IKeyValueClient store) =>
+            await store.GetAsync(KeyOf(context)) is { } entry ? Results.Ok(new { value = entry.ValueText }) : Results.NotFound(new { error = "key_not_found" }));
     }
 
-    /// <summary>After 503 nothing has happened, so a balancer may repeat the request. After 504 it must not.</summary>
-    private static async ValueTask<object?> AnswerErrorsAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    /// <summary>From the URL as it came: a route value leaves %2F undecoded, and cannot tell it from %252F.</summary>
+    private static string KeyOf(HttpContext context)
     {
-        try
-        {
-            return await next(context);
-        }
-        catch (DEngineException error)
-        {
-            return Results.Json(new { error = error.Code, message = error.Message }, statusCode: error.Code switch
-            {
-                ErrorCodes.InvalidRequest => 400,
-                ErrorCodes.TooLarge => 413,
-                ErrorCodes.Overloaded => 429,
-                ErrorCodes.NoLeader or ErrorCodes.NotReady => 503,
-                ErrorCodes.UnknownOutcome => 504,
-                ErrorCodes.StorageFull => 507,
-                _ => 500,
-            });
-        }
+        string path = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
+        return Uri.UnescapeDataString(path.Split("/kv/", 2).ElementAtOrDefault(1) ?? "");
     }
 
     internal sealed record Pair(string? Key, string? Value);

@@ -2,7 +2,7 @@
 
 APP := bin/Release/net10.0/three-nodes-embedded
 STAMP := bin/.built
-SOURCES := $(shell find . $(addprefix ../../,protocol core storage client runtime network hosting) \
+SOURCES := $(shell find . $(addprefix ../../,core storage transport) \
 	-type d \( -name bin -o -name obj \) -prune -o -type f \( -name '*.cs' -o -name '*.csproj' \) -print)
 
 .DEFAULT_GOAL := help

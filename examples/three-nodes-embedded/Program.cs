@@ -1,7 +1,4 @@
 using DEngine;
-using DEngine.Configuration;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.Options;
 using ThreeNodesEmbedded;
 
 if (Flags.Parse(args) is not { } flags)
@@ -13,22 +10,22 @@ if (Flags.Parse(args) is not { } flags)
 WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
 builder.Logging.AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
 builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
-builder.Services.AddDEngine(flags.ConfigPath);
-Drain drain = new();
-builder.Services.AddHostedService(_ => drain);
-builder.Services.AddOptions<KestrelServerOptions>().Configure<IOptions<DEngineOptions>>((kestrel, node) =>
+
+// Services stop in reverse order, so a leader hands over before the drain begins.
+builder.Services.AddHostedService<Drain>();
+builder.Services.AddDEngine(flags.ConfigPath).AddDEngineHttpApi();
+builder.WebHost.ConfigureKestrel(kestrel =>
 {
     kestrel.Listen(flags.Host, flags.Port);
     kestrel.Listen(flags.Host, flags.HealthPort);
-    if (node.Value.Monitoring.PrometheusEnabled) kestrel.Listen(flags.Host, node.Value.Monitoring.PrometheusPort);
 });
 
 try
 {
     WebApplication app = builder.Build();
+    app.UseDEngineErrors();
     KeyValueRoutes.Map(OnPort(app, flags.Port));
-    HealthRoutes.Map(OnPort(app, flags.HealthPort), drain);
-    OnPort(app, app.Services.GetRequiredService<IOptions<DEngineOptions>>().Value.Monitoring.PrometheusPort).MapGet("/metrics", MetricsPage.Write);
+    OnPort(app, flags.HealthPort).MapDEngineMonitoring();
     await app.RunAsync();
     return 0;
 }

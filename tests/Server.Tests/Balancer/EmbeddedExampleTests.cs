@@ -26,6 +26,10 @@ public sealed class EmbeddedExampleTests(ITestOutputHelper output) : IDisposable
         });
 
         Assert.Equal((200, """{"value":"alice"}"""), await _example.GetAsync(8082, "/kv/users/1"));
+        Assert.Equal((200, """{"value":"alice"}"""), await _example.GetAsync(8082, "/kv/users%2F1"));
+        Assert.Equal(404, (await _example.GetAsync(8082, "/kv/users%252F1")).Status);
+        Assert.Equal(404, (await _example.GetAsync(8082, "/metrics")).Status);
+        Assert.Equal(200, (await _example.GetAsync(9082, "/cluster")).Status);
         Assert.Equal((404, """{"error":"key_not_found"}"""), await _example.GetAsync(8083, "/kv/missing"));
         Assert.Equal(400, (await _example.PutAsync(8081, "", "alice")).Status);
         Assert.Equal(400, (await _example.PutAsync(8081, "users/1", null)).Status);
