@@ -69,6 +69,7 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
         }
 
         if (_reached.Address is null) return new OrderAnswer(OrderStatus.NotHeard, node, address);
+        if (raft.IsOutdated(node)) return Outdated(node);
         if (known is not null && (_reached.Address != address || _reachedDirectory != known.Value.Identity)) return taken;
         if (_reached.Address != address) return new OrderAnswer(OrderStatus.OtherAddress, node, _reached.Address);
 
@@ -95,6 +96,7 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
             if (raft.Membership.Find(node) is not { } member) return new OrderAnswer(OrderStatus.NotJoined, node);
             if (member.IsVoter) continue;
             if (member.Attributes.HasFlag(MemberAttributes.ReadOnly)) return new OrderAnswer(OrderStatus.ReadOnly, node);
+            if (raft.IsOutdated(node)) return Outdated(node);
             if (!IsHeard(node)) return new OrderAnswer(OrderStatus.NotHeard, node);
             if (!raft.HasCaughtUp(node)) return new OrderAnswer(OrderStatus.NotCaughtUp, node);
             changes.Add(new MembershipChange(node, MembershipTarget.Voter));
@@ -115,9 +117,12 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
         if (node == raft.Id) return Done;
         if (!raft.Membership.IsVoter(node)) return new OrderAnswer(raft.Membership.IsMember(node) ? OrderStatus.NotVoter : OrderStatus.NotMember, node);
         if (raft.Membership.IsWitness(node)) return new OrderAnswer(OrderStatus.Witness, node);
+        if (raft.IsOutdated(node)) return Outdated(node);
         if (raft.ProgressOf(node) is { Counts: false }) return new OrderAnswer(OrderStatus.NotCaughtUp, node);
         return new OrderAnswer(HandOver(voter => voter == node, now) ? OrderStatus.Begun : OrderStatus.NotHeard, node);
     }
+
+    private OrderAnswer Outdated(NodeId node) => new(OrderStatus.Outdated, node) { Level = raft.Membership.Level };
 
     private OrderAnswer StepDown(TimeSpan now) =>
         new(IsOnlyServer ? OrderStatus.LastVoter : HandOver(static _ => true, now) ? OrderStatus.Begun : OrderStatus.Busy);
