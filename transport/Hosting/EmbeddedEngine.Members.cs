@@ -83,7 +83,7 @@ public sealed partial class EmbeddedEngine
                     (running, now) => (running.Advance(replacement, now), running.Raft.Membership.Voters.Length), cancellationToken)
                     .ConfigureAwait(false);
                 if (step.Reason == ReplacementReason.NotLeader && !isFirst) throw new NoLeaderException(ReplacementText.NotLeaderAnyMore(NodeId, node), Leader);
-                if (step.Stage == ReplacementStage.Refused) throw new InvalidRequestException(ReplacementText.Of(step, NodeId, node));
+                if (step.Stage == ReplacementStage.Refused) throw new InvalidRequestException(Advise(ReplacementText.Of(step, NodeId, node)));
                 if (step.Stage == ReplacementStage.Waits && _clock.Now >= deadline) throw GiveUp(replacement, step, node, voters);
             }
         }
@@ -102,7 +102,7 @@ public sealed partial class EmbeddedEngine
             (running, now) => running.SubmitOrder(order, now + _services.RequestTimeout), cancellationToken).ConfigureAwait(false);
         (OrderAnswer answer, bool mayHaveActed) = await ResultAsync(pending, cancellationToken).ConfigureAwait(false);
         if (answer.Status == OrderStatus.Done) return mayHaveActed;
-        string reason = OrderText.Of(order, answer);
+        string reason = Advise(OrderText.Of(order, answer));
         if (mayHaveActed) throw new UnknownOutcomeException($"The order may have been carried out, or may still be: give it again. The last answer was: {reason}");
         throw answer.Status is OrderStatus.NoLeader or OrderStatus.Confirming
             ? new NoLeaderException($"{reason} Nothing was changed.", null)

@@ -55,12 +55,14 @@ public sealed partial class EmbeddedEngine
     private async Task StopOnceAsync()
     {
         EngineLog.Stopping(_log, NodeId);
+        await EndAsync(DrainHttpAsync, PartPatience).ConfigureAwait(false);
         _board.Close();
         await Task.WhenAny(_dispatching, Task.Delay(_services.HandOverTimeout)).ConfigureAwait(false);
         await EndAsync(StopWatchingDirectoryAsync, PartPatience + RescuePatience).ConfigureAwait(false);
         await EndAsync(_port.StopAcceptingAsync, PartPatience).ConfigureAwait(false);
         await EndAsync(_loop.StopAsync, _services.HandOverTimeout + LoopPatience).ConfigureAwait(false);
         _storage.Machines.EndEvents();
+        await EndAsync(CloseHttpAsync, PartPatience).ConfigureAwait(false);
         await EndAsync(() => _port.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);
         await EndAsync(() => _network.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);
         Task closing = EndAsync(CloseStorageAsync, Timeout.InfiniteTimeSpan);

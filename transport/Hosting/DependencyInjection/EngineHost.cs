@@ -73,6 +73,7 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
                 throw new InvalidOperationException($"Two state machines are named \"{registered.Name}\".");
         }
 
+        given = given with { HttpApi = given.HttpApi ?? provider.GetService<DEngine.Engine.HttpApiFactory>() };
         return given with { LoggerFactory = given.LoggerFactory ?? provider.GetService<ILoggerFactory>(), StateMachines = machines };
     }
 }
