@@ -10,8 +10,8 @@ internal sealed class LocalCluster(Func<uint, IDisk> diskOf, Random random) : ID
     private readonly Queue<RawMessage> _network = new();
     private TimeSpan _now;
 
-    /// <summary>The share of messages that the network loses.</summary>
-    public double Loss { get; init; }
+    /// <summary>The share of messages that the network loses, and of those that it delivers again later.</summary>
+    public double FaultRate { get; init; }
 
     public RawNode this[uint id] => _running[id].Node;
 
@@ -65,9 +65,11 @@ internal sealed class LocalCluster(Func<uint, IDisk> diskOf, Random random) : ID
     private void RunOnce()
     {
         _now += TimeSpan.FromMilliseconds(5);
-        while (_network.TryDequeue(out RawMessage message))
+        for (int waiting = _network.Count; waiting > 0; waiting--)
         {
-            if (_running.ContainsKey(message.To) && random.NextDouble() >= Loss) this[message.To].Receive(message.Bytes.Span, _now);
+            RawMessage message = _network.Dequeue();
+            if (random.NextDouble() < FaultRate) _network.Enqueue(message);
+            if (_running.ContainsKey(message.To) && random.NextDouble() >= FaultRate) this[message.To].Receive(message.Bytes.Span, _now);
         }
 
         foreach ((RawNode node, _) in _running.Values)

@@ -36,12 +36,12 @@ public sealed class RawNodeTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void No_command_is_lost_or_applied_twice_when_messages_are_lost_and_the_power_fails(int seed)
+    public void No_command_is_lost_or_applied_twice_when_network_and_power_fail(int seed)
     {
         SimulatedDisk[] disks = [new(), new(), new()];
         Random random = new(seed);
         DeterministicRandom power = new((ulong)seed);
-        using LocalCluster cluster = new(id => disks[id - 1], random) { Loss = 0.1 };
+        using LocalCluster cluster = new(id => disks[id - 1], random) { FaultRate = 0.15 };
         for (uint id = 1; id <= 3; id++) cluster.Start(id);
         (long done, long unknown) = (0, 0);
         for (int round = 0; round < 12; round++)
