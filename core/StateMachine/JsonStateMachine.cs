@@ -1,29 +1,27 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.IO.Hashing;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using DEngine.Core.StateMachine.Json;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// A state machine that is one function over an immutable state. Commands, replies and snapshots are JSON. A snapshot is built in memory and must stay below
-/// 2 GB; for more, implement <see cref="IStateMachine"/>. See docs/state-machines.md.
+/// A state machine that is one function over an immutable state. Commands, replies and snapshots are JSON. See docs/state-machines.md.
 /// </summary>
 /// <typeparam name="TState">Records, immutable collections and plain values, all the way down.</typeparam>
 /// <typeparam name="TCommand">Every later version must be able to read it: it stays in the log.</typeparam>
 /// <typeparam name="TReply">Less than 32 KiB as JSON.</typeparam>
-public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
+public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine, IJsonStateMachine
 {
     /// <summary>Begins the reply to a command that has failed. No JSON does.</summary>
     private const byte Failed = (byte)'!';
 
-    private readonly JsonTypeInfo<TState> _stateJson;
-    private readonly JsonTypeInfo<TCommand> _commandJson;
-    private readonly JsonTypeInfo<TReply> _replyJson;
+    private readonly JsonFormat<TState> _stateJson;
+    private readonly JsonFormat<TCommand> _commandJson;
+    private readonly JsonFormat<TReply> _replyJson;
     private readonly TState _initial;
     private Version _applied;
     private volatile Version _published;
@@ -44,12 +42,10 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
     {
         ArgumentOutOfRangeException.ThrowIfNegative(version);
         DeclaredVersion = version;
-        json = StateShape.Strict(json);
-        _stateJson = (JsonTypeInfo<TState>)json.GetTypeInfo(typeof(TState));
-        _commandJson = (JsonTypeInfo<TCommand>)json.GetTypeInfo(typeof(TCommand));
-        _replyJson = (JsonTypeInfo<TReply>)json.GetTypeInfo(typeof(TReply));
-        StateShape.Check(_stateJson);
-        _ = RoundTrip.Write(initial, _stateJson, "state");
+        var rules = new JsonRules(new JsonWarnings(), IsStrict: version > 0);
+        _stateJson = JsonFormat.OfState(initial, json, rules);
+        _commandJson = new JsonFormat<TCommand>(json, rules);
+        _replyJson = new JsonFormat<TReply>(json, _stateJson.Rules);
         _published = _applied = new Version(_initial = initial);
     }
 
@@ -59,6 +55,13 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
     /// <summary>0: none is declared.</summary>
     internal int DeclaredVersion { get; }
 
+    JsonWarnings IJsonStateMachine.Warnings => _stateJson.Rules.Warnings;
+
+    /// <inheritdoc cref="IJsonStateMachine.Level"/>
+    internal FeatureLevel Level { get; set; } = FeatureLevel.Second;
+
+    FeatureLevel IJsonStateMachine.Level { set => Level = value; }
+
     /// <summary>Bytes of a piece of its snapshots.</summary>
     internal int PieceBytes { get; init; } = 64 << 10;
 
@@ -67,7 +70,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
     public byte[] Encode(TCommand command)
     {
         ArgumentNullException.ThrowIfNull(command);
-        byte[] json = RoundTrip.Write(command, _commandJson, "command");
+        byte[] json = _commandJson.WriteCommand(command, Level);
         byte[] bytes = [.. json, 0, 0, 0, 0];
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(json.Length), Crc32C.Compute(json));
         return bytes;
@@ -79,7 +82,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
     public TReply? DecodeReply(ReadOnlySpan<byte> bytes, out string? failure)
     {
         failure = bytes is [Failed, ..] ? Encoding.UTF8.GetString(bytes[1..]) : null;
-        return failure is null ? JsonSerializer.Deserialize(bytes, _replyJson) : default;
+        return failure is null ? _replyJson.ReadReply(bytes) : default;
     }
 
     /// <inheritdoc/>
@@ -108,8 +111,10 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
         TCommand read = Decode(command);
         try
         {
+            bool isStrict = DeclaredVersion > 0;
+            using var culture = new InvariantCultureScope(isWanted: isStrict);
             (TState next, TReply answer) = Apply(_applied.State, read, context);
-            reply.Write(RoundTrip.Write(answer, _replyJson, "reply"));
+            reply.Write(_replyJson.WriteReply(answer, FeatureLevel.First, isStrict));
             _applied = new Version(next);
         }
         catch (Exception failure) when (IsSameEverywhere(failure))
@@ -124,7 +129,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
     public void Publish(long appliedIndex) => _published = _applied;
 
     /// <inheritdoc/>
-    public IStateCapture Capture() => new JsonCapture<TState>(State, _stateJson, PieceBytes);
+    public IStateCapture Capture() => _stateJson.Capture(State, PieceBytes, Level);
 
     /// <inheritdoc/>
     public IStateRestore BeginRestore() => new JsonRestore<TState>(_initial, _stateJson);
@@ -133,9 +138,9 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
     public void Restore(IStateRestore restore, long appliedIndex) => _published = _applied = new Version(((JsonRestore<TState>)restore).State);
 
     /// <inheritdoc/>
-    public ulong ComputeDigest() => XxHash3.HashToUInt64(JsonSerializer.SerializeToUtf8Bytes(_applied.State, _stateJson));
+    public ulong ComputeDigest() => _stateJson.ComputeDigest(_applied.State);
 
-    internal TCommand Decode(ReadOnlySpan<byte> command) => StateShape.Read(command[..^sizeof(uint)], _commandJson, "A command in the log");
+    internal TCommand Decode(ReadOnlySpan<byte> command) => _commandJson.Read(command[..^sizeof(uint)], "A command in the log");
 
     /// <summary>
     /// Computes the next state and the reply, from the arguments alone. It runs on the loop thread of every node, and again after a restart. If it throws, the

@@ -1,39 +1,54 @@
 using System.Buffers;
-using System.Text.Json.Serialization.Metadata;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>An immutable state as the pieces of one JSON document. Each begins with a byte: 1 if it is the last, else 0.</summary>
-internal sealed class JsonCapture<TState>(TState state, JsonTypeInfo<TState> json, int pieceBytes) : IStateCapture
+/// <summary>
+/// An immutable state as the pieces of one JSON document. Each begins with a byte: 1 if it is the last, else 0. The log is dropped behind a snapshot, so a
+/// state that would not come back the same never gets its last piece (U4).
+/// </summary>
+internal sealed class JsonCapture(IEnumerable<DocumentWriter.Part> document, int pieceBytes, FeatureLevel level) : IStateCapture
 {
-    private byte[]? _document;
-    private int _written;
+    private readonly IEnumerator<DocumentWriter.Part> _parts = document.GetEnumerator();
+    private readonly ArrayBufferWriter<byte> _piece = new();
+    private ReadOnlyMemory<byte> _rest;
+    private CaptureFailedException? _failure;
 
     public bool WriteNext(IBufferWriter<byte> output)
     {
-        _document ??= Serialize();
-        ReadOnlySpan<byte> piece = _document.AsSpan(_written, Math.Min(pieceBytes, _document.Length - _written));
-        if (piece.IsEmpty) return false;
-        _written += piece.Length;
-        output.Write([_written == _document.Length ? (byte)1 : (byte)0]);
-        output.Write(piece);
+        _piece.ResetWrittenCount();
+        while (HasMore() && _piece.WrittenCount < pieceBytes)
+        {
+            int count = Math.Min(_rest.Length, pieceBytes - _piece.WrittenCount);
+            _piece.Write(_rest.Span[..count]);
+            _rest = _rest[count..];
+        }
+
+        if (_piece.WrittenCount == 0) return false;
+        output.Write([_rest.IsEmpty ? (byte)1 : (byte)0]);
+        output.Write(_piece.WrittenSpan);
         return true;
     }
 
-    public void Dispose()
-    {
-    }
+    public void Dispose() => _parts.Dispose();
 
-    /// <summary>The log is dropped behind a snapshot, so one that does not give the same state back must never be written (U4).</summary>
-    private byte[] Serialize()
+    private bool HasMore()
     {
+        // An enumeration that has thrown looks as if it had ended.
+        if (_failure is not null) throw _failure;
         try
         {
-            return RoundTrip.Write(state, json, "state");
+            while (_rest.IsEmpty && _parts.MoveNext())
+            {
+                if (_parts.Current.NeedsSecondLevel && level < FeatureLevel.Second) throw JsonFormat.RefuseAtFirstLevel("state");
+                _rest = _parts.Current.Bytes;
+            }
         }
         catch (NotSupportedException unfit)
         {
-            throw new CaptureFailedException(unfit.Message, unfit);
+            throw _failure = new CaptureFailedException(unfit.Message, unfit);
         }
+
+        return !_rest.IsEmpty;
     }
 }

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using DEngine.Core.StateMachine;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Tests.Shared;
 using Xunit.Sdk;
@@ -10,7 +11,7 @@ namespace DEngine.Core.Tests.PropertyTests.StateMachines;
 
 /// <summary>
 /// A JSON state machine with options of its own gets drawn commands, whole and damaged. A command names just what is not its default, garbage is answered, and
-/// a command of another version stops the node (U1). A state that JSON would change is refused at the start and in a snapshot (U4).
+/// a command of another version stops the node (U1). A state that JSON would change gives no snapshot (U4).
 /// </summary>
 internal static class JsonMachineProperty
 {
@@ -32,11 +33,11 @@ internal static class JsonMachineProperty
         byte[] piece = [(byte)dice.Between(2, 255), .. "\"\""u8];
         Expect(Thrown.By<InvalidDataException>(() => machine.BeginRestore().Read(piece)) is not null, "takes the snapshot of another kind of machine");
 
-        // Half of a surrogate pair is no Unicode.
+        // Half of a surrogate pair is no Unicode, and feature level 0.1 cannot write it.
         string text = new([(char)dice.OneOf(0x61, 0xD800, 0xDFFF)]);
-        Expect(Thrown.By<NotSupportedException>(() => _ = new Keeper<string>(text)) is null == (text == "a"), "is wrong about its first state");
+        Expect(new Keeper<string>(text).State == text, "is wrong about its first state");
         Expect(Thrown.By<NotSupportedException>(() => _ = new Keeper<int[]>([dice.Below(9)])) is not null, "takes a state that may change in place");
-        machine.Next = text;
+        (machine.Next, machine.Level) = (text, FeatureLevel.First);
         machine.Apply(new ApplyContext(1), machine.Encode(new Setting()), new StrictWriter());
         machine.Publish(1);
         using IStateCapture capture = machine.Capture();

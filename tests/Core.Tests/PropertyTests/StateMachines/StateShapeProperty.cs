@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Collections.Immutable;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using DEngine.Core.StateMachine.Json;
 using DEngine.Protocol.Primitives;
@@ -14,6 +15,8 @@ namespace DEngine.Core.Tests.PropertyTests.StateMachines;
 internal static class StateShapeProperty
 {
     private const int Rounds = 4;
+
+    private static readonly JsonSerializerOptions Options = JsonOptions.Strict(JsonOptions.ByReflection());
 
     private static readonly Type[] Fit =
         [typeof(int), typeof(string), typeof(Guid), typeof(DayOfWeek), typeof(Point), typeof(Point?), typeof(Figure), typeof(Link)];
@@ -38,7 +41,7 @@ internal static class StateShapeProperty
                 (type, path) = (outer.MakeGenericType(type), path is null ? null : (outer == typeof(Box<>) ? ".Item" : "[]") + path);
             }
 
-            string? refusal = Thrown.By<NotSupportedException>(() => StateShape.Check(StateShape.Strict(null).GetTypeInfo(type)))?.Message;
+            string? refusal = Thrown.By<NotSupportedException>(() => StateShape.Check(Options.GetTypeInfo(type)))?.Message;
             if (path is null ? refusal is not null : refusal?.Contains($": state{path} ", StringComparison.Ordinal) != true)
                 throw new XunitException(
                     $"the state {type} is {(path is null ? "fit" : $"unfit at state{path}")}, and the answer is: {refusal ?? "taken"}");

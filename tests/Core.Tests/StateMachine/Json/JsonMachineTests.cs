@@ -2,13 +2,14 @@ using System.Buffers;
 using System.Text.Json;
 using DEngine.Core.StateMachine;
 using DEngine.Core.Tests.StateMachine.Applying;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine.Json;
 
 public sealed class JsonMachineTests
 {
-    /// <summary>Half of a surrogate pair, which JSON replaces.</summary>
+    /// <summary>Half of a surrogate pair, which feature level 0.1 cannot write.</summary>
     private const string NoUnicode = "\ud800";
 
     private readonly Text _machine = new() { PieceBytes = 3 };
@@ -69,12 +70,13 @@ public sealed class JsonMachineTests
     }
 
     [Fact]
-    public void A_state_that_does_not_survive_JSON_gives_no_snapshot()
+    public void A_state_that_older_members_could_not_read_gives_no_snapshot()
     {
         _machine.Step = (_, command) => (NoUnicode, command);
+        _machine.Level = FeatureLevel.First;
         Apply(_machine.Encode("ab"));
         _machine.Publish(1);
-        Assert.Contains("state comes back", Assert.Throws<CaptureFailedException>(Pieces).Message, StringComparison.Ordinal);
+        Assert.Contains("dengine upgrade", Assert.Throws<CaptureFailedException>(Pieces).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -41,8 +41,8 @@ public sealed class RoundTripTests
         Differ(new Link(new Link(1)), new Link(new Link(2)), ".Next.Next" + Changed);
         Differ(new LastLink(1), new LastLink(2), ".Next" + Changed);
         Differ(new LastLink(1), new Link(1), " is a LastLink and comes back as a Link");
-        Differ(new List<int>(), new Link(1), " is a List`1 and comes back as a Link");
-        Differ(new Link(1), new List<int>(), " is a Link and comes back as a List`1");
+        Differ(new List<int>(), new Link(1), " is a List<Int32> and comes back as a Link");
+        Differ(new Link(1), new List<int>(), " is a Link and comes back as a List<Int32>");
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class RoundTripTests
 
     private static byte[] Write(object? written, object? read)
     {
-        JsonSerializerOptions options = StateShape.Strict(new JsonSerializerOptions { Converters = { new ComesBackAs(new Link(read)) } });
+        JsonSerializerOptions options = JsonOptions.Strict(new JsonSerializerOptions { Converters = { new ComesBackAs(new Link(read)) } });
         return RoundTrip.Write(new Link(written), (JsonTypeInfo<Link>)options.GetTypeInfo(typeof(Link)), "state");
     }
 

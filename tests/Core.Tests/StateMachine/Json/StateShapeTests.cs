@@ -9,7 +9,7 @@ namespace DEngine.Core.Tests.StateMachine.Json;
 /// <summary>Which types a state may have, and what the engine makes of an application's options (U4).</summary>
 public sealed class StateShapeTests
 {
-    private readonly JsonSerializerOptions _options = StateShape.Strict(new JsonSerializerOptions());
+    private readonly JsonSerializerOptions _options = JsonOptions.Strict(new JsonSerializerOptions());
 
     [Theory]
     [InlineData(typeof(Box<int?>))]
@@ -32,6 +32,9 @@ public sealed class StateShapeTests
     [InlineData(typeof(ImmutableSortedDictionary<Box<int>, int>), "state has keys that JSON cannot write")]
     [InlineData(typeof(Box<Unnamed>), "state.Value is abstract")]
     [InlineData(typeof(Open), "state.Items may change in place")]
+    [InlineData(typeof(List<int>), "its type is List<Int32>")]
+    [InlineData(typeof(Box<ImmutableHashSet<string>>), "state.Value has no fixed order: ImmutableHashSet<String> follows hash codes")]
+    [InlineData(typeof(Box<Ignored>), "Box<Ignored> cannot be replicated: state.Value.Value would be missing after a restore. Make Ignored.Value")]
     [InlineData(typeof(Ignored), "state.Value would be missing")]
     public void Any_other_type_is_refused_by_its_path(Type state, string words) =>
         Assert.Contains(words, Assert.Throws<NotSupportedException>(() => StateShape.Check(_options.GetTypeInfo(state))).Message, StringComparison.Ordinal);
@@ -50,7 +53,7 @@ public sealed class StateShapeTests
     {
         var resolver = new DefaultJsonTypeInfoResolver();
         resolver.Modifiers.Add(type => type.Properties.ToList().ForEach(property => property.ShouldSerialize = (_, value) => value is 3));
-        JsonSerializerOptions options = StateShape.Strict(new JsonSerializerOptions { TypeInfoResolver = resolver });
+        JsonSerializerOptions options = JsonOptions.Strict(new JsonSerializerOptions { TypeInfoResolver = resolver });
         Assert.Equal("""{"Tries":3}""", JsonSerializer.Serialize(new Optional(0), options));
     }
 

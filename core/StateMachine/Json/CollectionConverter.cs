@@ -1,0 +1,195 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace DEngine.Core.StateMachine.Json;
+
+/// <summary>
+/// Writes an immutable collection as System.Text.Json does, but can do so in batches, and keeps the order of string keys. Where that is not the order of
+/// <see cref="JsonRules.IsOrdinal"/>, a first item names it.
+/// </summary>
+internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<TCollection>, ICollectionConverter
+    where TCollection : IEnumerable<TItem>
+{
+    // No key is written so: escapes are in upper case. A program of level 0.1 refuses the lone surrogate, so it cannot take these for keys.
+    private const string OrdinalMark = @"\udc00ordinal";
+    private const string CultureMark = @"\udc00culture";
+
+    public virtual Type ValueType => typeof(TItem);
+
+    public virtual bool IsDictionary => false;
+
+    /// <summary><see cref="Append"/> copies what is there, so it is called once.</summary>
+    protected virtual bool IsCopiedByAppend => false;
+
+    public IBatchWriter BeginWrite(object collection, JsonSerializerOptions options) => new BatchWriter(this, (TCollection)collection, options);
+
+    public IBatchReader BeginRead(JsonSerializerOptions options) => new BatchReader(this, options);
+
+    public override TCollection Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+    {
+        if (Hole.Resolve(ref reader) is { } apart) return (TCollection)apart;
+        List<TItem> items = [];
+        return Append(ReadItems(ref reader, items, options), items);
+    }
+
+    public override void Write(Utf8JsonWriter writer, TCollection value, JsonSerializerOptions options)
+    {
+        if (JsonScope.Current is { } scope && scope.HoleWriter == writer && HasMoreThan(value, IsFull(writer) ? 0 : scope.InlineItemsMax))
+        {
+            byte[] placeholder = Hole.Placeholder(scope.Holes.Count);
+            writer.WriteRawValue(placeholder, skipInputValidation: true);
+            int end = (int)writer.BytesCommitted + writer.BytesPending;
+            scope.Holes.Add(new Hole(this, value) { Place = (end - placeholder.Length)..end, Depth = writer.CurrentDepth });
+            return;
+        }
+
+        WriteStart(writer, value, isFirst: true);
+        foreach (TItem item in value) WriteItem(writer, item, options);
+        WriteEnd(writer);
+    }
+
+    /// <param name="order">Of string keys; null: the default.</param>
+    protected abstract TCollection Empty(StringComparer? order);
+
+    protected abstract TCollection Append(TCollection collection, List<TItem> items);
+
+    protected virtual bool HasMoreThan(TCollection collection, int count) => ((IReadOnlyCollection<TItem>)collection).Count > count;
+
+    /// <summary>Its comparer, if its keys are strings.</summary>
+    protected virtual IComparer<string>? OrderOf(TCollection collection) => null;
+
+    /// <summary>No items, and the same comparers.</summary>
+    protected virtual TCollection Clear(TCollection collection) => Empty(null);
+
+    protected virtual bool Precedes(TCollection collection, TItem first, TItem second) => true;
+
+    protected virtual void WriteItem(Utf8JsonWriter writer, TItem item, JsonSerializerOptions options) =>
+        JsonSerializer.Serialize(writer, item, options.InfoOf<TItem>());
+
+    protected virtual TItem ReadItem(ref Utf8JsonReader reader, JsonSerializerOptions options) => JsonSerializer.Deserialize(ref reader, options.InfoOf<TItem>())!;
+
+    private static bool IsFull(Utf8JsonWriter writer) => writer.BytesCommitted + writer.BytesPending >= DocumentWriter.BatchBytes;
+
+    private static string? MarkOf(IComparer<string> order, JsonScope scope)
+    {
+        bool isOrdinal = StringComparer.Ordinal.Equals(order), isDefault = order == Comparer<string>.Default;
+        scope.HasOrdinalKeys |= isOrdinal;
+        scope.HasDefaultKeys |= isDefault;
+        if (scope.Rules.IsOrdinal) return isDefault && !scope.Rules.IsInvariant ? CultureMark : null;
+        return isOrdinal ? OrdinalMark : null;
+    }
+
+    private void WriteStart(Utf8JsonWriter writer, TCollection collection, bool isFirst)
+    {
+        if (IsDictionary) writer.WriteStartObject();
+        else writer.WriteStartArray();
+        if (!isFirst || OrderOf(collection) is not { } order || JsonScope.Current is not { } scope || MarkOf(order, scope) is not { } mark) return;
+        scope.NeedsSecondLevel = true;
+        if (IsDictionary) writer.WriteNull(ExactConverters.Verbatim(mark));
+        else writer.WriteStringValue(ExactConverters.Verbatim(mark));
+    }
+
+    private void WriteEnd(Utf8JsonWriter writer)
+    {
+        if (IsDictionary) writer.WriteEndObject();
+        else writer.WriteEndArray();
+    }
+
+    /// <summary>Returns the empty collection into which the items belong.</summary>
+    private TCollection ReadItems(ref Utf8JsonReader reader, List<TItem> items, JsonSerializerOptions options)
+    {
+        if (reader.TokenType != (IsDictionary ? JsonTokenType.StartObject : JsonTokenType.StartArray)) throw new JsonException();
+        bool isOrdinal = JsonScope.Current is { Rules.IsOrdinal: true };
+        while (reader.Read() && reader.TokenType is not (JsonTokenType.EndArray or JsonTokenType.EndObject))
+        {
+            if (items.Count == 0 && reader.ValueIsEscaped && (Is(reader.ValueSpan, OrdinalMark) || Is(reader.ValueSpan, CultureMark)))
+            {
+                isOrdinal = Is(reader.ValueSpan, OrdinalMark);
+                if (IsDictionary) reader.Read();
+            }
+            else
+            {
+                items.Add(ReadItem(ref reader, options));
+            }
+        }
+
+        return Empty(isOrdinal ? StringComparer.Ordinal : null);
+
+        static bool Is(ReadOnlySpan<byte> raw, string mark) => Ascii.Equals(raw, mark);
+    }
+
+    private sealed class BatchWriter : IBatchWriter
+    {
+        private readonly CollectionConverter<TCollection, TItem> _converter;
+        private readonly TCollection _collection;
+        private readonly JsonSerializerOptions _options;
+        private readonly IEnumerator<TItem> _rest;
+        private readonly List<TItem> _written = [];
+        private readonly List<TItem> _read = [];
+        private int _batches;
+
+        public BatchWriter(CollectionConverter<TCollection, TItem> converter, TCollection collection, JsonSerializerOptions options)
+        {
+            (_converter, _collection, _options, _rest) = (converter, collection, options, collection.GetEnumerator());
+            IsDone = !_rest.MoveNext();
+        }
+
+        public bool IsDone { get; private set; }
+
+        public void WriteNext(Utf8JsonWriter writer)
+        {
+            _written.Clear();
+            _converter.WriteStart(writer, _collection, isFirst: ++_batches == 1);
+            for (; !IsDone && !IsFull(writer); IsDone = !_rest.MoveNext())
+            {
+                _written.Add(_rest.Current);
+                _converter.WriteItem(writer, _rest.Current, _options);
+            }
+
+            _converter.WriteEnd(writer);
+        }
+
+        public void Rewrite(Utf8JsonWriter writer)
+        {
+            _converter.WriteStart(writer, _collection, isFirst: _batches == 1);
+            foreach (TItem item in _written) _converter.WriteItem(writer, item, _options);
+            _converter.WriteEnd(writer);
+        }
+
+        public string? FindDifference(ref Utf8JsonReader reader, Comparison comparison)
+        {
+            _read.Clear();
+            TCollection empty = _converter.ReadItems(ref reader, _read, _options);
+            if (_batches == 1 && comparison.OfValues(_converter.Clear(_collection), empty) is { } ofComparers) return ofComparers;
+            for (int i = 0; i < _written.Count; i++)
+            {
+                if (comparison.OfItems(_written[i], _read[i]) is { } difference) return difference;
+                bool isLast = i + 1 == _written.Count;
+                if (isLast && IsDone) break;
+                if (!_converter.Precedes(_collection, _read[i], isLast ? _rest.Current : _read[i + 1])) return comparison.OutOfOrder();
+            }
+
+            return null;
+        }
+    }
+
+    private sealed class BatchReader(CollectionConverter<TCollection, TItem> converter, JsonSerializerOptions options) : IBatchReader
+    {
+        private readonly List<TItem> _items = [];
+        private TCollection _collection = converter.Empty(null);
+        private bool _hasBegun;
+
+        public void Read(ref Utf8JsonReader reader)
+        {
+            TCollection empty = converter.ReadItems(ref reader, _items, options);
+            if (!_hasBegun) _collection = empty;
+            _hasBegun = true;
+            if (converter.IsCopiedByAppend) return;
+            _collection = converter.Append(_collection, _items);
+            _items.Clear();
+        }
+
+        public object Finish() => converter.Append(_collection, _items);
+    }
+}

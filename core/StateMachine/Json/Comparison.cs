@@ -1,0 +1,167 @@
+using System.Collections;
+using System.Reflection;
+using System.Text.Json;
+
+namespace DEngine.Core.StateMachine.Json;
+
+// The types of the clock are only looked at here, as values of the application.
+#pragma warning disable RS0030
+
+/// <summary>Compares a value with what JSON gives back, field by field, and looks for what would be another value on another machine.</summary>
+/// <param name="root">The path of the value, such as <c>state.Orders</c>.</param>
+/// <param name="rules">Null: whatever is equal is the same, as for the replies of feature level 0.1.</param>
+/// <param name="holes">They are told their paths.</param>
+internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? holes = null)
+{
+    private const string Changed = "comes back with another value. It must be a public property with init, or a parameter of the record";
+    private const string Inexact = "comes back equal but not the same: with another scale, sign of zero, offset or kind. Let its JsonConverter keep that";
+    private const string LocalTime = "is a DateTime of kind Local, which each node reads in its own time zone. Use UTC (ToUniversalTime) or a DateTimeOffset";
+    private const string CultureOrder = "is sorted by the culture of the thread, so nodes may differ in its order and in which keys are equal. Make it an "
+        + "ImmutableSortedDictionary or ImmutableSortedSet with StringComparer.Ordinal; in place of a tuple, use a record whose CompareTo calls string.CompareOrdinal";
+
+    private const string RandomOrder = "has another order in each process. Use ImmutableSortedDictionary or ImmutableSortedSet, with StringComparer.Ordinal for strings";
+
+    /// <summary>From the root to what is being compared; null stands for an item.</summary>
+    private readonly List<FieldInfo?> _path = [];
+
+    /// <summary>The items are what <c>root</c> names.</summary>
+    public bool IsRootAnItem { get; init; }
+
+    /// <summary>The field that holds the root.</summary>
+    public FieldInfo? RootMember { get; init; }
+
+    /// <summary>Whether two values that are equal also behave alike: 0.00 prints otherwise than 0, and 1 / -0.0 is not 1 / 0.0.</summary>
+    public static bool IsIdentical(object? one, object? other) => (one, other) switch
+    {
+        (decimal a, decimal b) => a.Scale == b.Scale && decimal.IsNegative(a) == decimal.IsNegative(b),
+        (double a, double b) => a != 0 || double.IsNegative(a) == double.IsNegative(b),
+        (float a, float b) => a != 0 || float.IsNegative(a) == float.IsNegative(b),
+        (Half a, Half b) => a != Half.Zero || Half.IsNegative(a) == Half.IsNegative(b),
+        (DateTime a, DateTime b) => a.Kind == b.Kind,
+        (DateTimeOffset a, DateTimeOffset b) => a.Offset == b.Offset,
+        (ValueType and not IConvertible, ValueType) when TypeFacts.Of(one.GetType()) is { IsPlain: false } facts =>
+            HasIdenticalFields(facts, one, other),
+        _ => true,
+    };
+
+    /// <summary>The path to the first difference, and its cure; null: there is none.</summary>
+    public string? OfValues(object? written, object? read)
+    {
+        if (written is IEnumerable and not string && rules is not null)
+        {
+            if (FindUnportableOrder(written, rules) is { } unportable) return unportable;
+            if (written is ValueType ? written.Equals(read) && CollectionConverters.Knows(written.GetType()) : written == read) return NameHole(written);
+        }
+
+        if (ReferenceEquals(written, read)) return null;
+        if (written is null || read is null || _path.Count > 2 * RoundTrip.DepthMax) return At(Changed);
+        if (written is IConvertible) return OfPlainValues(written, read);
+        if (written is byte[] bytes && read is byte[] again) return bytes.AsSpan().SequenceEqual(again) ? null : At(Changed);
+        if (written is IEnumerable items && read is IEnumerable others) return OfCollections(items, others);
+        Type type = written.GetType();
+        if (type != read.GetType()) return At($"is a {TypeFacts.NameOf(type)} and comes back as a {TypeFacts.NameOf(read.GetType())}. Name it in a [JsonDerivedType] of that type");
+        TypeFacts facts = TypeFacts.Of(type);
+        if (facts.IsPlain) return written is JsonElement or ReadOnlyMemory<byte> or Memory<byte> ? null : OfPlainValues(written, read);
+        foreach (FieldInfo field in facts.Fields)
+        {
+            if (Inside(field, field.GetValue(written), field.GetValue(read)) is { } difference) return difference;
+        }
+
+        return null;
+    }
+
+    /// <summary>Compares two items of the collection at the root.</summary>
+    public string? OfItems(object? written, object? read) => IsRootAnItem ? OfValues(written, read) : Inside(null, written, read);
+
+    public string OutOfOrder() => At("comes back in another order. Its comparer must be the same on every thread: use StringComparer.Ordinal for strings");
+
+    private static bool HasIdenticalFields(TypeFacts facts, object one, object other) =>
+        Array.TrueForAll(facts.Fields, field => Equals(field.GetValue(one), field.GetValue(other)) && IsIdentical(field.GetValue(one), field.GetValue(other)));
+
+    private string? Inside(FieldInfo? field, object? written, object? read)
+    {
+        _path.Add(field);
+        try
+        {
+            return OfValues(written, read);
+        }
+        finally
+        {
+            _path.RemoveAt(_path.Count - 1);
+        }
+    }
+
+    private string? OfPlainValues(object written, object read)
+    {
+        if (written is DateTime { Kind: DateTimeKind.Local } && Unportable(LocalTime) is { } local) return local;
+        if (!written.Equals(read)) return At(rules is null && written is string ? $"{Changed}; a string must be valid Unicode at feature level 0.1" : Changed);
+        return IsIdentical(written, read) ? null : Unportable(Inexact);
+    }
+
+    private string? OfCollections(IEnumerable written, IEnumerable read)
+    {
+        foreach (PropertyInfo comparer in written.GetType() == read.GetType() ? TypeFacts.Of(written.GetType()).Comparers : [])
+        {
+            if (!IsSameComparer(comparer, comparer.GetValue(written), comparer.GetValue(read)))
+            {
+                return At("loses its comparer. Use the default one, or StringComparer.Ordinal in an ImmutableSortedDictionary or ImmutableSortedSet, and normalise the keys"
+                    + (rules is null ? ". At feature level 0.1 a reply keeps ordinal keys only if the initial state has them" : ""));
+            }
+        }
+
+        IEnumerator others = read.GetEnumerator();
+        foreach (object? item in written)
+        {
+            if (!others.MoveNext()) return At("loses items. It must be a public property with init, or a parameter of the record");
+            if (Inside(null, item, others.Current) is { } difference) return difference;
+        }
+
+        return others.MoveNext() ? At("gains items") : null;
+    }
+
+    private bool IsSameComparer(PropertyInfo comparer, object? written, object? read)
+    {
+        if (Equals(written, read)) return true;
+        if (rules is null) return false;
+        if (comparer.PropertyType == typeof(IEqualityComparer<string>)) return StringComparer.Ordinal.Equals(written) && read == EqualityComparer<string>.Default;
+        return rules.IsInvariant && written == Comparer<string>.Default && StringComparer.Ordinal.Equals(read);
+    }
+
+    private string? FindUnportableOrder(object collection, JsonRules known)
+    {
+        TypeFacts facts = TypeFacts.Of(collection.GetType());
+        if (facts.HasRandomOrder) return Unportable(RandomOrder);
+        bool isDefault = !known.IsInvariant && facts.TextOrder?.GetValue(collection)?.GetType().BaseType is { IsGenericType: true } kind
+            && kind.GetGenericTypeDefinition() == typeof(Comparer<>);
+        return isDefault ? Unportable(CultureOrder) : null;
+    }
+
+    /// <summary>The collection came back as itself. If it is a hole, its items are compared later.</summary>
+    private string? NameHole(object collection)
+    {
+        for (int i = 0; i < holes?.Count; i++)
+        {
+            if (holes[i].Path is not null || !holes[i].Collection.Equals(collection)) continue;
+            (holes[i].Path, holes[i].Member) = (Path(), Member());
+            break;
+        }
+
+        return null;
+    }
+
+    /// <summary>A refusal under strict rules, else a warning.</summary>
+    private string? Unportable(string cause)
+    {
+        if (rules is null) return null;
+        if (rules.IsStrict) return At(cause);
+        if (rules.Warnings.IsFirst(Member() ?? (object)root, cause)) rules.Warnings.Add($"{At(cause)}. A state machine that declares a version refuses this.");
+        return null;
+    }
+
+    /// <summary>The innermost field that the application has declared.</summary>
+    private FieldInfo? Member() => _path.FindLast(static field => field is not null && field.DeclaringType!.Assembly != typeof(object).Assembly) ?? RootMember;
+
+    private string Path() => root + string.Concat(_path.Select(field => field is null ? "[]" : $".{TypeFacts.NameOf(field)}"));
+
+    private string At(string what) => $"{Path()} {what}";
+}

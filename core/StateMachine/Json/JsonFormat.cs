@@ -1,0 +1,106 @@
+using System.IO.Hashing;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using DEngine.Protocol.Identity;
+
+namespace DEngine.Core.StateMachine.Json;
+
+/// <summary>How one state machine writes and reads its state, its commands or its replies. Any thread.</summary>
+internal sealed record JsonFormat<T>
+{
+    private static readonly Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)> ByReflection = new(() => Resolve(JsonOptions.ByReflection()));
+
+    public JsonFormat(JsonSerializerOptions? options, JsonRules rules)
+    {
+        (First, Exact) = options is null ? ByReflection.Value : Resolve(options);
+        Rules = rules;
+    }
+
+    /// <summary>As programs of feature level 0.1 write it.</summary>
+    public JsonTypeInfo<T> First { get; }
+
+    public JsonTypeInfo<T> Exact { get; }
+
+    public JsonRules Rules { get; init; }
+
+    /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
+    public byte[] WriteCommand(T command, FeatureLevel level) => Write(command, "command", level, Rules);
+
+    /// <summary>Nodes compare replies byte for byte, also those that they compute again from the log. So the entry alone decides how one is written.</summary>
+    /// <param name="reply">Of <c>Apply</c>.</param>
+    /// <param name="level">Of the cluster at the entry.</param>
+    /// <param name="isStrict">The entry was written under a declared version.</param>
+    /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
+    public byte[] WriteReply(T reply, FeatureLevel level, bool isStrict)
+    {
+        JsonRules rules = isStrict == Rules.IsStrict ? Rules : Rules with { IsStrict = isStrict };
+        if (level >= FeatureLevel.Second) return Write(reply, "reply", level, rules);
+        try
+        {
+            return RoundTrip.Write(reply, First, "reply");
+        }
+        catch (NotSupportedException) when (Rules.IsOrdinal)
+        {
+            // It may hold a collection of the state, which is ordinal after a restore.
+            using (new JsonScope(rules).Enter()) return RoundTrip.Write(reply, First, "reply", rules, readAs: Exact);
+        }
+    }
+
+    /// <exception cref="InvalidDataException">It does not fit the type.</exception>
+    public T Read(ReadOnlySpan<byte> document, string what)
+    {
+        using (new JsonScope(Rules).Enter()) return StateShape.Read(document, Exact, what);
+    }
+
+    /// <exception cref="JsonException">It does not fit the type.</exception>
+    public T? ReadReply(ReadOnlySpan<byte> document)
+    {
+        using (new JsonScope(Rules).Enter()) return JsonSerializer.Deserialize(document, Exact);
+    }
+
+    /// <param name="state">Immutable.</param>
+    /// <param name="pieceBytes">Of each piece but the last.</param>
+    /// <param name="level">Of the cluster: every member must be able to read the snapshot.</param>
+    /// <param name="isChecked">False gives the same pieces without reading them back: for a digest, never for a snapshot.</param>
+    public JsonCapture Capture(T state, int pieceBytes, FeatureLevel level, bool isChecked = true) =>
+        new(DocumentWriter.Write(state, Exact, Rules, isChecked), pieceBytes, level);
+
+    public ulong ComputeDigest(T state)
+    {
+        var hash = new XxHash3();
+        foreach (DocumentWriter.Part part in DocumentWriter.Write(state, Exact, Rules, isChecked: false)) hash.Append(part.Bytes.Span);
+        return hash.GetCurrentHashAsUInt64();
+    }
+
+    private static (JsonTypeInfo<T> First, JsonTypeInfo<T> Exact) Resolve(JsonSerializerOptions given)
+    {
+        JsonTypeInfo<T> first = JsonOptions.Strict(given).InfoOf<T>();
+        return (first, JsonOptions.Exact(given, first).InfoOf<T>());
+    }
+
+    private byte[] Write(T value, string what, FeatureLevel level, JsonRules rules)
+    {
+        var scope = new JsonScope(rules);
+        using JsonScope.Entered entered = scope.Enter();
+        byte[] document = RoundTrip.Write(value, Exact, what, rules);
+        return scope.NeedsSecondLevel && level < FeatureLevel.Second ? throw JsonFormat.RefuseAtFirstLevel(what) : document;
+    }
+}
+
+internal static class JsonFormat
+{
+    /// <summary>The format of a state. Its string keys are ordinal under a declared version, or if all those of the initial state are.</summary>
+    /// <exception cref="NotSupportedException">The type or the value is unfit for a state.</exception>
+    public static JsonFormat<T> OfState<T>(T initial, JsonSerializerOptions? options, JsonRules rules)
+    {
+        var format = new JsonFormat<T>(options, rules);
+        StateShape.Check(format.First);
+        var seen = new JsonScope(rules);
+        using (seen.Enter()) _ = RoundTrip.Write(initial, format.Exact, "state", rules);
+        return format with { Rules = rules with { IsOrdinal = rules.IsStrict || (seen.HasOrdinalKeys && !seen.HasDefaultKeys) } };
+    }
+
+    public static NotSupportedException RefuseAtFirstLevel(string what) => new(
+        $"The {what} holds a string that is not valid Unicode, or a collection with a comparer of its own, and feature level {FeatureLevel.First} has no form for "
+        + "that. Update all nodes, then run `dengine upgrade`.");
+}

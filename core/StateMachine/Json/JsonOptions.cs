@@ -1,0 +1,94 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace DEngine.Core.StateMachine.Json;
+
+/// <summary>What the engine makes of an application's options.</summary>
+internal static class JsonOptions
+{
+    private const string CheckedAtStart = "A trimmed application passes the options of a generated context. What is trimmed away fails the read-back.";
+
+    /// <summary>For an application that gives none.</summary>
+    public static JsonSerializerOptions ByReflection() => new() { IncludeFields = true, Converters = { new JsonStringEnumConverter(allowIntegerValues: false) } };
+
+    public static JsonTypeInfo<T> InfoOf<T>(this JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+
+    /// <summary>The same options, but nothing that was written is ignored, and every number can be written. Feature level 0.1 writes its replies so.</summary>
+    public static JsonSerializerOptions Strict(JsonSerializerOptions given) => Derive(given, isExact: false, []);
+
+    /// <summary>Like <see cref="Strict"/>, but values that are equal and not the same stay apart, and collections can be streamed.</summary>
+    /// <param name="given">Its converters take precedence.</param>
+    /// <param name="root">What is to be written, under the strict options.</param>
+    public static JsonSerializerOptions Exact(JsonSerializerOptions given, JsonTypeInfo root)
+    {
+        // A converter of ours would lose references between values, and the number handling of a property.
+        List<JsonTypeInfo> types = given.ReferenceHandler is null ? PartsOf(root) : [];
+        HashSet<Type> handled = [.. types.SelectMany(type =>
+            type.Properties.Where(property => (property.NumberHandling ?? type.NumberHandling) is not null).Select(property => Unwrap(property.PropertyType)))];
+        IEnumerable<JsonConverter?> collections = types.Where(type => !(handled.Contains(type.Type) && MayHoldNumbers(type))).Select(CollectionConverters.For);
+        return Derive(given, isExact: true, [.. ExactConverters.All, .. collections.OfType<JsonConverter>()]);
+
+        static bool MayHoldNumbers(JsonTypeInfo type) => type.ElementType is { } item && (item.IsValueType || item == typeof(object));
+    }
+
+    /// <summary>A type and all that can be inside it.</summary>
+    public static List<JsonTypeInfo> PartsOf(JsonTypeInfo root)
+    {
+        List<JsonTypeInfo> parts = [root];
+        HashSet<Type> seen = [root.Type];
+        for (int i = 0; i < parts.Count; i++)
+        {
+            JsonTypeInfo part = parts[i];
+            IEnumerable<Type?> inside =
+            [
+                part.ElementType, Nullable.GetUnderlyingType(part.Type), .. part.PolymorphismOptions?.DerivedTypes.Select(derived => derived.DerivedType) ?? [],
+                .. part.Properties.Where(property => property is { CustomConverter: null, Get: not null }).Select(property => property.PropertyType),
+            ];
+            foreach (Type type in inside.OfType<Type>().Where(seen.Add))
+            {
+                if (root.Options.TryGetTypeInfo(type, out JsonTypeInfo? json)) parts.Add(json);
+            }
+        }
+
+        return parts;
+    }
+
+    public static Type Unwrap(Type type) => Nullable.GetUnderlyingType(type) ?? type;
+
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
+    private static JsonSerializerOptions Derive(JsonSerializerOptions given, bool isExact, JsonConverter[] converters)
+    {
+        var options = new JsonSerializerOptions(given) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow, MaxDepth = RoundTrip.DepthMax };
+        options.TypeInfoResolver = (given.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(type => LeaveOutDefaults(type, isExact));
+        options.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
+        foreach (JsonConverter converter in converters) options.Converters.Add(converter);
+        options.MakeReadOnly();
+        return options;
+    }
+
+    /// <summary>An optional parameter is written only when it is used, so a version that adds one can run beside the version before.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The type is a struct, and no constructor is called.")]
+    private static void LeaveOutDefaults(JsonTypeInfo type, bool isExact)
+    {
+        foreach (JsonPropertyInfo property in type.Properties)
+        {
+            bool isStruct = property.PropertyType is { IsValueType: true, IsByRefLike: false } && Nullable.GetUnderlyingType(property.PropertyType) is null;
+            object? zero = isStruct ? RuntimeHelpers.GetUninitializedObject(property.PropertyType) : null;
+            if (property.ShouldSerialize is not { } own)
+            {
+                property.ShouldSerialize = (_, value) =>
+                    property.IsRequired || property.AssociatedParameter is not { HasDefaultValue: true } optional || !IsDefault(value, optional.DefaultValue ?? zero);
+            }
+            else if (isExact && isStruct && property.Get is not null)
+            {
+                // JsonIgnoreCondition.WhenWritingDefault takes 0.00 for 0.
+                property.ShouldSerialize = (owner, value) => own(owner, value) || (Equals(value, zero) && !IsDefault(value, zero));
+            }
+        }
+
+        bool IsDefault(object? value, object? usual) => Equals(value, usual) && (!isExact || Comparison.IsIdentical(value, usual));
+    }
+}
