@@ -62,11 +62,19 @@ public sealed class SyntaxTests : IDisposable
             _place.Mistakes(Workplace.LoadPath(_place.In("n1.toml"))));
     }
 
-    [Fact]
-    public void A_file_in_UTF_16_is_named_as_such()
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    public void A_file_in_UTF_16_is_read_unless_it_is_cut(bool isBigEndian, bool hasMark)
     {
-        File.WriteAllText(_place.In("n1.toml"), _place.Cluster(""), Encoding.Unicode);
-        Assert.Contains("a file in UTF-16", Assert.Single(_place.Mistakes(Workplace.LoadPath(_place.In("n1.toml")))), StringComparison.Ordinal);
+        var encoding = new UnicodeEncoding(isBigEndian, hasMark);
+        File.WriteAllText(_place.In("n1.toml"), _place.Cluster("[tls]\nserver_certificate_path = 'café'").ReplaceLineEndings("\r\n"), encoding);
+        Assert.Equal("café", Workplace.LoadPath(_place.In("n1.toml")).Options?.Tls.ServerCertificatePath);
+
+        File.AppendAllText(_place.In("n1.toml"), "\n");
+        Assert.Contains("begins as UTF-16", Assert.Single(_place.Mistakes(Workplace.LoadPath(_place.In("n1.toml")))), StringComparison.Ordinal);
     }
 
     [Theory]

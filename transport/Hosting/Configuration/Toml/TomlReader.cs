@@ -39,15 +39,29 @@ internal sealed partial class TomlReader
         _tables = new TomlTableBuilder(_errors);
     }
 
-    /// <summary>Reads UTF-8, with or without a byte order mark.</summary>
-    public static TomlDocument Read(ReadOnlySpan<byte> utf8)
+    /// <summary>Reads UTF-8, or UTF-16 as Windows PowerShell writes it; each with or without a byte order mark.</summary>
+    public static TomlDocument Read(ReadOnlySpan<byte> bytes) => bytes switch
     {
-        if (utf8.StartsWith(Encoding.UTF8.Preamble))
-            utf8 = utf8[Encoding.UTF8.Preamble.Length..];
+        [0xFF, 0xFE, 0, 0, ..] or [0, 0, 0xFE, 0xFF, ..] => Unreadable(new TomlError(null, "a file in UTF-32", "UTF-8 text; save the file as UTF-8")),
+        [0xFF, 0xFE, ..] or [not 0, 0, not 0, 0, ..] => ReadUtf16(bytes, isBigEndian: false),
+        [0xFE, 0xFF, ..] or [0, not 0, 0, not 0, ..] => ReadUtf16(bytes, isBigEndian: true),
+        _ => ReadUtf8(bytes.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes),
+    };
 
-        if (utf8.StartsWith(Encoding.Unicode.Preamble) || utf8.StartsWith(Encoding.BigEndianUnicode.Preamble))
-            return Unreadable(new TomlError(new TomlPosition(1, 1), "a file in UTF-16", "UTF-8 text; save the file as UTF-8"));
+    private static TomlDocument ReadUtf16(ReadOnlySpan<byte> bytes, bool isBigEndian)
+    {
+        try
+        {
+            return Read(new UnicodeEncoding(isBigEndian, byteOrderMark: false, throwOnInvalidBytes: true).GetString(bytes).TrimStart('\uFEFF'));
+        }
+        catch (DecoderFallbackException)
+        {
+            return Unreadable(new TomlError(null, "a file that begins as UTF-16 and is cut off or mixed with another encoding", "UTF-8 text; save the file as UTF-8"));
+        }
+    }
 
+    private static TomlDocument ReadUtf8(ReadOnlySpan<byte> utf8)
+    {
         Span<char> text = new char[utf8.Length];
         if (Utf8.ToUtf16(utf8, text, out int read, out int written, replaceInvalidSequences: false) == OperationStatus.Done)
             return Read(text[..written].ToString());
