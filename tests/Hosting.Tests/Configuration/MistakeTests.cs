@@ -13,7 +13,7 @@ public sealed class MistakeTests : IDisposable
         [
             "n1.toml:2: cluster.node_id: found 0, allowed: 1 to 4294967295",
             "n1.toml:3: cluster.listen_address: found \"nowhere\", allowed: HOST:PORT or [IPv6]:PORT, port 1 to 65535",
-            "n1.toml:5: cluster.initial_cluster[0].role: found 4, allowed: 0 or \"follower\", 1 or \"candidate\", 2 or \"leader\", 3 or \"learner\"",
+            "n1.toml:5: cluster.initial_cluster[0].role: found 7, allowed: \"voter\", 0 or \"follower\", 1 or \"candidate\", 2 or \"leader\", 3 or \"learner\"",
             "n1.toml:6: cluster.initial_cluster[1].id: found 1, allowed: an id of its own: cluster.initial_cluster[0] has it",
             "n1.toml:6: cluster.initial_cluster[1].address: found \"127.0.0.1:9081\", allowed: an address of its own: cluster.initial_cluster[0] has it",
             "n1.toml:7: cluster.initial_cluster[2].adress: found an unknown name, allowed: the nearest known name is cluster.initial_cluster[2].address",
@@ -30,7 +30,7 @@ public sealed class MistakeTests : IDisposable
             node_id = 0
             listen_address = "nowhere"
             initial_cluster = [
-                { id = 1, address = "127.0.0.1:9081", role = 4 },
+                { id = 1, address = "127.0.0.1:9081", role = 7 },
                 { id = 1, address = "127.0.0.1:9081" },
                 { id = 3, adress = "127.0.0.1:9083" },
             ]
@@ -65,9 +65,9 @@ public sealed class MistakeTests : IDisposable
 
     [Theory]
     [InlineData("[cluster]\nnode_id = 9\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'a:1' }]", "n1.toml:2: cluster.node_id: found 9, allowed: an id in cluster.initial_cluster: 1")]
-    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'a:1', role = 3 }]", "n1.toml:4: cluster.initial_cluster: found learners only, allowed: at least one voter (role 0, 1 or 2)")]
-    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = []", "n1.toml:4: cluster.initial_cluster: found [], allowed: 1 to 101 members such as { id = 1, address = \"127.0.0.1:9081\", role = 1, status = 2 }")]
-    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [7]", "n1.toml:4: cluster.initial_cluster[0]: found 7, allowed: { id = 1, address = \"127.0.0.1:9081\", role = 1, status = 2 }")]
+    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'a:1', role = 3 }]", "n1.toml:4: cluster.initial_cluster: found learners only, allowed: at least one voter (role \"voter\")")]
+    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = []", "n1.toml:4: cluster.initial_cluster: found [], allowed: 1 to 101 members such as { id = 1, address = \"127.0.0.1:9081\" }")]
+    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [7]", "n1.toml:4: cluster.initial_cluster[0]: found 7, allowed: { id = 1, address = \"127.0.0.1:9081\" }")]
     [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'LOCALHOST:1' }, { id = 2, address = 'localhost:1' }]", "n1.toml:4: cluster.initial_cluster[1].address: found \"localhost:1\", allowed: an address of its own: cluster.initial_cluster[0] has it")]
     public void Members_that_do_not_fit_together(string cluster, string expected) => Assert.Equal([expected], _place.Mistakes(WithDirectories(cluster)));
 
@@ -91,6 +91,27 @@ public sealed class MistakeTests : IDisposable
     [InlineData("[raft.batching]\nmax_batch_size = 10.0", "n1.toml:8: raft.batching.max_batch_size: found 10.0, allowed: an integer, 1 to 100000 requests")]
     [InlineData("[raft.batching]\nmax_batch_size = 07", "n1.toml:8: syntax: found max_batch_size = 07 (column 18), allowed: TOML 1.1 (Unexpected leading zero (`0`) for integer `07`)")]
     public void One_slip_gives_one_line(string rest, string expected) => Assert.Equal([expected], _place.Mistakes(_place.Cluster(rest)));
+
+    [Theory]
+    [InlineData("role = 3, status = 3", "status: found 3")]
+    [InlineData("role = 4, status = 1", "role: found 4")]
+    public void A_member_in_the_later_numbering_of_d_engine_is_told_to_use_names(string numbers, string found)
+    {
+        string mistake = Assert.Single(_place.Mistakes(_place.Cluster().Replace("9082\"", $"9082\", {numbers}", StringComparison.Ordinal)));
+        Assert.Contains(found, mistake, StringComparison.Ordinal);
+        Assert.EndsWith("replace every role and status by its name", mistake, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("[network.data]\na = 1\n[network.control]\nb = 1", "network", "nothing in its place: remove it")]
+    [InlineData("[raft]\ncmd_channel_capacity = 1", "raft.cmd_channel_capacity", "nothing in its place: remove it")]
+    [InlineData("[raft.snapshot]\nsnapshots_dir = 's'", "raft.snapshot.snapshots_dir", "nothing in its place: remove it")]
+    [InlineData("[raft.persistence.flush_policy.Batch]\nidle_flush_interval_ms = 9", "raft.persistence.flush_policy.Batch.idle_flush_interval_ms", "interval_ms in its place")]
+    public void A_setting_that_only_d_engine_has_is_not_taken_for_a_typo(string rest, string field, string advice)
+    {
+        ConfigurationMistake mistake = Assert.Single(_place.Load(_place.Cluster(rest)).Mistakes);
+        Assert.Equal((field, "a setting of d-engine that DEngine does not have", advice), (mistake.Field, mistake.Found, mistake.Allowed));
+    }
 
     [Fact]
     public void What_is_required_is_asked_for_at_its_table_or_at_the_top()

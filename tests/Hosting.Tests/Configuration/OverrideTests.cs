@@ -40,6 +40,18 @@ public sealed class OverrideTests : IDisposable
     }
 
     [Fact]
+    public void A_variable_may_name_the_property()
+    {
+        ConfigurationResult result = _place.Load(_place.Cluster(), new Dictionary<string, string> { ["DEngine__Election__ElectionTimeoutMaxMs"] = "3000" });
+        Assert.Equal(3000, result.Options?.Election.ElectionTimeoutMaxMs);
+    }
+
+    [Fact]
+    public void A_variable_of_d_engine_gets_a_notice() => Assert.Equal(
+        ["RAFT__CLUSTER__NODE_ID: has no effect; the variable for this field is DENGINE__CLUSTER__NODE_ID"],
+        _place.Load(_place.Cluster(), new Dictionary<string, string> { ["RAFT__CLUSTER__NODE_ID"] = "2", ["RAFT__OTHER"] = "2" }).Notices);
+
+    [Fact]
     public void A_whole_configuration_may_come_from_outside_the_file()
     {
         ConfigurationResult result = _place.Load("", new Dictionary<string, string>

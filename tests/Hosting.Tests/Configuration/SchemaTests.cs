@@ -64,8 +64,8 @@ public sealed class SchemaTests
     {
         string page = ConfigurationReference.ToMarkdown();
         Assert.All(ConfigurationSchema.Fields, f => Assert.Contains($"| `{f.Path[(f.Path.LastIndexOf('.') + 1)..]}` |", page, StringComparison.Ordinal));
-        Assert.Contains("| `election_timeout_min` | `1000` | 10 to 60000 ms |", page, StringComparison.Ordinal);
-        Assert.Contains("| `status` | `\"active\"` |", page, StringComparison.Ordinal);
+        Assert.Contains("| `election_timeout_min` | `Election:ElectionTimeoutMinMs` | `1000` | 10 to 60000 ms |", page, StringComparison.Ordinal);
+        Assert.Contains("| `status` | `Status` | `\"active\"` |", page, StringComparison.Ordinal);
     }
 
     private static string Repository([CallerFilePath] string source = "")

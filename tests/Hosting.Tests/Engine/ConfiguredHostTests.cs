@@ -40,19 +40,53 @@ public sealed class ConfiguredHostTests
     public async Task Mistakes_end_the_start_and_name_the_options()
     {
         await using var cluster = new EngineCluster(1);
-        using IHost host = HostWith(services => services.AddDEngine(SectionOf(cluster, ("Cluster:NodeId", "0"), ("Batching:MaxBatchSize", "-1"))));
+        using IHost host = HostWith(services => services.AddDEngine(SectionOf(cluster, ("Cluster:NodeId", "0"), ("Batching:MaxBatchSiz", "1"))));
         OptionsValidationException mistakes = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
-        Assert.Contains(mistakes.Failures, failure => failure.StartsWith("options: Cluster.NodeId: found 0", StringComparison.Ordinal));
-        Assert.Contains(mistakes.Failures, failure => failure.StartsWith("options: Batching.MaxBatchSize: found -1", StringComparison.Ordinal));
+        Assert.Contains(mistakes.Failures, failure => failure.StartsWith("DEngine:Cluster:NodeId: found 0", StringComparison.Ordinal));
+        Assert.Contains(mistakes.Failures, failure => failure.StartsWith("DEngine:Batching:MaxBatchSiz: found an unknown name", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("string")]
+    [InlineData("options")]
+    [InlineData("section")]
+    [InlineData("string in a section")]
+    public async Task A_client_of_another_process_can_be_injected(string form)
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        string connectionString = $"{cluster.EndpointOf(1)},requestTimeout=60s";
+        IConfiguration configuration = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?>
+        {
+            ["Store:Endpoints:0"] = cluster.EndpointOf(1),
+            ["Store:RequestTimeout"] = "00:01:00",
+            ["ConnectionStrings:Store"] = connectionString,
+        }).Build();
+        IServiceCollection services = form switch
+        {
+            "string" => new ServiceCollection().AddDEngineClient(connectionString),
+            "options" => new ServiceCollection().AddDEngineClient(ConnectionString.Parse(connectionString)),
+            _ => new ServiceCollection().AddDEngineClient(configuration.GetSection(form == "section" ? "Store" : "ConnectionStrings:Store")),
+        };
+
+        IKeyValueClient client;
+        using (ServiceProvider provider = services.BuildServiceProvider())
+        {
+            client = provider.GetRequiredService<IKeyValueClient>();
+            await client.PutAsync("a", form);
+        }
+
+        Assert.Equal(form, (await cluster.Any.Client.GetAsync("a"))?.ValueText);
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await client.GetAsync("a"));
     }
 
     [Fact]
-    public async Task A_name_without_an_option_ends_the_start()
+    public async Task Mistakes_in_the_section_of_a_client_end_the_start()
     {
-        await using var cluster = new EngineCluster(1);
-        using IHost host = HostWith(services => services.AddDEngine(SectionOf(cluster, ("Cluster:NodeIdd", "1"))));
-        InvalidOperationException unknown = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
-        Assert.Contains("NodeIdd", unknown.Message, StringComparison.Ordinal);
+        IConfiguration configuration = new ConfigurationBuilder()
+            .AddInMemoryCollection(new Dictionary<string, string?> { ["Store:Endpoint"] = "a:1", ["Store:RequestTimeout"] = "soon" }).Build();
+        using IHost host = HostWith(services => services.AddDEngineClient(configuration.GetSection("Store")));
+        OptionsValidationException mistakes = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
+        Assert.Equal(["Store:Endpoint", "Store:RequestTimeout", "Store"], mistakes.Failures.Select(failure => failure.Split(": ")[0]));
     }
 
     [Fact]

@@ -6,7 +6,7 @@ public sealed class ClusterOptions
     /// <summary>This node's number; one of <see cref="InitialCluster"/>'s. Required. 1 to 4294967295.</summary>
     public uint NodeId { get; set; }
 
-    /// <summary>HOST:PORT that this node listens on, for peers, clients and HTTP alike. Required.</summary>
+    /// <summary>HOST:PORT that this node listens on, for peers, clients and HTTP alike. Required. In a cluster of one, port 0 takes a free port.</summary>
     public string ListenAddress { get; set; } = "";
 
     /// <summary>HOST:PORT that others are told to reach this node at. Default: null, its own address in <see cref="InitialCluster"/>.</summary>
@@ -18,7 +18,10 @@ public sealed class ClusterOptions
     /// <summary>Whether an empty directory may form a cluster. False: it waits until the members reach it. Default: true.</summary>
     public bool Bootstrap { get; set; } = true;
 
-    /// <summary>The directory of the log, the term and vote, and snapshots. Default "./db", relative to the working directory.</summary>
+    /// <summary>
+    /// The directory of the log, the term and vote, and snapshots. Default "./db", relative to the working directory. It may begin with ~ or an environment
+    /// variable.
+    /// </summary>
     public string DbRootDir { get; set; } = "./db";
 
     /// <summary>The directory of the text logs. Default "./logs", relative to the working directory.</summary>
@@ -28,6 +31,13 @@ public sealed class ClusterOptions
     /// A name that keeps nodes of different clusters apart. Default: null, which means "dengine". At most 64 letters, digits, '_', '-' and '.'.
     /// </summary>
     public string? ClusterId { get; set; }
+
+    internal ClusterOptions WithDbRootDir(string directory)
+    {
+        var copy = (ClusterOptions)MemberwiseClone();
+        copy.DbRootDir = directory;
+        return copy;
+    }
 }
 
 /// <summary>One member as <c>initial_cluster</c> lists it.</summary>

@@ -1,4 +1,5 @@
 using DEngine.Configuration.Loading;
+using DEngine.Configuration.Section;
 
 namespace DEngine.Configuration;
 
@@ -50,6 +51,17 @@ public sealed class DEngineOptions
 
     /// <summary><c>[tls]</c></summary>
     public TlsOptions Tls { get; set; } = new();
+
+    /// <summary>Null unless a section of the application's configuration has been read into these options.</summary>
+    internal SectionReport? Section { get; set; }
+
+    /// <summary>A copy with another data directory. It shares everything else.</summary>
+    internal DEngineOptions WithDbRootDir(string directory)
+    {
+        var copy = (DEngineOptions)MemberwiseClone();
+        copy.Cluster = Cluster.WithDbRootDir(directory);
+        return copy;
+    }
 
     /// <summary>Takes over what another one says, section by section.</summary>
     internal void Take(DEngineOptions other)

@@ -10,7 +10,7 @@ public sealed class SnapshotOptions
     public int MaxLogEntriesBeforeSnapshot { get; set; } = 100_000;
 
     /// <summary>
-    /// Bytes of entries in memory that call for the next; beside a smaller snapshot its size, down to a quarter of this.
+    /// The log size that triggers a snapshot, in bytes. If the last snapshot is smaller, its size is the limit, but at least a quarter of this.
     /// Default 268435456, range 1048576 to 1099511627776.
     /// </summary>
     public long MaxLogBytesBeforeSnapshot { get; set; } = 256L << 20;

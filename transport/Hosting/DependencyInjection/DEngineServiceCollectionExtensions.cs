@@ -1,5 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
 using DEngine;
 using DEngine.Configuration;
+using DEngine.Configuration.Section;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
 using DEngine.DependencyInjection;
@@ -11,9 +13,12 @@ using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Puts an engine into an application.</summary>
-public static class DEngineServiceCollectionExtensions
+/// <summary>Puts an engine, or a client of one, into an application.</summary>
+public static partial class DEngineServiceCollectionExtensions
 {
+    /// <summary>What the trimmer must keep of a type that the engine creates from the application's services.</summary>
+    private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
+
     /// <summary>
     /// Adds an engine that starts and stops with the application: <see cref="EmbeddedEngine"/> and <see cref="IKeyValueClient"/> can be injected, the
     /// client even before the start. An <see cref="EngineServices"/> among the services is used. Its options are <see cref="DEngineOptions"/>, which further
@@ -21,14 +26,16 @@ public static class DEngineServiceCollectionExtensions
     /// </summary>
     /// <param name="services">The application's.</param>
     /// <param name="configuration">
-    /// The section with the options, by their properties: <c>"DEngine": { "Cluster": { "NodeId": 1 } }</c>. A name that there is no property for ends the start
-    /// with an <see cref="InvalidOperationException"/>, any other mistake with an <see cref="OptionsValidationException"/>.
+    /// The section with the options, by their properties (<c>"DEngine": { "Cluster": { "NodeId": 1 } }</c>) or by the names of the configuration file
+    /// (<c>DENGINE__CLUSTER__NODE_ID</c>). Mistakes end the start with one <see cref="OptionsValidationException"/> that lists all of them.
     /// </param>
     public static IServiceCollection AddDEngine(this IServiceCollection services, IConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configuration);
-        services.AddOptions<DEngineOptions>().Bind(configuration, binder => binder.ErrorOnUnknownConfiguration = true);
+        services.AddSingleton<IOptionsChangeTokenSource<DEngineOptions>>(new ConfigurationChangeTokenSource<DEngineOptions>(configuration));
+        services.AddOptions<DEngineOptions>()
+            .Configure<IServiceProvider>((options, provider) => SectionReader.Read(configuration, provider.GetService<IConfiguration>(), options));
         return Add(services);
     }
 
@@ -63,17 +70,20 @@ public static class DEngineServiceCollectionExtensions
 
     /// <summary>Adds an engine, and a state machine under the name of its class: see <see cref="AddDEngineStateMachine"/>.</summary>
     /// <inheritdoc cref="AddDEngine(IServiceCollection, IConfiguration)"/>
-    public static IServiceCollection AddDEngine<TStateMachine>(this IServiceCollection services, IConfiguration configuration)
+    public static IServiceCollection AddDEngine<[DynamicallyAccessedMembers(Constructors)] TStateMachine>(
+        this IServiceCollection services, IConfiguration configuration)
         where TStateMachine : class, IStateMachine => services.AddDEngine(configuration).AddDEngineStateMachine<TStateMachine>(typeof(TStateMachine).Name);
 
     /// <summary>Adds an engine, and a state machine under the name of its class: see <see cref="AddDEngineStateMachine"/>.</summary>
     /// <inheritdoc cref="AddDEngine(IServiceCollection, string)"/>
-    public static IServiceCollection AddDEngine<TStateMachine>(this IServiceCollection services, string configPath)
+    public static IServiceCollection AddDEngine<[DynamicallyAccessedMembers(Constructors)] TStateMachine>(
+        this IServiceCollection services, string configPath)
         where TStateMachine : class, IStateMachine => services.AddDEngine(configPath).AddDEngineStateMachine<TStateMachine>(typeof(TStateMachine).Name);
 
     /// <summary>Adds an engine, and a state machine under the name of its class: see <see cref="AddDEngineStateMachine"/>.</summary>
     /// <inheritdoc cref="AddDEngine(IServiceCollection, Action{DEngineOptions})"/>
-    public static IServiceCollection AddDEngine<TStateMachine>(this IServiceCollection services, Action<DEngineOptions> configure)
+    public static IServiceCollection AddDEngine<[DynamicallyAccessedMembers(Constructors)] TStateMachine>(
+        this IServiceCollection services, Action<DEngineOptions> configure)
         where TStateMachine : class, IStateMachine => services.AddDEngine(configure).AddDEngineStateMachine<TStateMachine>(typeof(TStateMachine).Name);
 
     /// <summary>
@@ -81,7 +91,7 @@ public static class DEngineServiceCollectionExtensions
     /// </summary>
     /// <param name="services">The application's. The state machine's constructor may ask for them, but not for the engine.</param>
     /// <param name="name">1 to 64 letters, digits, '_', '-' and '.'. It is in the log, so it is the same on every node, and for good.</param>
-    public static IServiceCollection AddDEngineStateMachine<TStateMachine>(this IServiceCollection services, string name)
+    public static IServiceCollection AddDEngineStateMachine<[DynamicallyAccessedMembers(Constructors)] TStateMachine>(this IServiceCollection services, string name)
         where TStateMachine : class, IStateMachine
     {
         _ = MachineName.ToPrefix(name);
@@ -97,7 +107,7 @@ public static class DEngineServiceCollectionExtensions
     /// Runs a service on one instance of the application, the leader. Its token is cancelled before another instance starts it, unless the process stands
     /// still: see <see cref="Leadership"/>. Each run has a new instance and a scope of its own. One that throws is logged and started again.
     /// </summary>
-    public static IServiceCollection AddLeaderHostedService<TService>(this IServiceCollection services)
+    public static IServiceCollection AddLeaderHostedService<[DynamicallyAccessedMembers(Constructors)] TService>(this IServiceCollection services)
         where TService : BackgroundService
     {
         services.TryAddScoped(_ => new Leadership());

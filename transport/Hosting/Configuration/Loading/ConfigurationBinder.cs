@@ -30,9 +30,13 @@ internal static class ConfigurationBinder
                 _ = given.Add(path);
                 field.Bind(target, entry.Value, scope.Field(path));
             }
+            else if (ForeignSettings.Advice(scope.Field(path).Path) is { } advice)
+            {
+                scope.Field(path).Report(entry.KeyPosition, "a setting of d-engine that DEngine does not have", advice);
+            }
             else if (!fields.Any(f => f.Path.StartsWith(path + ".", StringComparison.Ordinal)))
             {
-                string nearest = NearestName.Of(path, Names(fields));
+                string nearest = NearestName.Of(path, WithTables(fields.Select(f => f.Path)));
                 scope.Field(path).Report(entry.KeyPosition, "an unknown name", $"the nearest known name is {scope.Field(nearest).Path}");
             }
             else if (entry.Value is TomlTable inner)
@@ -54,13 +58,13 @@ internal static class ConfigurationBinder
     }
 
     /// <summary>The fields and the tables that they are in.</summary>
-    private static IEnumerable<string> Names<T>(IEnumerable<ConfigurationField<T>> fields)
+    public static IEnumerable<string> WithTables(IEnumerable<string> paths)
     {
-        foreach (ConfigurationField<T> field in fields)
+        foreach (string path in paths)
         {
-            yield return field.Path;
-            for (int dot = field.Path.IndexOf('.', StringComparison.Ordinal); dot >= 0; dot = field.Path.IndexOf('.', dot + 1))
-                yield return field.Path[..dot];
+            yield return path;
+            for (int dot = path.IndexOf('.', StringComparison.Ordinal); dot >= 0; dot = path.IndexOf('.', dot + 1))
+                yield return path[..dot];
         }
     }
 }

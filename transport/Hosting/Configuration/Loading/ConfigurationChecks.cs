@@ -105,11 +105,11 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
             ledger.ReportAcross(FieldPaths.NodeId, $"{own}", $"an id in {FieldPaths.InitialCluster}: {ids}", FieldPaths.InitialCluster);
         }
         if (members.All(m => m.Role == MemberRole.Learner))
-            ledger.ReportAcross(FieldPaths.InitialCluster, "learners only", "at least one voter (role 0, 1 or 2)");
+            ledger.ReportAcross(FieldPaths.InitialCluster, "learners only", "at least one voter (role \"voter\")");
         if (2 * members.Count(m => m is { Role: MemberRole.Voter, Witness: true }) > members.Count(m => m.Role == MemberRole.Voter))
             ledger.ReportAcross(FieldPaths.InitialCluster, "witnesses as a majority of the voters", "more voters with data, such as two servers and one witness");
         if (members.Any(m => m is { Role: MemberRole.Learner, Status: MemberStatus.ReadOnly, Witness: true }))
-            ledger.ReportAcross(FieldPaths.InitialCluster, "a read-only witness", "status 0 or 2 for a witness: it has nothing to read");
+            ledger.ReportAcross(FieldPaths.InitialCluster, "a read-only witness", "status \"promotable\" or \"active\" for a witness: it has nothing to read");
     }
 
     private void CheckOwnAddress()
@@ -136,7 +136,7 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
     {
         IReadOnlyList<ClusterMember> members = options.Cluster.InitialCluster;
         bool listensOnZero = AddressType.HasPortZero(options.Cluster.ListenAddress);
-        const string Shared = "a port from 1 to 65535: the other members cannot find port 0 (tests of several nodes use TestCluster)";
+        const string Shared = "a port from 1 to 65535: the other members cannot find port 0 (tests of several nodes use EmbeddedTestCluster)";
         if (listensOnZero && members.Count > 1)
             ledger.ReportAcross(FieldPaths.ListenAddress, $"\"{options.Cluster.ListenAddress}\"", Shared);
 
@@ -192,6 +192,6 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         if (persistence.Strategy == PersistenceStrategy.MemFirst && options.Storage.Log == LogStorageKind.Faster)
             ledger.ReportAcross(FieldPaths.Strategy, "\"MemFirst\"", $"\"DiskFirst\" with {FieldPaths.StorageLog} = \"faster\", whose memory ends with the process", FieldPaths.StorageLog);
         if (persistence.Strategy == PersistenceStrategy.DiskFirst && persistence.FlushPolicy.Batch is not null)
-            ledger.Notice($"raft.persistence.flush_policy: has no effect with DiskFirst, which syncs before it acknowledges");
+            ledger.Notice($"{FieldPaths.FlushPolicy}: has no effect with DiskFirst, which syncs before it acknowledges");
     }
 }

@@ -29,7 +29,9 @@ public static class ConfigurationLoader
         ArgumentNullException.ThrowIfNull(environment);
         ArgumentNullException.ThrowIfNull(commandLineOverrides);
 
-        ConfigurationFile file = ConfigurationFile.Read(path);
+        PathExpansion paths = new(environment.GetValueOrDefault);
+        bool isLiteral = string.IsNullOrEmpty(path) || Path.Exists(path) || File.Exists($"{path}.toml");
+        ConfigurationFile file = ConfigurationFile.Read(isLiteral ? path : paths.Expand(path) ?? path);
         TomlDocument document = file.Document;
         ConfigurationLedger ledger = new(new ConfigurationOrigin(file.Name, file.Mistake is null ? 1 : null)) { IsIncomplete = document.IsIncomplete };
         if (file.Mistake is { } mistake)
@@ -47,15 +49,20 @@ public static class ConfigurationLoader
         overrides.ApplyEnvironment(environment);
         overrides.ApplyCommandLine(commandLineOverrides);
         ReportMissing(document.Root, file.Name, ledger);
+        ClusterOptions cluster = options.Cluster;
+        cluster.DbRootDir = paths.ExpandDirectory(FieldPaths.DbRootDir, cluster.DbRootDir, cluster.NodeId, ledger);
+        if (isServer)
+            cluster.LogDir = paths.ExpandDirectory(FieldPaths.LogDir, cluster.LogDir, cluster.NodeId, ledger);
         new ConfigurationChecks(options, ledger).Run(isServer);
 
         if (!ledger.HasMistakes)
-            MakeDirectoriesAbsolute(options.Cluster);
+            MakeDirectoriesAbsolute(cluster);
         return new ConfigurationResult(ledger.HasMistakes ? null : options, ledger.Mistakes, ledger.Notices);
     }
 
     /// <summary>
-    /// The same checks for options filled by hand; mistakes name their properties. The result's options are the given ones, unchanged.
+    /// The same checks for options filled by hand; mistakes name their properties. The given options stay unchanged. They are the result's too, unless
+    /// their data directory begins with ~ or a variable: then the result has a copy with the expanded path.
     /// </summary>
     public static ConfigurationResult Check(DEngineOptions options)
     {
@@ -63,9 +70,16 @@ public static class ConfigurationLoader
 
         const string source = "options";
         ConfigurationLedger ledger = new(new ConfigurationOrigin(source, null)) { NamesDefaults = false };
+        foreach (string unreadable in options.Section?.Unreadable ?? [])
+            ledger.Break(unreadable);
         ConfigurationBinder.Judge(ConfigurationSchema.Fields, options, new BindingScope(ledger, source, hasLines: false, path: ""));
-        new ConfigurationChecks(options, ledger).Run(isServer: false);
-        return new ConfigurationResult(ledger.HasMistakes ? null : options, [.. ledger.Mistakes.Select(OptionNames.Translate)], ledger.Notices);
+        string directory = new PathExpansion(Environment.GetEnvironmentVariable)
+            .ExpandDirectory(FieldPaths.DbRootDir, options.Cluster.DbRootDir, options.Cluster.NodeId, ledger);
+        DEngineOptions expanded = directory == options.Cluster.DbRootDir ? options : options.WithDbRootDir(directory);
+        new ConfigurationChecks(expanded, ledger).Run(isServer: false);
+
+        IReadOnlyList<ConfigurationMistake> mistakes = options.Section?.Merge(ledger.Mistakes, options) ?? [.. ledger.Mistakes.Select(OptionNames.Translate)];
+        return new ConfigurationResult(mistakes.Count > 0 ? null : expanded, mistakes, ledger.Notices);
     }
 
     /// <summary>Placed at the header of the table that the field belongs in, if there is one.</summary>

@@ -19,6 +19,9 @@ internal static class ConfigurationReference
         - A node with a mistake in its configuration does not start. It prints file, line, field and allowed values of each mistake, and exits with code 2.
           Of several syntax errors it prints the first.
         - Names such as `"LeaseRead"` may be written in any case, with or without `_`.
+        - A directory may begin with `~`, `$NAME` or `%NAME%`. A node that already has files under the unexpanded name keeps using them, and logs that.
+        - Prefer names for `role` and `status`. The numbers are those of d-engine before 0.2.3; its later files count from 1.
+        - An application's `appsettings.json` takes the properties or the fields. Of two spellings, the later source wins.
 
         A complete file for the first of three nodes:
 
@@ -27,9 +30,9 @@ internal static class ConfigurationReference
         node_id = 1
         listen_address = "127.0.0.1:9081"
         initial_cluster = [
-            { id = 1, address = "127.0.0.1:9081", role = 1, status = 2 },
-            { id = 2, address = "127.0.0.1:9082", role = 1, status = 2 },
-            { id = 3, address = "127.0.0.1:9083", role = 1, status = 2 },
+            { id = 1, address = "127.0.0.1:9081" },
+            { id = 2, address = "127.0.0.1:9082" },
+            { id = 3, address = "127.0.0.1:9083" },
         ]
         ```
 
@@ -57,12 +60,13 @@ internal static class ConfigurationReference
     private static void AppendTable<T>(
         StringBuilder page, string title, IEnumerable<ConfigurationField<T>> fields, T defaults, Func<ConfigurationField<T>, string> name)
     {
-        _ = page.Append(CultureInfo.InvariantCulture, $"\n{title}\n\n| field | default | allowed | meaning |\n|---|---|---|---|\n");
+        _ = page.Append(CultureInfo.InvariantCulture, $"\n{title}\n\n| field | property | default | allowed | meaning |\n|---|---|---|---|---|\n");
         foreach (ConfigurationField<T> field in fields)
         {
             string shownDefault = field.IsRequired ? "required" : field.Show(defaults) is "none" ? "none" : $"`{field.Show(defaults)}`";
             string effect = field.WithoutEffect is { } reason ? $" *No effect in this version: {reason}.*" : "";
-            _ = page.Append(CultureInfo.InvariantCulture, $"| `{name(field)}` | {shownDefault} | {field.Allowed} | {field.Summary}{effect} |\n");
+            string property = field.Option.Replace('.', ':');
+            _ = page.Append(CultureInfo.InvariantCulture, $"| `{name(field)}` | `{property}` | {shownDefault} | {field.Allowed} | {field.Summary}{effect} |\n");
         }
     }
 

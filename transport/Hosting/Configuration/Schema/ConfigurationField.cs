@@ -35,6 +35,9 @@ internal abstract class ConfigurationField<TTarget>(string path, string option, 
     /// <summary>Reads the value into the target, or reports why not.</summary>
     public abstract void Bind(TTarget target, TomlValue value, BindingScope scope);
 
+    /// <summary>Reads a value of the application's configuration into the target, or reports why not. Its range may be left to <see cref="Judge"/>.</summary>
+    public abstract void BindText(TTarget target, string text, BindingScope scope);
+
     /// <summary>Reports what is wrong with a value that came from code.</summary>
     public abstract void Judge(TTarget target, BindingScope scope);
 }
@@ -63,6 +66,12 @@ internal sealed class ConfigurationField<TTarget, TValue>(
         if (value is TomlInvalid)
             scope.Ledger.Break(scope.Path);
         else if (type.TryRead(value, scope, out TValue? read))
+            set(target, read);
+    }
+
+    public override void BindText(TTarget target, string text, BindingScope scope)
+    {
+        if (type.TryReadText(text, scope, out TValue? read))
             set(target, read);
     }
 

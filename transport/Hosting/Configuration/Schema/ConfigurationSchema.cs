@@ -22,7 +22,7 @@ internal static class ConfigurationSchema
         new ConfigurationField<ClusterMember, string?>("address", new AddressType(isRequired: true, allowsPortZero: true),
             m => m.Address, (m, v) => m.Address = v ?? "", "Its address for the other nodes; unique in the cluster.") { IsRequired = true },
         new ConfigurationField<ClusterMember, MemberRole>("role", Roles, m => m.Role, (m, v) => m.Role = v,
-            "Learner or voter; follower, candidate and leader all mean voter."),
+            "Follower, candidate and leader all mean voter."),
         new ConfigurationField<ClusterMember, MemberStatus>("status", Statuses, m => m.Status, (m, v) => m.Status = v,
             "For a learner: promoted automatically (promotable), never (read-only), or by an operator (active)."),
         new ConfigurationField<ClusterMember, bool>("witness", new BooleanType(), m => m.Witness, (m, v) => m.Witness = v,
@@ -33,21 +33,24 @@ internal static class ConfigurationSchema
     public static IReadOnlyList<ConfigurationField<BatchFlush>> BatchFields { get; } =
     [
         new ConfigurationField<BatchFlush, int>("Batch.threshold", new IntegerType<int>(1, 1_000_000, "entries"), b => b.Threshold, (b, v) => b.Threshold = v,
-            "Sync after this many entries."),
+            "Sync after this many entries.", getter: "policy.Batch.Threshold"),
         new ConfigurationField<BatchFlush, int>("Batch.interval_ms", new IntegerType<int>(1, 60_000, "ms"), b => b.IntervalMs, (b, v) => b.IntervalMs = v,
-            "Sync when the first of them has waited this long."),
+            "Sync when the first of them has waited this long.", getter: "policy.Batch.IntervalMs"),
     ];
 
     private static NameType<MemberRole> Roles => new(
+        ("voter", null, MemberRole.Voter),
         ("follower", 0, MemberRole.Voter),
         ("candidate", 1, MemberRole.Voter),
         ("leader", 2, MemberRole.Voter),
-        ("learner", 3, MemberRole.Learner));
+        ("learner", 3, MemberRole.Learner))
+    { HintForNextNumber = ForeignSettings.Numbering };
 
     private static NameType<MemberStatus> Statuses => new(
         ("promotable", 0, MemberStatus.Promotable),
         ("read_only", 1, MemberStatus.ReadOnly),
-        ("active", 2, MemberStatus.Active));
+        ("active", 2, MemberStatus.Active))
+    { HintForNextNumber = ForeignSettings.Numbering };
 
     private static IEnumerable<ConfigurationField<DEngineOptions>> Cluster() =>
     [
@@ -113,7 +116,7 @@ internal static class ConfigurationSchema
             new NameType<PersistenceStrategy>(("DiskFirst", null, PersistenceStrategy.DiskFirst), ("MemFirst", null, PersistenceStrategy.MemFirst)),
             o => o.Persistence.Strategy, (o, v) => o.Persistence.Strategy = v,
             "When a write is acknowledged: DiskFirst, after a majority synced it; MemFirst, before the sync, so that a power loss of a majority can lose it."),
-        new ConfigurationField<DEngineOptions, FlushPolicy>("raft.persistence.flush_policy", new FlushPolicyType(),
+        new ConfigurationField<DEngineOptions, FlushPolicy>(FieldPaths.FlushPolicy, new FlushPolicyType(),
             o => o.Persistence.FlushPolicy, (o, v) => o.Persistence.FlushPolicy = v, "When MemFirst syncs."),
         Integer("raft.persistence.max_buffered_entries", 1, 10_000_000, "entries",
             o => o.Persistence.MaxBufferedEntries, (o, v) => o.Persistence.MaxBufferedEntries = v,

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using DEngine.Configuration.Loading;
 using DEngine.Configuration.Toml;
 
@@ -23,6 +24,10 @@ internal abstract class FieldType<T>
     /// <summary>False: the mistake is reported. True may come with mistakes inside (a member of a list).</summary>
     public abstract bool TryRead(TomlValue value, BindingScope scope, [MaybeNullWhen(false)] out T result);
 
+    /// <summary>The same for a value of the application's configuration. One with parts is written as in the file.</summary>
+    public virtual bool TryReadText(string text, BindingScope scope, [MaybeNullWhen(false)] out T result) =>
+        TryRead(TomlReader.ReadValue(text.Trim()) ?? new TomlString(default, text), scope, out result);
+
     /// <summary>Reports what is wrong with a value that came from code.</summary>
     public abstract void Judge(T value, BindingScope scope);
 }
@@ -41,6 +46,16 @@ internal abstract class ScalarType<T> : FieldType<T>
         return false;
     }
 
+    public sealed override bool TryReadText(string text, BindingScope scope, [MaybeNullWhen(false)] out T result)
+    {
+        if (TryParse(text, out result))
+            return true;
+
+        TomlValue value = long.TryParse(text, CultureInfo.InvariantCulture, out long number) ? new TomlInteger(default, number) : new TomlString(default, text);
+        scope.Report(default, value.ToString()!, AllowedInsteadOf(value));
+        return false;
+    }
+
     public sealed override void Judge(T value, BindingScope scope)
     {
         if (!IsAllowed(value))
@@ -48,6 +63,9 @@ internal abstract class ScalarType<T> : FieldType<T>
     }
 
     protected abstract bool TryConvert(TomlValue value, [MaybeNullWhen(false)] out T result);
+
+    /// <summary>Takes at least what .NET's configuration binder takes for the type, with the same meaning.</summary>
+    protected abstract bool TryParse(string text, [MaybeNullWhen(false)] out T result);
 
     protected abstract bool IsAllowed(T value);
 

@@ -22,6 +22,14 @@ internal sealed class IntegerType<T>(long min, long max, string unit) : ScalarTy
         return value is TomlInteger && given >= min && given <= max;
     }
 
+    protected override bool TryParse(string text, out T result)
+    {
+        string digits = text.Trim().Replace("_", "", StringComparison.Ordinal);
+        return Array.Find(["0x", "&h", "#"], prefix => digits.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)) is { } hex
+            ? T.TryParse(digits[hex.Length..], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out result)
+            : T.TryParse(digits, NumberStyles.Integer, CultureInfo.InvariantCulture, out result);
+    }
+
     protected override bool IsAllowed(T value) => long.CreateChecked(value) is var given && given >= min && given <= max;
 
     protected override string AllowedInsteadOf(TomlValue value) => value is TomlInteger ? Allowed : $"an integer, {Allowed}";
@@ -39,6 +47,8 @@ internal sealed class BooleanType : ScalarType<bool>
         return value is TomlBoolean;
     }
 
+    protected override bool TryParse(string text, out bool result) => bool.TryParse(text, out result);
+
     protected override bool IsAllowed(bool value) => true;
 }
 
@@ -50,6 +60,9 @@ internal sealed class NameType<T>(params (string Name, int? Number, T Value)[] n
 
     public override bool IsText => true;
 
+    /// <summary>Added to the mistake when the number is one above the highest.</summary>
+    public string? HintForNextNumber { get; init; }
+
     public override string Show(T value) =>
         names.FirstOrDefault(n => n.Value.Equals(value)).Name is { } name ? $"\"{name}\"" : value.ToString();
 
@@ -59,7 +72,7 @@ internal sealed class NameType<T>(params (string Name, int? Number, T Value)[] n
         {
             bool matches = value switch
             {
-                TomlString text => Plain(text.Value) == Plain(name),
+                TomlString text => OptionNames.Plain(text.Value) == OptionNames.Plain(name),
                 TomlInteger integer => integer.Value == number,
                 _ => false,
             };
@@ -73,10 +86,15 @@ internal sealed class NameType<T>(params (string Name, int? Number, T Value)[] n
         return false;
     }
 
+    /// <summary>The file's names and numbers, then the enum's own.</summary>
+    protected override bool TryParse(string text, out T result) =>
+        TryConvert(long.TryParse(text, CultureInfo.InvariantCulture, out long number) ? new TomlInteger(default, number) : new TomlString(default, text), out result)
+        || (Enum.TryParse(text, ignoreCase: true, out result) && IsAllowed(result));
+
     protected override bool IsAllowed(T value) => names.Any(n => n.Value.Equals(value));
 
-    private static string Plain(string name) =>
-        name.Replace("_", "", StringComparison.Ordinal).Replace("-", "", StringComparison.Ordinal).ToUpperInvariant();
+    protected override string AllowedInsteadOf(TomlValue value) =>
+        HintForNextNumber is { } hint && value is TomlInteger given && given.Value == names.Max(n => n.Number) + 1 ? $"{Allowed}. {hint}" : Allowed;
 }
 
 /// <summary>Text that is null when it is not given, unless it must be.</summary>
@@ -90,6 +108,12 @@ internal abstract class TextType(bool isRequired) : ScalarType<string?>
     {
         result = (value as TomlString)?.Value;
         return result is not null;
+    }
+
+    protected sealed override bool TryParse(string text, out string? result)
+    {
+        result = text;
+        return true;
     }
 
     protected sealed override bool IsAllowed(string? value) => value is null ? !isRequired : IsFine(value);

@@ -7,10 +7,12 @@ namespace DEngine.Configuration.Schema;
 /// <summary><c>"Immediate"</c> or <c>{ Batch = { threshold = …, interval_ms = … } }</c>.</summary>
 internal sealed class FlushPolicyType : FieldType<FlushPolicy>
 {
+    public const string Example = "{ Batch = { threshold = 100, interval_ms = 20 } }";
+
     private const string ImmediateName = "Immediate";
     private const string BatchName = "Batch";
 
-    public override string Range => "\"Immediate\" or { Batch = { threshold = 100, interval_ms = 20 } }";
+    public override string Range => $"\"{ImmediateName}\" or {Example}";
 
     public override string Show(FlushPolicy value) => value.Batch is { } batch
         ? $"{{ {BatchName} = {{ threshold = {batch.Threshold}, interval_ms = {batch.IntervalMs} }} }}"

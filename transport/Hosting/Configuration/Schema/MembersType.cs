@@ -10,7 +10,9 @@ internal sealed class MembersType : FieldType<IReadOnlyList<ClusterMember>>
     /// <summary>More members than any quorum protocol is run with; a bound, not a recommendation.</summary>
     public const int MembersMax = 101;
 
-    public override string Range => $"1 to {MembersMax} members such as {{ id = 1, address = \"127.0.0.1:9081\", role = 1, status = 2 }}";
+    public const string Example = "{ id = 1, address = \"127.0.0.1:9081\" }";
+
+    public override string Range => $"1 to {MembersMax} members such as {Example}";
 
     public override string Show(IReadOnlyList<ClusterMember> value) =>
         $"[{string.Join(", ", value.Select(m => $"{{ id = {m.Id}, address = {TomlText.Quote(m.Address)} }}"))}]";
@@ -39,7 +41,7 @@ internal sealed class MembersType : FieldType<IReadOnlyList<ClusterMember>>
             else if (array.Items[i] is TomlInvalid)
                 scope.Ledger.Break(item.Path);
             else
-                item.Report(array.Items[i].Position, array.Items[i].ToString()!, "{ id = 1, address = \"127.0.0.1:9081\", role = 1, status = 2 }");
+                item.Report(array.Items[i].Position, array.Items[i].ToString()!, Example);
             members.Add(member);
         }
         result = members;

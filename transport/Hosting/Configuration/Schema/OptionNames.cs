@@ -10,14 +10,18 @@ internal static class OptionNames
     [
         .. ConfigurationSchema.Fields.Select(field => (field.Path, field.Option)).OrderByDescending(name => name.Path.Length),
         .. ConfigurationSchema.MemberFields.Select(field => ($"].{field.Path}", $"].{field.Option}")),
-        .. ConfigurationSchema.BatchFields.Select(field => (field.Path, $"{nameof(FlushPolicy.Batch)}.{field.Option}")),
+        .. ConfigurationSchema.BatchFields.Select(field => (field.Path, field.Option)),
     ];
 
     /// <summary>The mistake, with the names that options have in code.</summary>
     public static ConfigurationMistake Translate(ConfigurationMistake mistake) =>
         mistake with { Field = Translate(mistake.Field), Allowed = Translate(mistake.Allowed) };
 
-    private static string Translate(string text)
+    /// <summary>A name or path without what its spellings differ in: the letters' case, '_' and '-', and ':' for '.'.</summary>
+    public static string Plain(string name) =>
+        name.Replace("_", "", StringComparison.Ordinal).Replace("-", "", StringComparison.Ordinal).Replace(':', '.').ToUpperInvariant();
+
+    public static string Translate(string text)
     {
         foreach ((string path, string option) in Names) text = text.Replace(path, option, StringComparison.Ordinal);
         return text;

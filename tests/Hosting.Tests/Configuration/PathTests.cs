@@ -1,0 +1,80 @@
+using DEngine.Configuration;
+using DEngine.Configuration.Loading;
+
+namespace DEngine.Hosting.Tests.Configuration;
+
+/// <summary>Paths that begin with ~ or a variable.</summary>
+public sealed class PathTests : IDisposable
+{
+    private readonly Workplace _place = new();
+
+    /// <summary>A variable of this test alone. Taken literally, it names a directory in the working directory.</summary>
+    private readonly string _variable = $"DATA_{Guid.NewGuid():N}";
+
+    public void Dispose()
+    {
+        Environment.SetEnvironmentVariable(_variable, null);
+        if (Directory.Exists($"${_variable}")) Directory.Delete($"${_variable}", recursive: true);
+        _place.Dispose();
+    }
+
+    [Theory]
+    [InlineData("~/data")]
+    [InlineData("$HOME/data")]
+    [InlineData("${HOME}/data")]
+    [InlineData("%HOME%/data")]
+    public void A_directory_in_the_home_is_there(string directory)
+    {
+        ConfigurationResult result = Load(directory);
+        Assert.Equal((_place.In("data"), _place.In("data")), (result.Options?.Cluster.DbRootDir, result.Options?.Cluster.LogDir));
+        Assert.Empty(result.Notices);
+    }
+
+    [Theory]
+    [InlineData("$UNSET/data", "$UNSET is not set")]
+    [InlineData("~ada/data", "~ada is no known home directory")]
+    public void What_cannot_be_expanded_is_refused_and_not_made(string directory, string cause)
+    {
+        Assert.Equal([$"\"{directory}\", and {cause}", $"\"{directory}\", and {cause}"], Load(directory).Mistakes.Select(m => m.Found));
+        Assert.False(Directory.Exists(directory));
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void A_node_keeps_the_literal_directory_if_its_own_files_are_there(int owner, bool isKept)
+    {
+        string directory = $"${_variable}/data";
+        File.WriteAllText(Path.Combine(Directory.CreateDirectory($"{directory}/{owner}").FullName, "identity"), "");
+        ConfigurationResult result = Load(directory);
+        Assert.Equal(isKept ? Path.GetFullPath(directory) : _place.In("data"), result.Options?.Cluster.DbRootDir);
+        Assert.Equal(isKept, result.Notices.Any(notice => notice.Contains($"has its files in {Path.GetFullPath($"{directory}/1")}", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void A_variable_further_in_is_part_of_the_name_and_gets_a_notice() =>
+        Assert.Contains("only a variable at the start", Load(_place.In("$USER")).Notices[0], StringComparison.Ordinal);
+
+    [Fact]
+    public void The_path_of_the_file_is_expanded_too()
+    {
+        _place.Write("n1.toml", _place.Cluster());
+        Assert.Empty(ConfigurationLoader.Load("~/n1", new Dictionary<string, string> { ["HOME"] = _place.Root }, []).Mistakes);
+    }
+
+    [Fact]
+    public void Options_from_code_are_expanded_in_a_copy()
+    {
+        Environment.SetEnvironmentVariable(_variable, _place.Root);
+        DEngineOptions options = _place.Options(_place.Cluster());
+        options.Cluster.DbRootDir = $"${_variable}/data";
+        Assert.Equal($"{_place.Root}/data", ConfigurationLoader.Check(options).Options?.Cluster.DbRootDir);
+        Assert.Equal($"${_variable}/data", options.Cluster.DbRootDir);
+    }
+
+    private ConfigurationResult Load(string directory) => _place.Load(
+        _place.Cluster(),
+        new Dictionary<string, string> { ["HOME"] = _place.Root, [_variable] = _place.Root },
+        new("cluster.db_root_dir", directory),
+        new("cluster.log_dir", directory));
+}

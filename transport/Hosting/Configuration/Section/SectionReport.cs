@@ -1,0 +1,81 @@
+using System.Text.RegularExpressions;
+using DEngine.Configuration.Loading;
+using DEngine.Configuration.Schema;
+using DEngine.Configuration.Toml;
+
+namespace DEngine.Configuration.Section;
+
+/// <summary>What reading a configuration section left for the check of the options: its mistakes, and the user's name of each field.</summary>
+/// <param name="sectionPath">Such as <c>DEngine</c>; null for a whole configuration.</param>
+internal sealed partial class SectionReport(string? sectionPath)
+{
+    private const string MemberAsJson = """{ "Id": 1, "Address": "127.0.0.1:9081" }""";
+    private const string BatchAsJson = """{ "Batch": { "Threshold": 100, "IntervalMs": 20 } }""";
+    private const int NameCharactersMax = 200;
+
+    private readonly ConfigurationLedger _unreadable = new(new ConfigurationOrigin("", null));
+    private readonly List<ConfigurationMistake> _misnamed = [];
+    private readonly Dictionary<string, string> _names = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
+
+    /// <summary>The fields whose values could not be read.</summary>
+    public IEnumerable<string> Unreadable => _unreadable.Mistakes.Select(mistake => mistake.Field);
+
+    public void Add(string name, string found, string allowed) => _misnamed.Add(Mistake(name, found, allowed));
+
+    public void Name(string path, string name) => _names[path] = name;
+
+    public BindingScope ScopeOf(string path) => new(_unreadable, source: "", hasLines: false, path);
+
+    /// <summary>Notes the values after the section, so that it is not blamed for what code sets later.</summary>
+    public void Remember(DEngineOptions options)
+    {
+        foreach (ConfigurationField<DEngineOptions> field in ConfigurationSchema.Fields) _values[field.Path] = field.Show(options);
+    }
+
+    /// <summary>The section's own mistakes and those of the check, in the user's spelling.</summary>
+    public IReadOnlyList<ConfigurationMistake> Merge(IEnumerable<ConfigurationMistake> checks, DEngineOptions options) =>
+    [
+        .. _misnamed,
+        .. _unreadable.Mistakes.Select(Translate),
+        .. checks.Where(mistake => !Unreadable.Contains(mistake.Field))
+            .Select(mistake => IsSetByCode(mistake.Field, options) ? OptionNames.Translate(mistake) : Translate(mistake)),
+    ];
+
+    private static ConfigurationMistake Mistake(string name, string found, string allowed) => new(TomlText.Bare(name, NameCharactersMax), null, "", found, allowed);
+
+    private bool IsSetByCode(string path, DEngineOptions options) =>
+        ConfigurationSchema.Fields.Any(field => IsAtOrIn(path, field.Path) && _values[field.Path] != field.Show(options));
+
+    private ConfigurationMistake Translate(ConfigurationMistake mistake)
+    {
+        bool isMissing = !_names.ContainsKey(mistake.Field) && mistake.Found is "0" or "\"\"" or "0 members" && TextAround(mistake.Field) is null;
+        string allowed = FieldPath().Replace(mistake.Allowed, path => NameOf(path.Value));
+        if (!_names.ContainsKey(FieldPaths.InitialCluster)) allowed = allowed.Replace(MembersType.Example, MemberAsJson, StringComparison.Ordinal);
+        if (NameOf(mistake.Field).Contains(':', StringComparison.Ordinal)) allowed = allowed.Replace(FlushPolicyType.Example, BatchAsJson, StringComparison.Ordinal);
+        return Mistake(NameOf(mistake.Field), isMissing ? "nothing" : mistake.Found, allowed);
+    }
+
+    private string NameOf(string path)
+    {
+        if (_names.TryGetValue(path, out string? given)) return given;
+        if (TextAround(path) is { } whole) return _names[whole] + path[whole.Length..];
+
+        string property = OptionNames.Translate(path);
+        if (path.IndexOf("].", StringComparison.Ordinal) is > 0 and int end && _names.TryGetValue(path[..(end + 1)], out string? member))
+            return $"{member}{(member.Contains("__", StringComparison.Ordinal) ? "__" : ":")}{property[(property.LastIndexOf('.') + 1)..]}";
+
+        string key = property.Replace('.', ':').Replace('[', ':').Replace("]", "", StringComparison.Ordinal);
+        return sectionPath is null ? key : $"{sectionPath}:{key}";
+    }
+
+    /// <summary>The field that was given as one TOML text and contains this path, if any.</summary>
+    private string? TextAround(string path) =>
+        Array.Find([FieldPaths.InitialCluster, FieldPaths.FlushPolicy], whole => _names.ContainsKey(whole) && IsAtOrIn(path, whole));
+
+    private static bool IsAtOrIn(string path, string field) =>
+        path.StartsWith(field, StringComparison.Ordinal) && (path.Length == field.Length || path[field.Length] is '.' or '[');
+
+    [GeneratedRegex(@"\b(?:cluster|raft|storage|monitoring|tls)(?:\.\w+|\[\d+\])+")]
+    private static partial Regex FieldPath();
+}
