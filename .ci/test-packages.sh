@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # Packs the solution and uses the packages as others do: from outside of this tree, the programs of the packages' READMEs are built against them and run.
 #     .ci/test-packages.sh [VERSION ...]     versions of Microsoft.Extensions.Hosting to be had beside DEngine
+#     TRIMMED=1 .ci/test-packages.sh         also publishes and runs a trimmed application, which is too slow for CI
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
 hostings=("$@")
 [ $# -gt 0 ] || hostings=(8.0.0 11.0.0)
-libraries=(DEngine DEngine.Client DEngine.Core DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
+libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
   DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
 work=$(mktemp -d)
 server=""
@@ -87,7 +88,7 @@ block=2 program simulated docs/state-machines.md Microsoft.NET.Sdk "DEngine.Simu
 says simulated '20 seeds passed'
 echo "packages: a state machine of one's own: ok"
 
-program web docs/embedding.md Microsoft.NET.Sdk.Web "DEngine=$version"
+program web docs/embedding.md Microsoft.NET.Sdk.Web "DEngine.AspNetCore=$version"
 
 for library in "${libraries[@]}"; do
   unpacked=$NUGET_PACKAGES/${library,,}/$version
@@ -96,6 +97,38 @@ for library in "${libraries[@]}"; do
   done
   ! grep -E 'version="[[(]' "$unpacked"/*.nuspec || fail "$library shuts applications out of later versions"
 done
+
+trimmed() {
+  local directory=$work/trimmed
+  mkdir "$directory"
+  cp "$root/.ci/trimmed-program.cs" "$directory/Program.cs"
+  cat >"$directory/trimmed.csproj" <<XML
+<Project Sdk="Microsoft.NET.Sdk">
+  <PropertyGroup>
+    <OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings>
+    <NuGetAudit>false</NuGetAudit><PublishTrimmed>true</PublishTrimmed><TrimmerSingleWarn>false</TrimmerSingleWarn>
+  </PropertyGroup>
+  <ItemGroup>
+    <PackageReference Include="DEngine" Version="$version" />
+    <PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.0" />
+  </ItemGroup>
+</Project>
+XML
+  cat >"$directory/appsettings.json" <<JSON
+{
+  "ConnectionStrings": { "Store": "127.0.0.1:$port,requestTimeout=30s" },
+  "DEngine": { "Cluster": { "ListenAddress": "127.0.0.1:$port", "InitialCluster": [{ "Id": 1, "Address": "127.0.0.1:$port", "Role": 1 }] } }
+}
+JSON
+  dotnet publish "$directory" --use-current-runtime --nologo -v quiet -o "$directory/out" >"$directory/built" 2>&1 \
+    || { cat "$directory/built"; fail "the trimmed application cannot be published"; }
+  # FASTER has warnings of its own.
+  ! grep 'warning IL' "$directory/built" | grep -Ev 'IL[0-9]+: FASTER\.' || fail "trimming warns of more than FASTER"
+  (cd "$directory" && DENGINE__CLUSTER__NODE_ID=1 timeout 60 out/trimmed) >"$directory/said" 2>&1 && grep -qx 'ada: 2' "$directory/said" \
+    || { cat "$directory/said"; fail "the trimmed application did not count to 2"; }
+  echo "packages: trimmed: ok"
+}
+[ -z "${TRIMMED:-}" ] || trimmed
 
 cat >"$work/n1.toml" <<TOML
 [cluster]

@@ -1,0 +1,48 @@
+// What an application with PublishTrimmed may use: a configuration section, a JSON state machine, a leader's service and a client. See test-packages.sh.
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using DEngine;
+using DEngine.Core.StateMachine;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+// The second start restores the snapshot of the first.
+for (int start = 1; start <= 2; start++)
+{
+    HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
+    builder.Services.AddDEngine<Tally>(builder.Configuration.GetSection("DEngine"));
+    builder.Services.AddDEngineClient(builder.Configuration.GetSection("ConnectionStrings:Store"));
+    builder.Services.AddLeaderHostedService<Counter>();
+    using IHost host = builder.Build();
+    await host.RunAsync();
+}
+
+record Add(string Name, int Count);
+
+record Counts(ImmutableSortedDictionary<string, int> ByName);
+
+[JsonSerializable(typeof(Counts))]
+[JsonSerializable(typeof(Add))]
+[JsonSerializable(typeof(int))]
+partial class AppJson : JsonSerializerContext;
+
+class Tally() : JsonStateMachine<Counts, Add, int>(new Counts(ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal)), version: 1, AppJson.Default.Options)
+{
+    protected override (Counts, int) Apply(Counts counts, Add add, ApplyContext context)
+    {
+        int sum = counts.ByName.GetValueOrDefault(add.Name) + add.Count;
+        return (new Counts(counts.ByName.SetItem(add.Name, sum)), sum);
+    }
+}
+
+class Counter(IReplicated<Tally> tally, EmbeddedEngine engine, DEngineClient store, IHostApplicationLifetime lifetime) : BackgroundService
+{
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        int sum = await tally.ProposeAsync(new Add("ada", 1), stoppingToken);
+        await store.PutJsonAsync("sum", sum, AppJson.Default.Int32, stoppingToken);
+        await engine.WriteSnapshotAsync(stoppingToken);
+        Console.WriteLine($"ada: {(await store.GetJsonAsync("sum", AppJson.Default.Int32, Consistency.Linearizable, stoppingToken))?.Value}");
+        lifetime.StopApplication();
+    }
+}
