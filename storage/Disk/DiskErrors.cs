@@ -11,6 +11,7 @@ internal static class DiskErrors
     private const int DiskFullWindows = unchecked((int)0x80070070); // ERROR_DISK_FULL
     private const int HandleDiskFullWindows = unchecked((int)0x80070027); // ERROR_HANDLE_DISK_FULL
 
+    private const int DeviceFaultUnix = 5; // EIO, the same number on Linux and macOS
     private const int SystemFilesUnix = 23; // ENFILE, the same number on Linux and macOS
     private const int ProcessFilesUnix = 24; // EMFILE, likewise
 
@@ -23,6 +24,9 @@ internal static class DiskErrors
 
     /// <summary>Nothing was opened or made, and the device was not asked.</summary>
     public static bool LacksDescriptor(IOException error) => error.HResult is ProcessFilesUnix or SystemFilesUnix && !OperatingSystem.IsWindows();
+
+    /// <summary>The device was asked, and has not stored what it was given.</summary>
+    public static bool IsDeviceFault(IOException error) => (error.HResult == DeviceFaultUnix && !OperatingSystem.IsWindows()) || IsFull(error);
 
     /// <summary>Another process has the file's lock.</summary>
     public static bool IsTaken(IOException error) => error.HResult switch

@@ -45,7 +45,7 @@ internal static class PrivateFiles
         {
             UnixSync.Directory(parent);
         }
-        catch (IOException) when (!isNew)
+        catch (IOException error) when (!isNew && !DiskErrors.IsDeviceFault(error))
         {
             // A parent that this process may not open, or that is on a read-only device: nothing was made there.
         }

@@ -43,12 +43,7 @@ internal sealed class RealDiskFile(SafeFileHandle handle, string path, OpenFiles
         }
     }
 
-    public void Sync()
-    {
-        // Elsewhere than on Linux FlushToDisk is what reaches the platter (F_FULLFSYNC, FlushFileBuffers).
-        if (OperatingSystem.IsLinux()) UnixSync.Data(handle);
-        else RandomAccess.FlushToDisk(handle);
-    }
+    public void Sync() => DurableFile.Sync(handle, path);
 
     public void DropCache()
     {

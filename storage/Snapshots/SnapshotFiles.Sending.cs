@@ -33,6 +33,13 @@ public sealed partial class SnapshotFiles
         return count >= 0 ? count : throw Isolate(snapshot.Last, _sent.Sound);
     }
 
+    /// <summary>Before another file takes the name of this position: Windows does not rename over an open file.</summary>
+    private void CloseReaders(LogPosition last)
+    {
+        if (_scrubbed?.Last == last) EndScrub();
+        DropSent(last);
+    }
+
     private void DropSent(LogPosition last)
     {
         _marks.Remove(last);

@@ -50,7 +50,21 @@ public sealed partial class SourceTests
             new Excepted("storage/Disk/DirectoryLock.cs", "the lock of its directory"),
             new Excepted("storage/Disk/PrivateFiles.cs", "who may look into what it makes"),
             new Excepted("storage/Disk/UnixLock.cs", "the system's lock, which .NET does not always ask for"),
+            new Excepted("storage/Disk/DurableFile.cs", "the sync of a file"),
+            new Excepted("storage/Disk/WindowsVolume.cs", "the free space of a directory, which .NET knows only by drive letters"),
             new Excepted("storage/Disk/UnixSync.cs", "the sync of a directory, which .NET does not offer"));
+    }
+
+    [Fact]
+    public void No_file_is_synced_by_a_call_that_hides_a_failure()
+    {
+        Findings.MustBeExcepted(
+            from file in Repository.Sources
+            where FrameworkSync().IsMatch(file.Only(Part.Code))
+            select new Finding(file.Path, "syncs by FlushToDisk or Flush(true)"),
+            "Outside Windows these return normally when the device fails: call DurableFile.Sync.",
+            new Excepted("storage/Disk/DurableFile.cs", "on Windows only"),
+            new Excepted("bench/Etcd/Measuring/MachineLimit.cs", "times the device with a file that is thrown away"));
     }
 
     private static IEnumerable<Finding> Matches(Regex pattern, Part part) =>
@@ -60,6 +74,9 @@ public sealed partial class SourceTests
 
     [GeneratedRegex(@"\[LoggerMessage\((\d+),")]
     private static partial Regex EventNumber();
+
+    [GeneratedRegex(@"\b[Ff]lushToDisk\b|\.Flush\(true\)")]
+    private static partial Regex FrameworkSync();
 
     [GeneratedRegex(@"\bSkip\s*=(?![=>])")]
     private static partial Regex SkippedTest();

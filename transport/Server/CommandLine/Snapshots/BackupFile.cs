@@ -42,7 +42,8 @@ internal sealed class BackupFile : IDisposable
     /// <exception cref="IOException">There is a file of that name by now, or the device failed.</exception>
     public void Complete()
     {
-        Open().Flush(flushToDisk: true);
+        Open().Flush();
+        DurableFile.Sync(Open().SafeFileHandle, PartialPath);
         Open().Dispose();
         _file = null;
         try
