@@ -6,7 +6,7 @@ namespace DEngine;
 /// <summary>How a <see cref="DEngineClient"/> finds its cluster and what it allows.</summary>
 public sealed record DEngineClientOptions
 {
-    /// <summary>Nodes of the cluster, HOST:PORT; at least one. Any node will do for any request; more than one, so that one may be down.</summary>
+    /// <summary>Nodes of the cluster, HOST:PORT or http://HOST:PORT; at least one. Any node will do for any request; more than one, so that one may be down.</summary>
     public required IReadOnlyList<string> Endpoints { get; init; }
 
     /// <summary>
@@ -34,4 +34,12 @@ public sealed record DEngineClientOptions
 
     /// <summary>A node that leaves requests unanswered and says nothing else for so long is left for another. Default 3 s.</summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>Reads a connection string: endpoints and options with commas between them, such as <c>a:9081,b:9081,requestTimeout=2000</c>.</summary>
+    /// <param name="connectionString">
+    /// An endpoint is HOST:PORT or http://HOST:PORT; a port alone has the host of the endpoint before it. An option is NAME=VALUE, with the name of a property
+    /// in any case. A time is milliseconds, or has the unit <c>ms</c> or <c>s</c>.
+    /// </param>
+    /// <exception cref="ArgumentException">It has mistakes; the message lists all of them.</exception>
+    public static DEngineClientOptions Parse(string connectionString) => ConnectionString.Parse(connectionString);
 }
