@@ -285,6 +285,9 @@ public sealed class PeerNetworkTests
     {
         public ConcurrentQueue<string> Events { get; } = new();
 
+        /// <summary>Why peers were reported as lost.</summary>
+        public ConcurrentQueue<string> Reasons { get; } = new();
+
         /// <summary>The peers that have said what their directory is.</summary>
         public ConcurrentQueue<NodeId> Greetings { get; } = new();
 
@@ -299,7 +302,11 @@ public sealed class PeerNetworkTests
             Events.Enqueue("connected");
         }
 
-        public void OnPeerLost(NodeId peer, string address, string reason) => Events.Enqueue("lost");
+        public void OnPeerLost(NodeId peer, string address, string reason)
+        {
+            Reasons.Enqueue(reason);
+            Events.Enqueue("lost");
+        }
 
         public void OnPeerRefuses(NodeId peer, string address, ServerHello answer) => Events.Enqueue($"refuses {answer.Status}");
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
+using DEngine.Connection;
 using DEngine.Network;
 using DEngine.Protocol.Primitives;
 
@@ -10,30 +11,40 @@ namespace DEngine;
 /// <content>Opens the node's ports.</content>
 public sealed partial class EmbeddedEngine
 {
-    internal static async Task<Socket> ListenAsync(DEngineOptions options, int? monitoringPort, CancellationToken cancellationToken)
+    /// <summary>Listens on every address of this machine that <c>listen_address</c> names.</summary>
+    /// <param name="options">Checked.</param>
+    /// <param name="monitoringPort">Null: the node's own port.</param>
+    /// <param name="cancellationToken">Ends the wait for the look-up of a name.</param>
+    /// <exception cref="ConfigurationException">See also <see cref="IsAddressMissing"/>.</exception>
+    internal static async Task<Listeners> OpenPortAsync(DEngineOptions options, int? monitoringPort, CancellationToken cancellationToken)
     {
         string text = options.Cluster.ListenAddress;
         bool isAddress = NodeAddress.TryParse(text, out NodeAddress address);
         Invariant.Holds(isAddress, "the configuration was checked");
         try
         {
-            if (!IPAddress.TryParse(address.Host, out IPAddress? ip))
-                ip = (await Dns.GetHostAddressesAsync(address.Host, cancellationToken).ConfigureAwait(false))[0];
-            return TcpPort.Listen(new IPEndPoint(ip, monitoringPort ?? address.Port));
+            IPAddress[] addresses = await NameResolver.Default.ResolveAsync(address.Host).WaitAsync(cancellationToken).ConfigureAwait(false);
+            return Listeners.Open(addresses, monitoringPort ?? address.Port);
         }
         catch (SocketException error)
         {
             string found = error.SocketErrorCode switch
             {
                 SocketError.AddressAlreadyInUse => "a port that another process listens on (does this node run already?)",
-                SocketError.AddressNotAvailable => "an address that is not this machine's",
+                SocketError.AddressNotAvailable => "an address that is not this machine's (if its network is not up yet, start the node again)",
                 SocketError.AccessDenied => "a port that this process may not use",
+                _ when TcpSockets.IsUnresolved(error) => "a name that cannot be resolved (if its name server is not up yet, start the node again)",
                 _ => error.Message,
             };
-            ConfigurationMistake mistake = monitoringPort is { } port
+            ConfigurationMistake mistake = monitoringPort is { } port && !IsMissing(error)
                 ? new("start", null, "monitoring.prometheus_port", $"{port}, {found}", "a port that this process can listen on")
                 : new("start", null, "cluster.listen_address", $"\"{text}\", {found}", "an address and port that this process can listen on");
             throw new ConfigurationException([mistake], error);
         }
     }
+
+    /// <summary>Whether a start failed for an address or a name that may still come, as that of a VPN does at boot: a later start may succeed.</summary>
+    internal static bool IsAddressMissing(ConfigurationException error) => error.InnerException is SocketException cause && IsMissing(cause);
+
+    private static bool IsMissing(SocketException error) => error.SocketErrorCode == SocketError.AddressNotAvailable || TcpSockets.IsUnresolved(error);
 }

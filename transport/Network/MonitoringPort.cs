@@ -14,7 +14,7 @@ public sealed class MonitoringPort : IAsyncDisposable
 {
     private static readonly TimeSpan HeadTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Socket _listener;
+    private readonly Listeners _listeners;
     private readonly Func<Socket, bool> _http;
     private readonly Action<Exception> _onFatal;
     private readonly Places _waiting;
@@ -27,17 +27,22 @@ public sealed class MonitoringPort : IAsyncDisposable
     /// <param name="onTrouble">Told why no connection can be accepted at the moment.</param>
     /// <param name="onFatal">Told of an unexpected exception.</param>
     public MonitoringPort(Socket listener, Func<Socket, bool> http, Action<string> onTrouble, Action<Exception> onFatal)
+        : this(new Listeners([listener]), http, onTrouble, onFatal)
     {
-        (_listener, _http, _onFatal) = (listener, http, onFatal);
+    }
+
+    internal MonitoringPort(Listeners listeners, Func<Socket, bool> http, Action<string> onTrouble, Action<Exception> onFatal)
+    {
+        (_listeners, _http, _onFatal) = (listeners, http, onFatal);
         int places = DescriptorLimit.Spare(DescriptorLimit.Read());
         (_waiting, _served) = (new Places(places), new Places(places));
-        _accepting = VitalTask.RunAsync(() => AcceptLoop.RunAsync(listener, TakeAsync, onTrouble), onFatal);
+        _accepting = listeners.AcceptAsync(listener => VitalTask.RunAsync(() => AcceptLoop.RunAsync(listener, TakeAsync, onTrouble), onFatal));
     }
 
     /// <summary>Takes no more connections.</summary>
     public async ValueTask DisposeAsync()
     {
-        _listener.Dispose();
+        _listeners.Dispose();
         await _accepting.ConfigureAwait(false);
     }
 

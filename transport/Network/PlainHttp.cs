@@ -46,7 +46,12 @@ internal static class PlainHttp
         while (await FirstBytes.ReceiveAsync(socket, buffer, SocketFlags.None, deadline).ConfigureAwait(false) > 0) await Task.Yield();
     }
 
-    public static bool IsWhole(ReadOnlySpan<byte> head) => head.IndexOf("\n\r\n"u8) >= 0 || head.IndexOf("\n\n"u8) >= 0;
+    /// <summary>Empty lines before the request do not end it.</summary>
+    public static bool IsWhole(ReadOnlySpan<byte> head)
+    {
+        ReadOnlySpan<byte> request = head.TrimStart("\r\n"u8);
+        return request.IndexOf("\n\r\n"u8) >= 0 || request.IndexOf("\n\n"u8) >= 0;
+    }
 
     private static byte[] Answer(string status, string code, string message)
     {

@@ -9,6 +9,7 @@ using DEngine.Network.Limits;
 using DEngine.Network.Peers;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Threads;
 
@@ -22,11 +23,12 @@ namespace DEngine.Network;
 public sealed class TcpPort : IAsyncDisposable
 {
     private const byte TlsHandshake = 0x16;
+    private const int EmptyLineBytesMax = 16;
 
     /// <summary>Between two lines about one source.</summary>
     private static readonly TimeSpan RefusalInterval = TimeSpan.FromMinutes(1);
 
-    private readonly Socket _listener;
+    private readonly Listeners _listeners;
     private readonly TcpPortServices _services;
     private readonly TransportOptions _options;
     private readonly ConnectionPlaces _places;
@@ -49,16 +51,20 @@ public sealed class TcpPort : IAsyncDisposable
     /// <param name="services">Where connections lead.</param>
     /// <param name="options">Limits.</param>
     public TcpPort(Socket listener, TcpPortServices services, TransportOptions options)
+        : this(new Listeners([listener ?? throw new ArgumentNullException(nameof(listener))]), services, options)
     {
-        ArgumentNullException.ThrowIfNull(listener);
+    }
+
+    internal TcpPort(Listeners listeners, TcpPortServices services, TransportOptions options)
+    {
         ArgumentNullException.ThrowIfNull(services);
-        _listener = listener;
+        _listeners = listeners;
         _services = services;
         _options = options;
         _places = new ConnectionPlaces(options.ConnectionsMax, options.SparePlaces);
         _memory = new ByteBudget(options.ClientBytesMax);
         _readMemory = new ByteBudget(options.ClientBytesMax / 2);
-        _identity = services.Identity;
+        _identity = services.Identity with { VersionMax = Math.Max(services.Identity.VersionMax, Receipt.WireVersion) };
     }
 
     /// <summary>Accepted connections at the moment, HTTP that was handed on not counted.</summary>
@@ -70,14 +76,16 @@ public sealed class TcpPort : IAsyncDisposable
     /// <summary>Connections so far that found the clients' places taken.</summary>
     public long BeyondLimit => Interlocked.Read(ref _beyondLimit);
 
-    /// <summary>Binds and listens, so that connections wait until the port is started.</summary>
+    /// <summary>Binds and listens, so that connections wait until the port is started. <c>[::]</c> takes IPv4 too, also on a machine without IPv6.</summary>
     /// <exception cref="SocketException">The address is taken, or not this machine's.</exception>
     public static Socket Listen(IPEndPoint address)
     {
         ArgumentNullException.ThrowIfNull(address);
+        if (address.Address.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6) address = new IPEndPoint(IPAddress.Any, address.Port);
         var listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
+            if (address.Address.Equals(IPAddress.IPv6Any)) listener.DualMode = true;
             listener.Bind(address);
             TcpSockets.DeferAccept(listener);
 
@@ -93,15 +101,15 @@ public sealed class TcpPort : IAsyncDisposable
     }
 
     /// <summary>Starts accepting. Once.</summary>
-    public void Start() =>
-        _accepting = VitalTask.RunAsync(() => AcceptLoop.RunAsync(_listener, Begin, _services.Observer.OnListenerTrouble), _services.OnFatal);
+    public void Start() => _accepting = _listeners.AcceptAsync(
+        listener => VitalTask.RunAsync(() => AcceptLoop.RunAsync(listener, Begin, _services.Observer.OnListenerTrouble), _services.OnFatal));
 
     /// <summary>Takes no more connections; those that are there go on.</summary>
     public async Task StopAcceptingAsync()
     {
         _isStopping = true;
         lock (_peersGate) _identity = _identity with { Stopping = true };
-        _listener.Dispose();
+        _listeners.Dispose();
         await _accepting.ConfigureAwait(false);
     }
 
@@ -190,9 +198,7 @@ public sealed class TcpPort : IAsyncDisposable
     {
         using var deadline = new CancellationTokenSource(isForClient ? _options.HelloTimeout : _options.MemberHelloTimeout);
         byte[] buffer = new byte[Handshake.HelloBytesMax];
-        int count = await FirstBytes.ReceiveAsync(socket, buffer.AsMemory(0, 1), SocketFlags.Peek, deadline.Token).ConfigureAwait(false);
-        if (count == 0) return false;
-        byte first = buffer[0];
+        if (await PeekFirstByteAsync(socket, buffer.AsMemory(0, 1), deadline.Token).ConfigureAwait(false) is not { } first) return false;
 
         // For HTTP too: the web server takes what the system has buffered for read, and would wait minutes for a client that reads nothing.
         if (isForClient || first == Handshake.FirstByte) TcpSockets.Prepare(socket, _options);
@@ -207,6 +213,18 @@ public sealed class TcpPort : IAsyncDisposable
             ? "it speaks TLS, which this version does not"
             : $"what it sends begins with 0x{first:X2}, and so neither as HTTP does nor as nodes and native clients do");
         return false;
+    }
+
+    /// <summary>Drops empty lines, which may precede an HTTP request (RFC 9112, section 2.2). Null: the connection has ended.</summary>
+    private static async ValueTask<byte?> PeekFirstByteAsync(Socket socket, Memory<byte> one, CancellationToken deadline)
+    {
+        for (int dropped = 0; await FirstBytes.ReceiveAsync(socket, one, SocketFlags.Peek, deadline).ConfigureAwait(false) > 0; dropped++)
+        {
+            if (one.Span[0] is not ((byte)'\r' or (byte)'\n') || dropped == EmptyLineBytesMax) return one.Span[0];
+            await FirstBytes.ReceiveAsync(socket, one, SocketFlags.None, deadline).ConfigureAwait(false);
+        }
+
+        return null;
     }
 
     private async Task<bool> ServeHttpAsync(Socket socket, IPAddress source, bool isForClient, CancellationToken deadline)
@@ -290,10 +308,7 @@ public sealed class TcpPort : IAsyncDisposable
             if (!_identity.Directory.History.IsRelatedTo(hello.Directory.History)) return null;
             if (!isOnly && _twice.IsDue(peer, _clock.Now, out _)) _services.Observer.OnPeerTwice(peer, source.ToString());
             _services.OnPeerSeen(peer, hello.Directory);
-
-            // A node that is no member may be one of a flood, and gets its buffer only when it has something to say.
-            if (received.IsEmpty && await FirstBytes.ReceiveAsync(socket, new byte[1], SocketFlags.Peek, default).ConfigureAwait(false) == 0) return null;
-            var connection = new PeerConnection(socket, peer, hello.Directory, _services.Clients.Loop, _options.PeerFrameBytesMax);
+            var connection = new PeerConnection(socket, hello, _services.Clients.Loop, _options, _services.OnPeerHeard);
             return await connection.RunAsync(received).ConfigureAwait(false);
         }
         finally
@@ -319,7 +334,8 @@ public sealed class TcpPort : IAsyncDisposable
         HandshakeStatus.OtherHistory =>
             $"{Sender(hello)} has a log of another history ({hello?.Directory.History}) than this node ({_identity.Directory.History}): one of the two was restored "
             + $"from a backup, or formed anew; stop the one that is wrong, empty its data directory, and say `dengine replace` for it",
-        HandshakeStatus.UnsupportedVersion => $"it speaks versions {hello?.VersionMin} to {hello?.VersionMax} of the wire format, this node {Handshake.WireVersion}",
+        HandshakeStatus.UnsupportedVersion =>
+            $"it speaks versions {hello?.VersionMin} to {hello?.VersionMax} of the wire format, this node {_identity.VersionMin} to {_identity.VersionMax}",
         HandshakeStatus.BadHello or HandshakeStatus.Ok or HandshakeStatus.Stopping => "its greeting was damaged, or is that of release c70f3e9",
         _ => $"its greeting was answered {status}",
     };
@@ -348,6 +364,9 @@ public sealed record TcpPortServices
 
     /// <summary>Told of every peer that connects.</summary>
     public required Action<NodeId, DirectoryStamp> OnPeerSeen { get; init; }
+
+    /// <summary>Told of each frame of a peer that sends no receipts. Any thread.</summary>
+    internal Action<NodeId, MessageKind>? OnPeerHeard { get; init; }
 
     /// <summary>Takes over sockets on which HTTP is spoken, nothing read yet; false when it does not want one. Null: HTTP is refused.</summary>
     public Func<Socket, bool>? HttpConnections { get; init; }

@@ -32,6 +32,12 @@ public sealed record TransportOptions : ConnectionOptions
     /// <summary>Longest such wait.</summary>
     public TimeSpan RedialMax { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>A connection to a peer is closed and dialled again when nothing has got through for so long. Several times <see cref="ReceiptInterval"/>.</summary>
+    internal TimeSpan PeerSilenceTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Between two receipts on a connection that a peer has dialled.</summary>
+    internal TimeSpan ReceiptInterval { get; init; } = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Most bytes that wait to be sent to one peer, unless a single frame is larger; what comes on top is dropped and counted.</summary>
     public int PeerPendingBytesMax { get; init; } = 32 << 20;
 

@@ -5,7 +5,7 @@ namespace DEngine.Server.Http;
 /// <summary>Asks the leader for the members: only it knows how far each one is.</summary>
 internal static class LeaderView
 {
-    private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, MaxConnectionsPerServer = 2 })
+    private static readonly HttpClient Http = new(LeaderRelay.CreateHandler())
     {
         Timeout = TimeSpan.FromMilliseconds(500),
         MaxResponseContentBufferSize = 1 << 20,

@@ -7,7 +7,7 @@ namespace DEngine.Connection;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public record ConnectionOptions
 {
-    /// <summary>How long connecting to a node, handshake included, may take.</summary>
+    /// <summary>How long each step of connecting may take: the look-up of the name, the connection to one address, and the handshake.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>Bytes that were sent and not acknowledged by the other machine for so long end the connection (Linux).</summary>
@@ -15,4 +15,6 @@ public record ConnectionOptions
 
     /// <summary>Largest whole frame from or to a native client.</summary>
     public int ClientFrameBytesMax { get; init; } = FrameFormat.ClientFrameBytesMax;
+
+    internal NameResolver Names { get; init; } = NameResolver.Default;
 }

@@ -30,11 +30,14 @@ internal sealed class FrameReader : IDisposable
         _frameBytesMax = frameBytesMax;
         _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(_bufferBytes, received.Length));
         received.CopyTo(_buffer);
-        _length = received.Length;
+        ReceivedBytes = _length = received.Length;
     }
 
     /// <summary>What has been received and not consumed; whole frames are in front.</summary>
     public byte[] Buffer => _buffer;
+
+    /// <summary>All that has come so far, but for what <see cref="SkipAsync"/> has dropped.</summary>
+    public long ReceivedBytes { get; private set; }
 
     /// <summary>Bytes of the array that the next receive needs.</summary>
     public long NeededBytes => _length == _buffer.Length ? 2L * _length : _buffer.Length;
@@ -64,6 +67,7 @@ internal sealed class FrameReader : IDisposable
         if (_length == _buffer.Length) Resize((int)Math.Min(Math.Max(_wanted, _length + 1L), _length * 2L));
         int count = await _socket.ReceiveAsync(_buffer.AsMemory(_length), SocketFlags.None, cancellationToken).ConfigureAwait(false);
         _length += count;
+        ReceivedBytes += count;
         return count > 0;
     }
 

@@ -60,55 +60,49 @@ internal static class TcpSockets
         error is SocketException or IOException or ObjectDisposedException or OperationCanceledException;
 
     /// <summary>For people. The system's words for a name that cannot be resolved do not say that this is the matter.</summary>
-    public static string ReasonOf(Exception error) =>
-        error is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData }
-            ? "its name cannot be resolved"
-            : error.Message;
+    public static string ReasonOf(Exception error) => IsUnresolved(error) ? "its name cannot be resolved" : error.Message;
 
-    /// <summary>Dials, greets, and reads the answer, all within the connect timeout.</summary>
-    /// <exception cref="IOException">The other side is none of ours, or closed early.</exception>
+    public static bool IsUnresolved(Exception error) =>
+        error is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData or SocketError.NoRecovery };
+
+    /// <summary>Dials, greets, and reads the answer.</summary>
+    /// <inheritdoc cref="TcpDialer.DialAsync" path="/exception"/>
     public static async Task<(Socket Socket, ServerHello Answer)> ConnectAsync(
         string host, int port, ClientHello hello, ConnectionOptions options, CancellationToken cancellationToken)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(options.ConnectTimeout);
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            await socket.ConnectAsync(host, port, deadline.Token).ConfigureAwait(false);
-            Prepare(socket, options);
+        // A peer greets at one address at a time: a node closes a peer's connection when a later one greets.
+        using var turn = new SemaphoreSlim(hello.Role == ConnectionRole.Client ? int.MaxValue : 1);
+        return await TcpDialer.DialAsync(host, port, options, GreetInTurnAsync, cancellationToken).ConfigureAwait(false);
 
-            // If no process listens on a port of the machine's own dynamic range, a socket that dials it can be connected to itself.
-            if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint)) throw new IOException("no process listens there");
-            byte[] buffer = new byte[Handshake.HelloBytesMax];
-            int length = Handshake.Write(buffer, hello);
-            await SendAllAsync(socket, buffer.AsMemory(0, length), deadline.Token).ConfigureAwait(false);
-            return (socket, await ReadAnswerAsync(socket, buffer, deadline.Token).ConfigureAwait(false));
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        async Task<ServerHello> GreetInTurnAsync(Socket socket, CancellationToken lost)
         {
-            socket.Dispose();
-            throw new IOException($"no answer within {options.ConnectTimeout.TotalSeconds:0.#} s");
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
+            await turn.WaitAsync(lost).ConfigureAwait(false);
+            try
+            {
+                return await TcpDialer.WithinTimeoutAsync(options, deadline => GreetAsync(socket, hello, deadline), lost).ConfigureAwait(false);
+            }
+            catch
+            {
+                turn.Release();
+                throw;
+            }
         }
     }
 
-    private static async Task<ServerHello> ReadAnswerAsync(Socket socket, byte[] buffer, CancellationToken cancellationToken)
+    /// <summary>Reads nothing beyond the answer: what follows it belongs to the connection.</summary>
+    private static async Task<ServerHello> GreetAsync(Socket socket, ClientHello hello, CancellationToken cancellationToken)
     {
-        int received = 0;
-        while (true)
+        byte[] buffer = new byte[Handshake.HelloBytesMax];
+        await SendAllAsync(socket, buffer.AsMemory(0, Handshake.Write(buffer, hello)), cancellationToken).ConfigureAwait(false);
+        for (int received = 0; ;)
         {
-            int count = await socket.ReceiveAsync(buffer.AsMemory(received), SocketFlags.None, cancellationToken).ConfigureAwait(false);
+            int count = await socket.ReceiveAsync(buffer.AsMemory(received), SocketFlags.Peek, cancellationToken).ConfigureAwait(false);
             if (count == 0) throw new IOException("closed without an answer");
-            received += count;
-            HelloStatus status = Handshake.Parse(buffer.AsSpan(0, received), out ServerHello? answer, out int length);
-            if (status == HelloStatus.NeedMore) continue;
-            if (status != HelloStatus.Ok || answer is null || length != received) throw new IOException("what answers there is no DEngine node");
-            return answer;
+            HelloStatus status = Handshake.Parse(buffer.AsSpan(0, received + count), out ServerHello? answer, out int length);
+            if (status is not (HelloStatus.Ok or HelloStatus.NeedMore)) throw new IOException("what answers there is no DEngine node");
+            int end = answer is null ? received + count : length;
+            received += await socket.ReceiveAsync(buffer.AsMemory(received..end), SocketFlags.None, cancellationToken).ConfigureAwait(false);
+            if (answer is not null && received == end) return answer;
         }
     }
 }

@@ -3,13 +3,14 @@ using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Threads;
 
 namespace DEngine.Network.Peers;
 
 /// <summary>
-/// The way to one peer: a connection that this node dials and only sends on. The loop appends frames to one buffer while the other is being sent, so
+/// The way to one peer: a connection that this node dials and sends frames on. The loop appends frames to one buffer while the other is being sent, so
 /// a slow or dead peer costs the loop a copy at most. While there is no connection frames are dropped: Raft repeats what matters.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "Any thread may call a link that has just ended. Its fields hold no timer and no handle.")]
@@ -23,6 +24,7 @@ internal sealed class PeerLink
     private readonly ITransportObserver? _observer;
     private readonly Action<NodeId, DirectoryStamp>? _onGreeting;
     private readonly FrameExchange<RealThreads> _frames;
+    private readonly SilenceWatch _watch;
     private readonly SemaphoreSlim _nudge = new(0, 1);
     private readonly HashSet<HandshakeStatus> _refusals = [];
     private volatile ClientHello _hello;
@@ -32,7 +34,9 @@ internal sealed class PeerLink
     private volatile string? _answeredAt;
     private volatile bool _isAsked;
     private volatile CancellationTokenSource? _sending;
+    private volatile string? _silence;
     private bool _wasReported;
+    private bool _wasLookupReported;
     private TimeSpan _backoff;
 
     public PeerLink(ClientHello hello, TransportOptions options, ITransportObserver? observer, Action<NodeId, DirectoryStamp>? onGreeting)
@@ -43,9 +47,13 @@ internal sealed class PeerLink
         _observer = observer;
         _onGreeting = onGreeting;
         _frames = new FrameExchange<RealThreads>(options.PeerPendingBytesMax, options.PeerPendingFramesMax);
+        _watch = new SilenceWatch(hello.Role == ConnectionRole.Heartbeats);
     }
 
     public NodeId Peer { get; }
+
+    /// <summary>Told the address and the reason when a connection is given up as silent. Any thread.</summary>
+    public Action<string, string>? OnSilent { get; init; }
 
     public IReadOnlyList<string> Addresses => _addresses;
 
@@ -83,7 +91,14 @@ internal sealed class PeerLink
     }
 
     /// <summary>Loop thread. Copies the frame, or drops it.</summary>
-    public void Append(ReadOnlySpan<byte> frame) => _frames.Append(frame);
+    public void Append(ReadOnlySpan<byte> frame)
+    {
+        _watch.OnFrame(frame);
+        _frames.Append(frame);
+    }
+
+    /// <inheritdoc cref="SilenceWatch.OnHeard"/>
+    public void OnHeard(MessageKind kind) => _watch.OnHeard(kind);
 
     /// <summary>Loop thread. Has the sender send what was appended.</summary>
     public void Flush() => _frames.Flush();
@@ -101,7 +116,8 @@ internal sealed class PeerLink
         Nudge();
     }
 
-    private void Renew()
+    /// <summary>Closes the connection, and greets again over a new one. Any thread.</summary>
+    public void Renew()
     {
         _frames.Renew();
         try
@@ -172,6 +188,7 @@ internal sealed class PeerLink
     {
         bool accepted = false;
         int greeting = _frames.Greeting;
+        _silence = null;
         try
         {
             (Socket socket, ServerHello answer) = await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellationToken)
@@ -188,12 +205,13 @@ internal sealed class PeerLink
 
                 _answer = answer;
                 _answeredAt = _address;
-                await SendUntilLostAsync(socket, greeting, cancellationToken).ConfigureAwait(false);
+                await SendUntilLostAsync(socket, greeting, answer.Version >= Receipt.WireVersion, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
-            if (!cancellationToken.IsCancellationRequested && _frames.Greeting == greeting) ReportLost(accepted, TcpSockets.ReasonOf(error));
+            if (!cancellationToken.IsCancellationRequested && _frames.Greeting == greeting)
+                ReportLost(accepted, _silence ?? TcpSockets.ReasonOf(error), isSlowLookup: error is SlowLookupException);
         }
         finally
         {
@@ -205,40 +223,68 @@ internal sealed class PeerLink
         return accepted;
     }
 
-    private async Task SendUntilLostAsync(Socket socket, int greeting, CancellationToken cancellationToken)
+    private async Task SendUntilLostAsync(Socket socket, int greeting, bool hasReceipts, CancellationToken cancellationToken)
     {
         using var sending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _sending = sending;
+        _watch.Begin(hasReceipts);
         if (!_frames.TryOpen(greeting)) return;
         _observer?.OnPeerConnected(Peer, _address);
-        _wasReported = false;
+        _wasReported = _wasLookupReported = false;
         _refusals.Clear();
         using CancellationTokenRegistration stop = cancellationToken.Register(static state => ((PeerLink)state!)._frames.Wake(), this);
-        Task closed = WatchCloseAsync(socket);
+        using var ticks = new PeriodicTimer(_options.PeerSilenceTimeout / SilenceWatch.TicksPerTimeout);
+        Task closed = ReceiveUntilClosedAsync(socket, hasReceipts);
+        Task watching = CloseIfSilentAsync(socket, ticks);
         try
         {
             while (!cancellationToken.IsCancellationRequested && !closed.IsCompleted && _frames.IsOpen)
             {
                 await _frames.WaitAsync().ConfigureAwait(false);
-                while (_frames.TryTake(out ReadOnlyMemory<byte> frames)) await TcpSockets.SendAllAsync(socket, frames, sending.Token).ConfigureAwait(false);
+                while (_frames.TryTake(out ReadOnlyMemory<byte> frames))
+                {
+                    _watch.OnSending(frames.Length);
+                    await TcpSockets.SendAllAsync(socket, frames, sending.Token).ConfigureAwait(false);
+                }
             }
         }
         finally
         {
             _frames.Close();
             socket.Dispose();
-            await closed.ConfigureAwait(false);
+            ticks.Dispose();
+            await Task.WhenAll(closed, watching).ConfigureAwait(false);
         }
 
-        if (!cancellationToken.IsCancellationRequested && _frames.Greeting == greeting) ReportLost(wasConnected: true, "closed by the other side");
+        if (!cancellationToken.IsCancellationRequested && _frames.Greeting == greeting) ReportLost(wasConnected: true, _silence ?? "closed by the other side");
     }
 
-    /// <summary>The peer sends nothing on this connection, so whatever comes is its end.</summary>
-    private async Task WatchCloseAsync(Socket socket)
+    private async Task CloseIfSilentAsync(Socket socket, PeriodicTimer ticks)
     {
+        while (await ticks.WaitForNextTickAsync().ConfigureAwait(false))
+        {
+            if (_watch.Tick() is not { } silentTicks) continue;
+            string reason = $"the connection was open, but nothing got through for {(ticks.Period * silentTicks).TotalSeconds:0.#} s "
+                + "(the node is frozen, or a proxy or the network drops what is sent)";
+            _silence = reason;
+            socket.Dispose();
+            OnSilent?.Invoke(_address, reason);
+            return;
+        }
+    }
+
+    /// <summary>The peer sends nothing but receipts on this connection. Where it sends none, whatever comes is the end.</summary>
+    private async Task ReceiveUntilClosedAsync(Socket socket, bool hasReceipts)
+    {
+        byte[] bytes = new byte[Receipt.Bytes];
+        int length = 0;
         try
         {
-            await socket.ReceiveAsync(new byte[1], SocketFlags.None).ConfigureAwait(false);
+            while (await socket.ReceiveAsync(bytes.AsMemory(length), SocketFlags.None).ConfigureAwait(false) is > 0 and var count && hasReceipts)
+            {
+                length = (length + count) % bytes.Length;
+                if (length == 0) _watch.OnReceipt(Receipt.Read(bytes));
+            }
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
@@ -250,12 +296,14 @@ internal sealed class PeerLink
         _frames.Wake();
     }
 
-    /// <summary>Reports a lost connection at once, and a peer that has not been reached yet when it has had some time to start.</summary>
-    private void ReportLost(bool wasConnected, string reason)
+    /// <summary>Reports a lost connection or a slow look-up at once, and a peer that has not been reached yet when it has had some time to start.</summary>
+    private void ReportLost(bool wasConnected, string reason, bool isSlowLookup = false)
     {
         if (!wasConnected) _observer?.OnDialFailed(Peer, _address, reason);
-        if (!wasConnected && (_wasReported || _backoff < _options.RedialMax)) return;
+        bool isDue = wasConnected || (isSlowLookup ? !_wasLookupReported : !_wasReported && _backoff >= _options.RedialMax);
+        if (!isDue) return;
         _wasReported = true;
+        _wasLookupReported |= isSlowLookup;
         _observer?.OnPeerLost(Peer, _address, reason);
     }
 

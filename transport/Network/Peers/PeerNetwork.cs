@@ -3,6 +3,7 @@ using DEngine.Core.EventLoop;
 using DEngine.Core.Members;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Threads;
 
@@ -88,6 +89,13 @@ public sealed class PeerNetwork(
         Find(_ahead, peer)?.OnSeen(said);
     }
 
+    /// <inheritdoc cref="TcpPortServices.OnPeerHeard"/>
+    internal void OnPeerHeard(NodeId peer, MessageKind kind)
+    {
+        Find(peer)?.OnHeard(kind);
+        Find(_ahead, peer)?.OnHeard(kind);
+    }
+
     /// <summary>Where a peer is looked for first; null: nowhere. Any thread.</summary>
     public string? AddressOf(NodeId peer) => Find(peer)?.Addresses[0];
 
@@ -112,14 +120,21 @@ public sealed class PeerNetwork(
 
     private PeerLink LinkFor(PeerRoute route)
     {
-        PeerLink link = Find(route.Peer) ?? new PeerLink(HelloTo(route.Peer), options, observer, onGreeting);
+        PeerLink link = Find(route.Peer) ?? new PeerLink(HelloTo(route.Peer), options, observer, onGreeting)
+        {
+            // The second link takes the same way. If it carries only answers to a peer without receipts, it cannot notice the silence itself.
+            OnSilent = (_, _) => Find(_ahead, route.Peer)?.Renew(),
+        };
         link.SetAddresses(route.Addresses);
         return link;
     }
 
     private PeerLink OpenAhead(PeerLink beside)
     {
-        var link = new PeerLink(HelloTo(beside.Peer) with { Role = ConnectionRole.Heartbeats }, options, observer: null, onGreeting: null);
+        var link = new PeerLink(HelloTo(beside.Peer) with { Role = ConnectionRole.Heartbeats }, options, observer: null, onGreeting: null)
+        {
+            OnSilent = (address, reason) => observer.OnPeerLost(beside.Peer, address, $"for heartbeats, {reason}"),
+        };
         link.SetAddresses(beside.Addresses);
         _ahead = [.. _ahead, link];
         _running.Add(RunAsync(link));
@@ -131,7 +146,7 @@ public sealed class PeerNetwork(
     private ClientHello HelloTo(NodeId peer) => new()
     {
         VersionMin = own.VersionMin,
-        VersionMax = own.VersionMax,
+        VersionMax = Math.Max(own.VersionMax, Receipt.WireVersion),
         Role = ConnectionRole.Peer,
         ClusterId = own.ClusterId,
         Sender = own.Node,

@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using DEngine.Connection;
 using DEngine.Network.Limits;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
@@ -46,12 +47,15 @@ internal sealed class ClusterClient : IDisposable
             UseCookies = false,
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
+            ConnectCallback = (connection, cancellationToken) => TcpDialer.OpenStreamAsync(connection.DnsEndPoint, Dialing, cancellationToken),
         };
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
     /// <summary>Whether to go on until the time is over although no node runs, or no majority.</summary>
     public bool Waits { get; init; }
+
+    public ConnectionOptions Dialing { get; init; } = new();
 
     /// <summary>The last one; null before the first request.</summary>
     public ClusterSurvey? Survey { get; private set; }
@@ -95,6 +99,7 @@ internal sealed class ClusterClient : IDisposable
         {
             TimeSpan patience = hint is null ? await PatienceAsync(survey, tries.Endpoint, path).ConfigureAwait(false) : _timeout;
             NodeAddress endpoint = hint ?? _endpoints[tries.Endpoint];
+            bool isHinted = hint is not null;
             hint = null;
             TimeSpan now = Stopwatch.GetElapsedTime(start);
             if (!tries.MayBegin(now))
@@ -106,6 +111,8 @@ internal sealed class ClusterClient : IDisposable
             MayHaveChanged |= json is not null && (end == TryEnd.Broken || reply?.Status == HttpStatusCode.GatewayTimeout);
             if (end == TryEnd.Broken && patience == _timeout && refusal.Length == 0)
                 refusal = failure;
+            if (isHinted && reply is null)
+                refusal = $"only the leader can do this, and its address {failure}. Name an address at which it can be reached with --endpoints";
             if (reply is { } answered && IsWorthRepeating(answered, path, method == HttpMethod.Post && mayRepeat, ref hint, ref failure))
             {
                 end = TryEnd.Refused;
@@ -199,6 +206,8 @@ internal sealed class ClusterClient : IDisposable
 
             // A node that refuses a long body may hang up in the middle of it, and its certain answer would be lost.
             request.Headers.ExpectContinue = json?.Length > ByteBudget.FreeBytes;
+            if (NeedsLeader(path))
+                request.Headers.Add(LeaderRelay.Header, "leader");
             HttpCompletionOption wait = receive is null ? HttpCompletionOption.ResponseContentRead : HttpCompletionOption.ResponseHeadersRead;
             using HttpResponseMessage response = await _http.SendAsync(request, wait, timeout.Token).ConfigureAwait(false);
             if (response.Headers.TryGetValues(NodeHandle.StandingHeader, out IEnumerable<string>? standing))
@@ -221,7 +230,7 @@ internal sealed class ClusterClient : IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && content is { IsSent: false })
         {
-            return new(null, $"{endpoint} did not take the connection in time", TryEnd.NotSent);
+            return new(null, SlowLookupOf(endpoint) ?? $"{endpoint} did not take the connection in time", TryEnd.NotSent);
         }
         catch (HttpRequestException)
         {
@@ -229,7 +238,7 @@ internal sealed class ClusterClient : IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new(null, $"{endpoint} gave no answer in time", TryEnd.Broken);
+            return new(null, SlowLookupOf(endpoint) ?? $"{endpoint} gave no answer in time", TryEnd.Broken);
         }
         catch (OperationCanceledException) when (content is { IsSent: true })
         {
@@ -237,6 +246,11 @@ internal sealed class ClusterClient : IDisposable
             throw;
         }
     }
+
+    private string? SlowLookupOf(NodeAddress endpoint) =>
+        Dialing.Names.IsPending(endpoint.Host) ? $"{endpoint} has a name whose look-up is slow (is a name server down?)" : null;
+
+    private static bool NeedsLeader(string path) => path is "/replace" or "/upgrade";
 
     private async Task ReceiveAsync(
         NodeAddress endpoint, HttpResponseMessage response, Action<ReadOnlyMemory<byte>> receive, CancellationTokenSource timeout,
@@ -269,7 +283,7 @@ internal sealed class ClusterClient : IDisposable
     /// do. An order that goes on where it was may be under way as well.</summary>
     private static bool IsWorthRepeating(ClusterReply reply, string path, bool goesOn, ref NodeAddress? hint, ref string failure)
     {
-        bool isNotLeader = reply.Status == HttpStatusCode.Conflict && path is ("/replace" or "/upgrade");
+        bool isNotLeader = reply.Status == HttpStatusCode.Conflict && NeedsLeader(path);
         bool isUnderWay = reply.Status == HttpStatusCode.GatewayTimeout && goesOn;
         if (!isNotLeader && !isUnderWay && reply.Status is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests))
             return false;

@@ -94,7 +94,14 @@ internal sealed class ClusterSurvey
         bool LacksDirectory(MemberAnswer voter) =>
             voter.Problem == EngineMember.Replaced || (SignOf(voter) is { CountsForNothing: true } sign && sign.View != view);
 
-        Sign? SignOf(MemberAnswer voter) => signs.Where((_, place) => _endpoints[place].ToString() == voter.Address).FirstOrDefault();
+        Sign? SignOf(MemberAnswer voter) => signs.Where((_, place) => IsSamePlace(_endpoints[place], voter.Address)).FirstOrDefault();
+    }
+
+    private static bool IsSamePlace(NodeAddress endpoint, string? member)
+    {
+        return NodeAddress.TryParse(member, out NodeAddress address) && Dialled(address) == Dialled(endpoint);
+
+        static NodeAddress Dialled(NodeAddress named) => named.Host is "0.0.0.0" or "::" or "::1" or "localhost" ? named with { Host = "127.0.0.1" } : named;
     }
 
     private static async Task<Sign> AskAsync(NodeAddress endpoint, Func<NodeAddress, string, Task<Attempt>> get)

@@ -1,0 +1,72 @@
+using DEngine.Network.Peers;
+using DEngine.Protocol.Wire;
+using DEngine.Protocol.Wire.Frames;
+
+namespace DEngine.Network.Tests;
+
+/// <summary>A healthy connection is never given up, however little or slowly it carries.</summary>
+public sealed class SilenceWatchTests
+{
+    private const int Ticks = 100 * SilenceWatch.TicksPerTimeout;
+
+    private readonly SilenceWatch _watch = new(carriesHeartbeats: false);
+
+    [Theory]
+    [InlineData(0, 0, false)]
+    [InlineData(1 << 20, 1, false)]
+    [InlineData(1 << 20, 0, true)]
+    public void A_connection_stays_that_is_idle_or_slow_or_whose_reader_is_busy(int sent, int receivedPerTick, bool isHeldUp)
+    {
+        _watch.Begin(hasReceipts: true);
+        _watch.OnSending(sent);
+        Assert.Null(TicksUntilGivenUp(tick => _watch.OnReceipt(new Receipt(tick * receivedPerTick, isHeldUp))));
+    }
+
+    [Fact]
+    public void Followers_without_receipts_that_say_nothing_to_each_other_stay_connected()
+    {
+        _watch.Begin(hasReceipts: false);
+        Send(MessageKind.PreVoteRequest);
+        Assert.Null(_watch.Tick());
+        Assert.Null(TicksUntilGivenUp(_ => { }));
+    }
+
+    [Fact]
+    public void A_peer_without_receipts_that_answers_stays_connected()
+    {
+        _watch.Begin(hasReceipts: false);
+        Assert.Null(TicksUntilGivenUp(tick =>
+        {
+            if (tick % 3 == 0) _watch.OnHeard(MessageKind.AppendAccepted);
+            Send(MessageKind.AppendRequest);
+        }));
+    }
+
+    [Fact]
+    public void A_peer_without_receipts_that_answers_only_heartbeats_is_dialled_again_with_growing_patience()
+    {
+        void AskInVain(int tick)
+        {
+            Send(MessageKind.AppendRequest);
+            _watch.OnHeard(MessageKind.HeartbeatResponse);
+        }
+
+        _watch.Begin(hasReceipts: false);
+        int first = Assert.NotNull(TicksUntilGivenUp(AskInVain));
+        _watch.Begin(hasReceipts: false);
+        Assert.True(TicksUntilGivenUp(AskInVain) > first);
+    }
+
+    private void Send(MessageKind kind) => _watch.OnFrame([.. new byte[FrameFormat.HeaderBytes], (byte)kind]);
+
+    private int? TicksUntilGivenUp(Action<int> beforeTick)
+    {
+        for (int tick = 1; tick <= Ticks; tick++)
+        {
+            beforeTick(tick);
+            if (_watch.Tick() is not null) return tick;
+        }
+
+        return null;
+    }
+}

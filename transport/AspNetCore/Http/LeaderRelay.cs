@@ -1,0 +1,55 @@
+using System.Text;
+using DEngine.Connection;
+
+namespace DEngine.Server.Http;
+
+/// <summary>
+/// Passes on a request that only the leader can serve, if the caller asks for that by <see cref="Header"/>. A caller behind a tunnel or a proxy cannot reach
+/// the leader's address itself.
+/// </summary>
+internal static class LeaderRelay
+{
+    public const string Header = "DEngine-Relay";
+
+    private static readonly ConnectionOptions Dialing = new();
+
+    private static readonly HttpClient Http = new(CreateHandler()) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = 1 << 20 };
+
+    /// <summary>For requests to another node: it is dialled as its peers dial it.</summary>
+    public static SocketsHttpHandler CreateHandler() => new()
+    {
+        UseProxy = false,
+        AllowAutoRedirect = false,
+        MaxConnectionsPerServer = 2,
+        ConnectCallback = (connection, cancellationToken) => TcpDialer.OpenStreamAsync(connection.DnsEndPoint, Dialing, cancellationToken),
+    };
+
+    /// <summary>False: nothing was passed on, and this node answers itself. The request leaves without the header, so it is passed on only once.</summary>
+    /// <param name="context">Gets the leader's answer.</param>
+    /// <param name="engine">Of this node.</param>
+    /// <param name="json">The body of the request.</param>
+    /// <exception cref="UnknownOutcomeException">The leader may have the request, and has not answered.</exception>
+    public static async Task<bool> TryAsync(HttpContext context, EmbeddedEngine engine, string json)
+    {
+        if (context.Request.Headers[Header] != "leader" || engine.Leader is not { } leader || leader.NodeId == engine.NodeId) return false;
+        if (!NodeAddress.TryParse(leader.Address, out NodeAddress address)) return false;
+        try
+        {
+            using StringContent body = new(json, Encoding.UTF8, ApiResponse.Json);
+            using HttpResponseMessage answer =
+                await Http.PostAsync(new Uri($"http://{address}{context.Request.Path}"), body, context.RequestAborted).ConfigureAwait(false);
+            context.Response.StatusCode = (int)answer.StatusCode;
+            context.Response.ContentType = ApiResponse.Json;
+            await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
+            return true;
+        }
+        catch (HttpRequestException error) when (error.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError)
+        {
+            return false;
+        }
+        catch (HttpRequestException) when (!context.Response.HasStarted)
+        {
+            throw new UnknownOutcomeException($"The leader, node {leader.NodeId} at {address}, broke the connection off. Ask again.");
+        }
+    }
+}

@@ -1,0 +1,128 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace DEngine.Connection;
+
+/// <summary>
+/// Connects to a host for peers, native clients and HTTP callers alike. The look-up and each address have their own time, and a slow address is joined by
+/// the next one (RFC 8305).
+/// </summary>
+internal static class TcpDialer
+{
+    private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>For the <c>ConnectCallback</c> of an HTTP handler.</summary>
+    public static async ValueTask<Stream> OpenStreamAsync(DnsEndPoint target, ConnectionOptions options, CancellationToken cancellationToken)
+    {
+        (Socket socket, _) = await DialAsync(target.Host, target.Port, options, static (_, _) => Task.FromResult(true), cancellationToken).ConfigureAwait(false);
+        return new NetworkStream(socket, ownsSocket: true);
+    }
+
+    /// <summary>The first connection over which <paramref name="greet"/> succeeds, and its result. All others are closed.</summary>
+    /// <exception cref="SocketException">The name cannot be resolved, or no address takes the connection.</exception>
+    /// <exception cref="IOException">The look-up or the other side is too slow, or the greeting has failed.</exception>
+    public static async Task<(Socket Socket, T Answer)> DialAsync<T>(
+        string host, int port, ConnectionOptions options, Func<Socket, CancellationToken, Task<T>> greet, CancellationToken cancellationToken)
+    {
+        var untried = new Queue<IPAddress>(await FindTargetsAsync(host, options, cancellationToken).ConfigureAwait(false));
+        using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        List<Task<(Socket Socket, T Answer)>> running = [];
+        Exception? failure = null;
+        try
+        {
+            while (untried.Count + running.Count > 0)
+            {
+                if (untried.TryDequeue(out IPAddress? address)) running.Add(AttemptAsync(new IPEndPoint(address, port), options, greet, race.Token));
+                Task any = Task.WhenAny(running);
+                await any.WaitAsync(untried.Count > 0 ? Stagger : Timeout.InfiniteTimeSpan, CancellationToken.None)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (running.Find(attempt => attempt.IsCompleted) is not { } ended) continue;
+                running.Remove(ended);
+                try
+                {
+                    return await ended.ConfigureAwait(false);
+                }
+                catch (Exception error) when (error is SocketException or IOException)
+                {
+                    if (failure is null || IsWithoutRoute(failure)) failure = error;
+                }
+            }
+
+            throw failure ?? new SocketException((int)SocketError.NoData);
+        }
+        finally
+        {
+            await race.CancelAsync().ConfigureAwait(false);
+            foreach (Task<(Socket Socket, T Answer)> loser in running)
+            {
+                await ((Task)loser).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (loser.IsCompletedSuccessfully) (await loser.ConfigureAwait(false)).Socket.Dispose();
+            }
+        }
+    }
+
+    /// <summary>Runs a step of an attempt within the connect timeout.</summary>
+    /// <exception cref="IOException">The time is over.</exception>
+    public static async Task<T> WithinTimeoutAsync<T>(ConnectionOptions options, Func<CancellationToken, Task<T>> step, CancellationToken cancellationToken)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(options.ConnectTimeout);
+        try
+        {
+            return await step(deadline.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new IOException($"no answer within {options.ConnectTimeout.TotalSeconds:0.#} s");
+        }
+    }
+
+    /// <summary>An address of a family that this machine cannot reach says less about the host than any other failure.</summary>
+    private static bool IsWithoutRoute(Exception failure) => failure is SocketException
+    {
+        SocketErrorCode: SocketError.NetworkUnreachable or SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported,
+    };
+
+    /// <summary>A wildcard address means this machine, as it does for curl.</summary>
+    private static async Task<IPAddress[]> FindTargetsAsync(string host, ConnectionOptions options, CancellationToken cancellationToken)
+    {
+        try
+        {
+            IPAddress[] found = await options.Names.ResolveAsync(host).WaitAsync(options.ConnectTimeout, cancellationToken).ConfigureAwait(false);
+            return found is [var only] && only.Equals(IPAddress.Any) ? [IPAddress.Loopback]
+                : found is [var any] && any.Equals(IPAddress.IPv6Any) ? [IPAddress.IPv6Loopback, IPAddress.Loopback]
+                : found;
+        }
+        catch (TimeoutException)
+        {
+            throw new SlowLookupException(options.ConnectTimeout);
+        }
+    }
+
+    private static async Task<(Socket Socket, T Answer)> AttemptAsync<T>(
+        IPEndPoint target, ConnectionOptions options, Func<Socket, CancellationToken, Task<T>> greet, CancellationToken cancellationToken)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            if (target.AddressFamily == AddressFamily.InterNetworkV6 && !Socket.OSSupportsIPv6) throw new SocketException((int)SocketError.AddressFamilyNotSupported);
+            await WithinTimeoutAsync(options, ConnectAsync, cancellationToken).ConfigureAwait(false);
+            TcpSockets.Prepare(socket, options);
+
+            // If no process listens on a port of the machine's own dynamic range, a socket that dials it can be connected to itself.
+            if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint)) throw new IOException("no process listens there");
+            return (socket, await greet(socket, cancellationToken).ConfigureAwait(false));
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+
+        async Task<Socket> ConnectAsync(CancellationToken deadline)
+        {
+            await socket.ConnectAsync(target, deadline).ConfigureAwait(false);
+            return socket;
+        }
+    }
+}
