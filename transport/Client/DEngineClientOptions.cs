@@ -10,7 +10,8 @@ public sealed record DEngineClientOptions
     public required IReadOnlyList<string> Endpoints { get; init; }
 
     /// <summary>
-    /// Whether the client also uses the members that its node names, at the addresses that they have for each other. Default: true. Turn it off behind a proxy.
+    /// Whether the client also uses the members that its node names, at the addresses that they have for each other. Default: true. Behind a tunnel
+    /// or a proxy, false saves the attempts to reach them.
     /// </summary>
     public bool DiscoversMembers { get; init; } = true;
 

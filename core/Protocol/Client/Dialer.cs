@@ -9,13 +9,19 @@ internal sealed class Dialer
 {
     private const int PauseDoublingsMax = 16;
 
+    /// <summary>Then a given endpoint has its turn: behind a tunnel or a proxy, none of the members that a node has named can be reached.</summary>
+    private const int LearnedInRowMax = 2;
+
     private readonly ClientRouterOptions _options;
     private readonly IClientPort _port;
+    private readonly int _given;
     private NodeId[] _nodes;
     private readonly List<Dial> _dials = [];
     private DeterministicRandom _random;
     private long _lastConnection;
     private int _next;
+    private int _nextGiven;
+    private int _learnedInRow;
     private NodeId _preferred;
     private TimeSpan _nextDial;
     private int _failures;
@@ -25,6 +31,7 @@ internal sealed class Dialer
         _options = options;
         _port = port;
         _random = new DeterministicRandom(seed);
+        _given = endpoints;
         _nodes = new NodeId[endpoints];
         _next = (int)_random.Next(endpoints);
     }
@@ -53,7 +60,8 @@ internal sealed class Dialer
         }
 
         if (!MayDial || now < _nextDial) return;
-        int endpoint = TakeEndpoint();
+        int endpoint = TakeGivenIfDue() ?? TakeEndpoint();
+        _learnedInRow = endpoint < _given ? 0 : _learnedInRow + 1;
         var dial = new Dial(++_lastConnection, endpoint, now + _options.DialTimeout);
         _dials.Add(dial);
         _nextDial = now + _options.DialStagger;
@@ -72,6 +80,7 @@ internal sealed class Dialer
         }
 
         _dials.Clear();
+        _learnedInRow = 0;
         return true;
     }
 
@@ -109,6 +118,17 @@ internal sealed class Dialer
         _dials.RemoveAt(dial);
         TimeSpan next = now + NextPause();
         if (_dials.Count == 0 || next < _nextDial) _nextDial = next;
+    }
+
+    private int? TakeGivenIfDue()
+    {
+        for (int i = 0; i < _given && _learnedInRow >= LearnedInRowMax; i++)
+        {
+            _nextGiven = (_nextGiven + 1) % _given;
+            if (!IsDialled(_nextGiven)) return _nextGiven;
+        }
+
+        return null;
     }
 
     private int TakeEndpoint()
