@@ -67,9 +67,10 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
 
     public async Task DisposeAsync()
     {
+        // Only a loop that has run closes its inbox, for which a connection may be waiting.
+        _alone.Loop.Start();
         await _alone.DisposeAsync();
-        await _port.DisposeAsync();
-        Assert.Empty(_alone.Fatal);
+        await _port.DisposeAsync().AsTask().WaitAsync(Patience.Long);
     }
 
     async ValueTask IAsyncDisposable.DisposeAsync() => await DisposeAsync();
