@@ -58,6 +58,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         _options = options;
         Node = answer.Node;
         Directory = answer.Directory.Directory;
+        History = answer.Directory.History;
         FrameBytesMax = Math.Min(answer.FrameBytesMax, options.ClientFrameBytesMax);
         _pending = new FrameBuffer(FrameBytesMax);
         _sending = new FrameBuffer(FrameBytesMax);
@@ -68,6 +69,9 @@ internal sealed class NativeConnection : IAsyncDisposable
 
     /// <summary>The directory that it runs on.</summary>
     public NodeIdentity Directory { get; }
+
+    /// <summary>The history of its log; none: it has none yet, or does not say.</summary>
+    public HistoryId History { get; }
 
     /// <summary>Largest whole frame that can be sent.</summary>
     public int FrameBytesMax { get; }

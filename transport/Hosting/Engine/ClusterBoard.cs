@@ -7,6 +7,9 @@ namespace DEngine.Engine;
 /// <summary>The present leader and members, for any thread. The loop sets them.</summary>
 internal sealed class ClusterBoard(Func<NodeId, string> addressOf)
 {
+    private Membership? _committed;
+    private NodeId _outsider;
+
     public ChangeFeed<LeaderChange> Leaders { get; } = new(new LeaderChange(null, 0));
 
     public ChangeFeed<IReadOnlyList<MemberDescription>> Members { get; } = new(null);
@@ -20,8 +23,16 @@ internal sealed class ClusterBoard(Func<NodeId, string> addressOf)
 
     public void Set(Membership committed)
     {
-        ForClients.Set(committed, addressOf);
+        ForClients.Set(_committed = committed, addressOf, _outsider);
         if (!committed.IsJoint) Members.Set([.. committed.Members.ToArray().Select(Describe)], Enumerable.SequenceEqual);
+    }
+
+    /// <summary>Clients are not told of this node while its directory does not count.</summary>
+    public void SetStanding(NodeId self, MembershipStage stage)
+    {
+        if (stage == MembershipStage.Recognised) _outsider = NodeId.None;
+        else if (stage is MembershipStage.Removed or MembershipStage.Replaced or MembershipStage.OlderImage or MembershipStage.OtherCluster) _outsider = self;
+        if (_committed is not null) ForClients.Set(_committed, addressOf, _outsider);
     }
 
     /// <summary>

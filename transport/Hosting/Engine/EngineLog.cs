@@ -96,9 +96,9 @@ internal static partial class EngineLog
         + "Where no leader can be elected, reset nothing and see docs/recovery.md")]
     public static partial void OlderImage(ILogger logger, uint node);
 
-    [LoggerMessage(70, LogLevel.Error, "[Node {Node}] This node has formed a cluster by itself, and most nodes of its initial_cluster belong to another one. It serves nothing until they "
-        + "do not. To have it join them, keep a copy of its data directory, stop the node, say `dengine reset`, start it, and say `dengine replace {Node}`. If its data is the right "
-        + "one, reset the others instead")]
+    [LoggerMessage(70, LogLevel.Error, "[Node {Node}] This node has formed a cluster by itself, and nodes that take it for their peer belong to another one. "
+        + "It serves nothing while they do. To have it join them, keep a copy of its data directory, stop the node, say `dengine reset`, list them in its initial_cluster, "
+        + "start it, and say `dengine replace {Node}`. If its data is the right one, reset the others instead, or stop them and restart this node")]
     public static partial void OtherCluster(ILogger logger, uint node);
 
     [LoggerMessage(49, LogLevel.Warning, "[Node {Node}] Nothing speaks against this node's data directory any more: it counts again")]

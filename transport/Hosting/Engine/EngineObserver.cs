@@ -47,6 +47,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 OnRecovery(recovery);
                 break;
             case MembershipEvent membership:
+                board.SetStanding(new NodeId(node), membership.Stage);
                 OnMembership(membership);
                 break;
             case MembersCommitted committed:

@@ -20,11 +20,13 @@ public sealed class MemberList
 
     /// <param name="committed">The members.</param>
     /// <param name="addressOf">The configured address of a member, or empty. A log that was migrated from c70f3e9 has no addresses.</param>
-    internal void Set(Membership committed, Func<NodeId, string> addressOf)
+    /// <param name="except">This node, while it does not count as a member: a client leaves a node that does not name itself.</param>
+    internal void Set(Membership committed, Func<NodeId, string> addressOf, NodeId except = default)
     {
         MemberEndpoint[] next =
         [
-            .. committed.Members.ToArray().Where(member => member is { IsWitness: false, Identity.IsNone: false }).OrderBy(member => !member.IsVoter)
+            .. committed.Members.ToArray().Where(member => member is { IsWitness: false, Identity.IsNone: false } && member.Id != except)
+                .OrderBy(member => !member.IsVoter)
                 .Select(member => new MemberEndpoint(member.Identity, member.Address ?? addressOf(member.Id)))
                 .Where(endpoint => endpoint.Address.Length > 0).Take(ClientMembers.CountMax),
         ];
