@@ -6,6 +6,8 @@ data:
   dengine.toml: |
     [cluster]
     listen_address = "0.0.0.0:9081"
+    # Once the cluster has formed:
+    # bootstrap = false
     initial_cluster = [
         { id = 1, address = "dengine-1.dengine-peers:9081" },
         { id = 2, address = "dengine-2.dengine-peers:9081" },
@@ -49,10 +51,10 @@ spec:
   replicas: 3
   # A pod's ordinal is its node's number.
   ordinals: { start: 1 }
-  # The first start needs all voters. Updates still take one pod at a time.
+  # The first start needs all voters.
   podManagementPolicy: Parallel
-  # A restarted node waits for one election timeout before it votes.
-  minReadySeconds: 5
+  # With Parallel, a rolling update may stop a second pod while one is not ready, whatever the disruption budget says. README.md shows how to update.
+  updateStrategy: { type: OnDelete }
   selector:
     matchLabels: { app: dengine }
   template:
