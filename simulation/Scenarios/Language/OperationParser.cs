@@ -63,7 +63,7 @@ internal sealed class OperationParser(RunPlan plan)
         string? expected = null;
         if (function == ClientFunction.Cas && !words.Skip("last")) expected = words.Next("what the key is expected to hold, or 'last',");
         string value = function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append ? words.Next("a value") : "";
-        if (function == ClientFunction.Add && words.Skip("proposing")) value = words.Next("a command");
+        if (function == ClientFunction.Add && words.Skip("proposing")) value = ProposalText.Read(words);
         if (words.Skip("length")) value = value.PadRight((int)words.Number("length", 1, 1 << 20), '.');
         if (function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append) CheckUnique(words, value, (client, number));
         bool fromFollower = words.Skip("from");

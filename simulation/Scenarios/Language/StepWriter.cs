@@ -159,7 +159,7 @@ internal static class StepWriter
         text.Append(step is { Function: ClientFunction.Scan, Key: "" } ? "all" : step.Key);
         if (step.Function == ClientFunction.Cas) text.Append(' ').Append(step.Expected ?? "last");
         if (step.Function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append) text.Append(' ').Append(WriteValue(step.Value));
-        if (step is { Function: ClientFunction.Add, Value.Length: > 0 }) text.Append(" proposing ").Append(step.Value);
+        if (step is { Function: ClientFunction.Add, Value.Length: > 0 }) text.Append(" proposing ").Append(ProposalText.Write(step.Value));
         if (step.FromFollower) text.Append(" from follower");
         if (step.ThroughNode) text.Append(" through node");
         if (step.Via is { } via) text.Append(CultureInfo.InvariantCulture, $" via n{via + 1}");

@@ -1,0 +1,46 @@
+using System.Buffers.Binary;
+using System.Text;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Machines;
+
+namespace DEngine.Simulation.Scenarios.Language;
+
+/// <summary>
+/// The words after <c>proposing</c>. A command of a JSON state machine ends in a checksum. <c>json {...}</c> leaves that out, so people can read and edit it.
+/// </summary>
+internal static class ProposalText
+{
+    private const string Json = "json";
+
+    /// <summary>A command's bytes for people.</summary>
+    public static string Show(ReadOnlySpan<byte> command) => OwnMachine.Escape([.. HasChecksum(command) ? command[..^sizeof(uint)] : command]);
+
+    /// <param name="escaped">The whole command, by <see cref="OwnMachine.Escape"/>.</param>
+    public static string Write(string escaped) => OwnMachine.Unescape(escaped) is var command && HasChecksum(command) ? $"{Json} {Show(command)}" : escaped;
+
+    /// <returns>The whole command, by <see cref="OwnMachine.Escape"/>.</returns>
+    public static string Read(Words words)
+    {
+        string word = words.Next("a command");
+        bool isJson = word == Json && words.Peek is not ("" or "length" or "from" or "through" or "via" or "for");
+        if (isJson) word = words.Next("a command");
+        word = string.Concat(Encoding.UTF8.GetBytes(word).Select(part => part < 0x80 ? $"{(char)part}" : $"%{part:X2}"));
+        byte[] command;
+        try
+        {
+            command = OwnMachine.Unescape(word);
+        }
+        catch (FormatException)
+        {
+            throw words.Wrong($"'{word}' is no command: two hexadecimal digits must follow each %, such as %20 for a space and %25 for %");
+        }
+
+        if (!isJson) return word;
+        byte[] whole = [.. command, 0, 0, 0, 0];
+        BinaryPrimitives.WriteUInt32LittleEndian(whole.AsSpan(command.Length), Crc32C.Compute(command));
+        return OwnMachine.Escape(whole);
+    }
+
+    private static bool HasChecksum(ReadOnlySpan<byte> command) =>
+        command.Length > sizeof(uint) && BinaryPrimitives.ReadUInt32LittleEndian(command[^sizeof(uint)..]) == Crc32C.Compute(command[..^sizeof(uint)]);
+}
