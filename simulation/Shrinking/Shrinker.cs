@@ -51,7 +51,12 @@ public sealed class Shrinker
         var simpler = new SimplerRuns(attempts);
         if (!simpler.FindInSimplerWorlds(plan, sampler.Samples.ToList())) simpler.FindStepByStep(plan);
         shrinker.Run();
-        return shrinker.Result(plan.Seed, recording.Count);
+        if (attempts.FailsInSafetyPhase || LateOperations.WriteDown(attempts.Best, failure) is not var (written, earlier))
+            return shrinker.Result(failure, recording.Count, 0);
+
+        var again = new Shrinker(new Attempts(earlier, written, isTimeUp, onProgress));
+        again.Run();
+        return again.Result(failure, recording.Count, attempts.Runs);
     }
 
     /// <summary>Round after round, until nothing gets easier to read.</summary>
@@ -96,10 +101,10 @@ public sealed class Shrinker
         }
     }
 
-    private ShrinkResult Result(ulong seed, int before)
+    private ShrinkResult Result(RunResult failure, int before, int earlierRuns)
     {
         Candidate best = _attempts.FailsInSafetyPhase ? _timing.WithRoundEnd() : _attempts.Best;
-        string scenario = Story.Tell(best, $"Seed {seed}, shrunk from {before} decisions to {best.Decisions.Count}.", out _);
-        return new ShrinkResult(seed, _attempts.Failure, scenario, before, best.Decisions.Count, _attempts.Runs);
+        string scenario = Story.Tell(best, $"Seed {failure.Seed}, shrunk from {before} decisions to {best.Decisions.Count}.", out _);
+        return new ShrinkResult(failure.Seed, failure, scenario, before, best.Decisions.Count, earlierRuns + _attempts.Runs);
     }
 }
