@@ -11,7 +11,7 @@ internal sealed class ScenarioParser
     private ScenarioParser(string name, string text)
     {
         _name = name;
-        string[] lines = text.Split('\n');
+        string[] lines = text.Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
         for (int i = 0; i < lines.Length; i++)
         {
             var words = new Words(name, i + 1, lines[i]);

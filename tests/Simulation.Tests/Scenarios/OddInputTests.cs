@@ -15,6 +15,7 @@ public sealed class OddInputTests
     [InlineData(Led + "disk n2 damages identity at 0 over 1024; finish")]
     [InlineData("disk-bytes 100; finish; expect stuck")]
     [InlineData("trials 2, part-trials 3; " + Led + "finish; expect run has PartTrials >= 3 and run has Trials >= 1")]
+    [InlineData("# lines that end in CR\relect n1\rc0 put x 1\runtil c0 ok")]
     [InlineData("nodes 2, witnesses 1; recorded; finish")]
     public void It_ends_with_the_right_verdict(string lines)
     {
