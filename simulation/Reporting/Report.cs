@@ -22,13 +22,13 @@ public static class Report
     /// <param name="name">What it is called in messages: the file's name.</param>
     /// <param name="text">The scenario.</param>
     /// <param name="page">Where the page goes.</param>
-    /// <exception cref="FormatException">The text is not a scenario; the message names file and line.</exception>
+    /// <exception cref="FormatException">The text is not a scenario, or needs an application's state machine; the message names file and line.</exception>
     public static ScenarioResult Write(string name, string text, TextWriter page)
     {
         Scenario scenario;
         try
         {
-            scenario = ScenarioParser.Read(name, text);
+            scenario = ApplicationMachine.ReadWithout(name, text);
         }
         catch (ScenarioSyntaxException wrong)
         {
