@@ -20,6 +20,8 @@ function check() {
     select(Math.floor(((rowCount - 1) * i) / CHECK_STEPS));
     draw();
     must(document.getElementById('event').textContent.length > 10, `event ${view.row} has words`);
+    const states = document.getElementById('states');
+    must(innerWidth <= 1100 || states.scrollWidth <= states.clientWidth, `the table of nodes fits at event ${view.row}`);
   }
   checkStates();
   for (const factor of [0.1, 0.1, 30, 1000]) {

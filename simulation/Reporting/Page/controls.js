@@ -171,10 +171,10 @@ function listenToOverview() {
 function fillHead() {
   const set = (id, text) => { document.getElementById(id).textContent = text; };
   set('name', run.name.split(/[\\/]/).pop());
-  set('verdict', run.verdict === 'passed' && run.problem ? 'does not hold' : run.verdict);
+  set('verdict', ['passed', 'unrecoverable'].includes(run.verdict) && run.problem ? 'does not hold' : run.verdict);
   document.getElementById('verdict').classList.toggle('bad', violationRow >= 0);
   const number = (value) => value.toLocaleString('en');
-  set('facts', `${nodes.length} nodes · ${(endAt / 1000).toFixed(3)} s · ${number(run.events)} events · ${number(run.operations)} operations · ${number(run.faults)} faults · trace ${run.trace}`);
+  set('facts', `${nodes.length} nodes · ${(endAt / 1000).toFixed(3)} s · ${number(rowCount)} events · ${number(run.operations)} operations · ${number(run.faults)} faults · trace ${run.trace}`);
   const reason = document.getElementById('reason');
   reason.hidden = violationRow < 0;
   reason.textContent = run.reason || run.problem;

@@ -40,9 +40,13 @@ function legend() {
   const stroke = (name, colour, extra, more = '') => `<span><svg><path d="M0 5H20" stroke="${colour}" fill="none" ${extra}/>${more}</svg>${name}</span>`;
   box.innerHTML = ['leader', 'candidate', 'pre-candidate', 'follower'].map((role) => swatch(role, `background: var(--${role})`)).join('')
     + swatch('lease', 'background: var(--lease); height: 3px')
+    + swatch('log: synced', 'background: color-mix(in srgb, var(--entries) 30%, var(--lane))')
+    + swatch('only written', 'background: repeating-linear-gradient(135deg, var(--entries) 0 1px, var(--lane) 1px 3px)')
+    + stroke('committed', 'var(--ink)', 'stroke-width="1.2"')
+    + swatch('fault', 'background: var(--fault); width: 9px; height: 8px; clip-path: polygon(0 0, 100% 0, 50% 100%)')
     + stroke('lost', 'var(--lost)', '', '<path d="M17 2l6 6m0-6l-6 6" stroke="var(--lost)" stroke-width="1.6"/>')
     + stroke('copy', 'var(--entries)', 'stroke-dasharray="4 3"') + stroke('late', 'var(--entries)', 'stroke-width="2" stroke-dasharray="9 3"')
-    + swatch('ok', 'background: var(--ok)') + swatch('failed', 'background: var(--fail)') + swatch('unknown', 'background: var(--info)');
+    + swatch('operation: ok', 'background: var(--ok)') + swatch('failed', 'background: var(--fail)') + swatch('unknown', 'background: var(--info)');
   return box;
 }
 

@@ -32,7 +32,7 @@ function drawEvent() {
   }
   const text = rowText(row);
   section.replaceChildren(
-    element('div', { class: 'when' }, `${seconds(rows.at[row])} · event ${row + 1} of ${rowCount}`),
+    element('div', { class: 'when' }, `${seconds(rows.at[row])} · event ${(row + 1).toLocaleString('en')} of ${rowCount.toLocaleString('en')}`),
     element('div', { class: 'text' }, text.length > 400 ? `${text.slice(0, 400)}…` : text), list);
 }
 
@@ -132,7 +132,7 @@ function notesOf(node, i, row) {
   if (isOn(value(Field.pausedUntil), row)) notes.push(`paused${leftOf(value(Field.pausedUntil), row)}`);
   if (isOn(value(Field.diskHangsUntil), row)) notes.push(`disk hangs${leftOf(value(Field.diskHangsUntil), row)}`);
   if (value(Field.flags) & Flag.diskIsFull) notes.push('disk full');
-  if (value(Field.flags) & Flag.diskHasRotted) notes.push('a bit of its disk has turned over');
+  if (value(Field.flags) & Flag.diskHasRotted) notes.push('a bit of its disk has flipped');
   if (value(Field.flags) & Flag.isBroken) notes.push('its log is damaged: does not start');
   if (clockOf(value(Field.clockRate))) notes.push(`clock ${clockOf(value(Field.clockRate))}`);
   if (value(Field.flags) & Flag.up) {
