@@ -5,12 +5,13 @@ namespace DEngine.Simulation.Checking.Histories;
 
 /// <summary>
 /// Reads a history, one JSON object a line. Strict, because a misread history is a wrong verdict: the first line that does not follow
-/// the format is an error. Blank lines are skipped; the fields <c>index</c> and <c>error</c>, which other tools add, are ignored.
+/// the format is an error. Blank lines, lines of Jepsen's nemesis and fields that other tools add are skipped. Without the field <c>key</c>
+/// the history is of one register, or each value is Jepsen's pair of key and value.
 /// </summary>
 public static class HistoryReader
 {
     private const string Functions = "read, write, cas, append, delete";
-    private static readonly string[] Ignored = ["index", "error"];
+    private static readonly string[] Known = ["process", "type", "f", "key", "value", "time"];
 
     /// <summary>Reads to the end of <paramref name="input"/>, which stays open.</summary>
     /// <exception cref="HistoryFormatException">A line is not of the format, or cannot follow those before it.</exception>
@@ -19,8 +20,11 @@ public static class HistoryReader
         ArgumentNullException.ThrowIfNull(input);
         var recorder = new HistoryRecorder();
         byte[] buffer = new byte[1024];
-        for (int lineNumber = 1; input.ReadLine() is { } line; lineNumber++)
+        bool? haveKeys = null;
+        for (int lineNumber = 1; input.ReadLine() is { } read; lineNumber++)
         {
+            // Files that were joined have a byte order mark at the start of each part.
+            string line = read.TrimStart('\uFEFF');
             if (string.IsNullOrWhiteSpace(line))
                 continue;
             int sizeMax = Encoding.UTF8.GetMaxByteCount(line.Length);
@@ -29,7 +33,12 @@ public static class HistoryReader
             int size = Encoding.UTF8.GetBytes(line, buffer);
             try
             {
-                HistoryEvent happened = Complete(Parse(buffer.AsSpan(0, size)));
+                if (IsOfNemesis(line))
+                    continue;
+                Fields fields = Parse(buffer.AsSpan(0, size));
+                HistoryEvent happened = Complete(fields);
+                if ((haveKeys ??= fields.Key is not null) != (fields.Key is not null))
+                    throw new LineException($"field \"key\" is missing {(fields.Key is null ? "here, and earlier lines have it" : "in earlier lines, and this one has it")}");
                 if (recorder.TryAdd(happened) is { } reason)
                     throw new LineException(reason);
             }
@@ -39,18 +48,35 @@ public static class HistoryReader
             }
             catch (JsonException e)
             {
-                throw new HistoryFormatException(lineNumber, $"not valid JSON at byte {e.BytePositionInLine + 1}");
+                throw new HistoryFormatException(lineNumber, $"not valid JSON at byte {e.BytePositionInLine + 1}{HintFor(line.Trim())}");
             }
         }
 
         return recorder.ToHistory();
     }
 
+    /// <summary>The nemesis causes faults. It is no client, and its lines may hold anything.</summary>
+    private static bool IsOfNemesis(string line)
+    {
+        if (!line.Contains("nemesis\"", StringComparison.Ordinal))
+            return false;
+        using JsonDocument json = JsonDocument.Parse(line);
+        return json.RootElement.ValueKind == JsonValueKind.Object && json.RootElement.TryGetProperty("process", out JsonElement process)
+            && process.ValueKind == JsonValueKind.String && (process.ValueEquals("nemesis") || process.ValueEquals(":nemesis"));
+    }
+
+    private static string HintFor(string line) => line switch
+    {
+        ['{', ':', ..] or ['#', 'j', ..] => "; this looks like EDN: convert each operation to a JSON object",
+        ['{'] or [.., ','] => "; write each object on one line, with no comma after it: jq -c . FILE",
+        _ => "",
+    };
+
     private static Fields Parse(ReadOnlySpan<byte> line)
     {
         var json = new Utf8JsonReader(line);
         if (!json.Read() || json.TokenType != JsonTokenType.StartObject)
-            throw new LineException("not a JSON object");
+            throw new LineException($"not a JSON object{(json.TokenType == JsonTokenType.StartArray ? "; write an array as one object a line: jq -c '.[]' FILE" : "")}");
         var fields = new Fields();
         while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
         {
@@ -61,11 +87,26 @@ public static class HistoryReader
 
         if (json.Read())
             throw new LineException("more than one JSON value on the line");
+        RefuseTypos(fields);
         return fields;
+    }
+
+    /// <summary>A mistyped "key" would make all keys one register.</summary>
+    private static void RefuseTypos(Fields fields)
+    {
+        foreach (string name in fields.Names.Where(name => !Known.Contains(name)))
+        {
+            if (Array.Find(Known, known => Resembles(name.ToLowerInvariant(), known) && !fields.Names.Contains(known)) is { } meant)
+                throw new LineException($"unknown field {HistoryValue.From(name)}, and no \"{meant}\"; known are {string.Join(", ", Known)}");
+        }
+
+        static bool Resembles(string name, string known) =>
+            name == known[..1] || name == known + "s" || name.Order().SequenceEqual(known.Order());
     }
 
     private static void ReadField(ref Utf8JsonReader json, string name, Fields fields)
     {
+        fields.Names.Add(name);
         switch (name)
         {
             case "process":
@@ -75,7 +116,8 @@ public static class HistoryReader
                 Set(ref fields.Time, Integer(ref json, name), name);
                 break;
             case "key":
-                Set(ref fields.Key, String(ref json, name), name);
+                bool isKey = json.TokenType is JsonTokenType.String or JsonTokenType.Number;
+                Set(ref fields.Key, isKey ? Scalar(ref json).Text : throw new LineException("field \"key\" must be a string or a number"), name);
                 break;
             case "type":
                 string type = String(ref json, name);
@@ -87,11 +129,9 @@ public static class HistoryReader
                 Set(ref fields.Function, known, name);
                 break;
             case "value":
-                Set(ref fields.Values, Values(ref json), name);
+                Set(ref fields.Values, Values(ref json, fields), name);
                 break;
             default:
-                if (Array.IndexOf(Ignored, name) < 0)
-                    throw new LineException($"unknown field {HistoryValue.From(name)}; known are process, type, f, key, value, time");
                 json.Skip();
                 break;
         }
@@ -102,9 +142,12 @@ public static class HistoryReader
         long process = fields.Process ?? throw Missing("process");
         HistoryEventType type = fields.Type ?? throw Missing("type");
         HistoryFunction function = fields.Function ?? throw Missing("f");
-        string key = fields.Key ?? throw Missing("key");
         long time = fields.Time ?? throw Missing("time");
         HistoryValue[]? values = fields.Values;
+        if (fields.Key is null && values is [{ Kind: HistoryValueKind.Text or HistoryValueKind.Number } key, _, ..] && fields.IsNested == (function is HistoryFunction.Cas))
+            (fields.Key, values) = (key.Text, values[1..]);
+        else if (fields.IsNested)
+            throw new LineException("an array as value must be a cas's [old,new]; without \"key\", also [key,value] or [key,[old,new]]");
         bool absent = values is null or [{ Kind: HistoryValueKind.Null }];
 
         if (type is HistoryEventType.Ok && function is HistoryFunction.Read && values is null)
@@ -125,17 +168,29 @@ public static class HistoryReader
             throw new LineException($"the value of {HistoryWords.Of(function)} must be a string, a number or null, not an array");
         }
 
-        return new HistoryEvent(process, type, function, key, values?[0] ?? default, values is { Length: 2 } ? values[1] : default, time);
+        return new HistoryEvent(process, type, function, fields.Key ?? "", values?[0] ?? default, values is { Length: 2 } ? values[1] : default, time);
     }
 
-    private static HistoryValue[] Values(ref Utf8JsonReader json)
+    /// <summary>One value, two, or the three of [key,[old,new]].</summary>
+    private static HistoryValue[] Values(ref Utf8JsonReader json, Fields fields)
     {
         if (json.TokenType != JsonTokenType.StartArray)
             return [Scalar(ref json)];
         var values = new List<HistoryValue>(2);
         while (json.Read() && json.TokenType != JsonTokenType.EndArray)
-            values.Add(Scalar(ref json));
-        return values.Count == 2 ? [.. values] : throw new LineException("an array as value must be a cas's [old,new]");
+        {
+            if (values.Count == 1 && json.TokenType == JsonTokenType.StartArray && json.CurrentDepth == 2)
+            {
+                values.AddRange(Values(ref json, fields));
+                fields.IsNested = true;
+            }
+            else
+            {
+                values.Add(Scalar(ref json));
+            }
+        }
+
+        return values.Count == (fields.IsNested ? 3 : 2) ? [.. values] : throw new LineException("an array as value must be a cas's [old,new]");
     }
 
     private static HistoryValue Scalar(ref Utf8JsonReader json)
@@ -200,6 +255,9 @@ public static class HistoryReader
         public HistoryFunction? Function;
         public string? Key;
         public HistoryValue[]? Values;
+        public bool IsNested;
+
+        public List<string> Names { get; } = [];
     }
 
     private sealed class LineException(string reason) : Exception(reason);

@@ -84,7 +84,6 @@ public sealed class HistoryFormatTests
     [InlineData("", "unknown field \"valeu\"", """{"valeu":3}""")]
     [InlineData("", "\"type\" is \"done\"; allowed are invoke", """{"process":3,"type":"done","f":"read","key":"x","time":1}""")]
     [InlineData("", "\"f\" is \"swap\"; allowed are read", """{"process":3,"type":"invoke","f":"swap","key":"x","time":1}""")]
-    [InlineData("", "\"key\" is missing", """{"process":3,"type":"invoke","f":"read","time":1}""")]
     [InlineData("", "\"time\" is missing", """{"process":3,"type":"invoke","f":"read","key":"x"}""")]
     [InlineData("", "\"time\" must be an integer", """{"process":3,"type":"invoke","f":"read","key":"x","time":1.5}""")]
     [InlineData("", "\"value\" is missing", """{"process":3,"type":"invoke","f":"write","key":"x","time":1}""")]
