@@ -18,11 +18,7 @@ internal static class BitFlipsCommand
         {
             seeds, jobs,
         };
-        command.SetAction(parsed =>
-        {
-            _ = SeedRange.TryParse(parsed.GetRequiredValue(seeds), out SeedRange range);
-            return Run(range, parsed.GetValue(jobs), parsed.InvocationConfiguration.Output);
-        });
+        command.SetAction(parsed => Run(SeedOptions.RangeOf(parsed, seeds), parsed.GetValue(jobs), parsed.InvocationConfiguration.Output));
         return command;
     }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
 using DEngine.Simulation.Checking;
 using DEngine.Simulation.Checking.Histories;
 
@@ -12,7 +13,6 @@ internal static class CheckCommand
 {
     private const string StandardInput = "-";
     private static readonly string[] Models = ["register", "cas", "kv"];
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
     private static readonly JsonWriterOptions JsonOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <param name="input">What <c>--history -</c> reads.</param>
@@ -35,12 +35,8 @@ internal static class CheckCommand
             Description = "Configurations of one key to remember before giving up as undecided; a million takes 100 MB at most.",
             HelpName = "N",
             DefaultValueFactory = _ => LinearizabilityOptions.DefaultConfigurationsMax,
+            CustomParser = WholeNumber.From(1),
         };
-        configurationsMax.Validators.Add(given =>
-        {
-            if (given.GetValueOrDefault<int>() < 1)
-                given.AddError("--configurations-max must be 1 or more");
-        });
         var json = new Option<bool>("--json") { Description = "Print the verdict as one JSON object." };
 
         const string Description = "Judge whether a history is linearizable. Exit code 0: it is; 1: it is not, or undecided; 2: wrong use.";
@@ -78,7 +74,7 @@ internal static class CheckCommand
         try
         {
             using Stream stream = path == StandardInput ? input : File.OpenRead(path);
-            using var reader = new StreamReader(stream, StrictUtf8);
+            using var reader = new Utf8Lines(stream);
             history = HistoryReader.Read(reader);
         }
         catch (HistoryFormatException e)
@@ -86,7 +82,7 @@ internal static class CheckCommand
             error.WriteLine($"{name}:{e.LineNumber}: {e.Reason}");
             return ExitCodes.WrongUse;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or DecoderFallbackException or ArgumentException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
             error.WriteLine($"{name}: {e.Message}");
             return ExitCodes.WrongUse;
@@ -104,6 +100,9 @@ internal static class CheckCommand
             error.WriteLine($"{name}: {foreign} is not an operation of the model {modelName}");
             return ExitCodes.WrongUse;
         }
+
+        if (history.Operations.All(operation => operation.Key.Length == 0))
+            error.WriteLine($"{name}: no line names a \"key\", so all operations are judged as those of one register");
 
         var options = new LinearizabilityOptions { ConfigurationsMax = configurationsMax };
         LinearizabilityResult result = LinearizabilityChecker.Check(history, model, options);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using DEngine.Server.CommandLine.Shared;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Reporting;
 using DEngine.Simulation.Runs;
@@ -10,7 +11,7 @@ internal static class ReportCommand
 {
     public static Command Create()
     {
-        var seed = new Option<ulong?>("--seed") { Description = "Which run.", HelpName = "N" };
+        var seed = new Option<ulong?>("--seed") { Description = "Which run.", HelpName = "N", CustomParser = WholeNumber.OptionalFrom(0UL) };
         var scenario = new Option<string?>("--scenario") { Description = "Which scenario, instead of a seed.", HelpName = "FILE" };
         var page = new Option<string>("--out") { Description = "Where the page goes.", HelpName = "FILE.html", Required = true };
         const string Description =
@@ -23,7 +24,7 @@ internal static class ReportCommand
         };
         command.Validators.Add(given =>
         {
-            if (given.GetValue(seed) is null == given.GetValue(scenario) is null) given.AddError("Give either --seed or --scenario.");
+            if (given.GetResult(seed) is null == given.GetResult(scenario) is null) given.AddError("Give either --seed or --scenario.");
         });
         command.SetAction(parsed => Run(
             parsed.GetValue(seed),
@@ -39,8 +40,11 @@ internal static class ReportCommand
         try
         {
             string? text = scenario is null ? null : File.ReadAllText(scenario);
-            using var page = new StreamWriter(path);
+
+            // A scenario that is refused must not cost the page of an earlier run.
+            using var page = new StringWriter();
             int code = text is null ? OfSeed(seed!.Value, page, output) : OfScenario(scenario!, text, page, output);
+            File.WriteAllText(path, page.ToString());
             output.WriteLine($"report: {path}");
             return code;
         }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Runs;
 
@@ -11,7 +12,7 @@ internal static class RunCommand
 {
     public static Command Create()
     {
-        var seed = new Option<ulong>("--seed") { Description = "Which run.", HelpName = "N", Required = true };
+        var seed = new Option<ulong>("--seed") { Description = "Which run.", HelpName = "N", Required = true, CustomParser = WholeNumber.From(0UL) };
         var history = new Option<string?>("--history") { Description = "Write what the clients saw, for check.", HelpName = "FILE" };
         var json = new Option<bool>("--json") { Description = "Print the result as one JSON object." };
         var command = new Command("run", "Run one seed. The same seed prints the same line on every machine. Exit code 1: violation or stuck.")

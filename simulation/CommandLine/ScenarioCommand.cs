@@ -31,7 +31,7 @@ internal static class ScenarioCommand
                 output.WriteLine(result);
                 if (!result.IsAsExpected) code = Math.Max(code, ExitCodes.No);
             }
-            catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException || (e is ArgumentException && file.Length == 0))
+            catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
             {
                 error.WriteLine(e.Message);
                 code = ExitCodes.WrongUse;

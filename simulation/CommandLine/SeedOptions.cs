@@ -1,4 +1,5 @@
 using System.CommandLine;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Simulation.CommandLine;
 
@@ -8,7 +9,7 @@ internal static class SeedOptions
     /// <summary><c>--seeds A-B</c>, required.</summary>
     public static Option<string> Seeds()
     {
-        var seeds = new Option<string>("--seeds") { Description = "From A to B, both included.", HelpName = "A-B", Required = true };
+        var seeds = new Option<string>("--seeds") { Description = "From A to B, both included. A alone is that one seed.", HelpName = "A-B", Required = true };
         seeds.Validators.Add(given =>
         {
             if (!SeedRange.TryParse(given.GetValueOrDefault<string>() ?? "", out _)) given.AddError("--seeds must be A-B with A <= B, such as 1-2000");
@@ -16,19 +17,22 @@ internal static class SeedOptions
         return seeds;
     }
 
-    /// <summary><c>--jobs J</c>; default: one for each core.</summary>
-    public static Option<int> Jobs()
+    /// <summary>The seeds to run. A single number is easily meant as a count, so the user is told what it is.</summary>
+    public static SeedRange RangeOf(ParseResult parsed, Option<string> seeds)
     {
-        var jobs = new Option<int>("--jobs")
-        {
-            Description = "Runs at the same time; each takes one core.",
-            HelpName = "J",
-            DefaultValueFactory = _ => Environment.ProcessorCount,
-        };
-        jobs.Validators.Add(given =>
-        {
-            if (given.GetValueOrDefault<int>() < 1) given.AddError("--jobs must be 1 or more");
-        });
-        return jobs;
+        string text = parsed.GetRequiredValue(seeds);
+        _ = SeedRange.TryParse(text, out SeedRange range);
+        if (range.First > 1 && !text.Contains('-', StringComparison.Ordinal))
+            parsed.InvocationConfiguration.Error.WriteLine($"--seeds {text} runs the one seed {range.First}. For {range.First} seeds, write --seeds 1-{range.First}.");
+        return range;
     }
+
+    /// <summary><c>--jobs J</c>; default: one for each core.</summary>
+    public static Option<int> Jobs() => new("--jobs")
+    {
+        Description = "Runs at the same time; each takes one core.",
+        HelpName = "J",
+        DefaultValueFactory = _ => Environment.ProcessorCount,
+        CustomParser = WholeNumber.From(1),
+    };
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using DEngine.Server.CommandLine.Shared;
 using DEngine.Simulation.Shrinking;
 
 namespace DEngine.Simulation.CommandLine;
@@ -9,13 +10,15 @@ internal static class ShrinkCommand
 {
     public static Command Create()
     {
-        var seed = new Option<ulong>("--seed") { Description = "A seed that fails.", HelpName = "N", Required = true };
+        var seed = new Option<ulong>("--seed") { Description = "A seed that fails.", HelpName = "N", Required = true, CustomParser = WholeNumber.From(0UL) };
         var file = new Option<string>("--out") { Description = "The scenario file to write.", HelpName = "FILE", Required = true };
-        var time = new Option<int>("--seconds") { Description = "How long to try.", HelpName = "S", DefaultValueFactory = _ => 120 };
-        time.Validators.Add(given =>
+        var time = new Option<int>("--seconds")
         {
-            if (given.GetValueOrDefault<int>() < 1) given.AddError("--seconds must be 1 or more");
-        });
+            Description = "How long to try.",
+            HelpName = "S",
+            DefaultValueFactory = _ => 120,
+            CustomParser = WholeNumber.From(1),
+        };
         var command = new Command("shrink", "Turn a failing seed into a short scenario that fails in the same way. Exit code 1: the seed passes.") { seed, file, time };
         command.SetAction(parsed => Run(
             parsed.GetValue(seed),

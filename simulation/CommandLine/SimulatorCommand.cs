@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Simulation.CommandLine;
 
@@ -23,7 +24,13 @@ internal static class SimulatorCommand
             ShrinkCommand.Create(),
             CheckCommand.Create(input),
         };
+        HelpAliases.RemoveSlashes(root, args);
         ParseResult parsed = root.Parse(args);
+        if (args.Contains(""))
+        {
+            error.WriteLine("An argument is empty. If it comes from a variable, that is not set.");
+            return ExitCodes.WrongUse;
+        }
 
         // The library's own code for wrong use is 1, which here means that the answer is "no".
         bool wrong = parsed.Action is ParseErrorAction;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using DEngine.Server.CommandLine.Shared;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Coverage;
 using DEngine.Simulation.Runs;
@@ -37,7 +38,7 @@ internal static class SweepCommand
         });
         command.SetAction(parsed =>
         {
-            _ = SeedRange.TryParse(parsed.GetRequiredValue(seeds), out SeedRange range);
+            SeedRange range = SeedOptions.RangeOf(parsed, seeds);
             string? corpusPath = parsed.GetValue(corpus);
             SweepCoverage? met = parsed.GetValue(coverage) || corpusPath is not null ? new SweepCoverage(range.First) : null;
             var totals = new SweepTotals(met)
@@ -83,7 +84,7 @@ internal static class SweepCommand
     private static int Run(SeedRange range, int jobs, bool stopAtFirst, SweepTotals totals, TextWriter output)
     {
         long started = Stopwatch.GetTimestamp();
-        if (Console.IsOutputRedirected || output != Console.Out) Sweep(range, jobs, stopAtFirst, totals, () => PrintProgress(output, totals, range, started));
+        if (output is not ScreenWriter) Sweep(range, jobs, stopAtFirst, totals, () => PrintProgress(output, totals, range, started));
         else SweepWithBar(range, jobs, stopAtFirst, totals);
 
         foreach (RunResult failure in totals.Failures.Take(FailuresShown)) output.WriteLine(failure);

@@ -1,0 +1,53 @@
+using DEngine.Simulation.CommandLine;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Tests.Reporting;
+
+namespace DEngine.Simulation.Tests.Runs;
+
+public sealed class TypedArgumentsTests : IDisposable
+{
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-sim-");
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    [Theory]
+    [InlineData("sweep --seeds 1 --jobs two", "--jobs: found 'two'")]
+    [InlineData("shrink --seed 1 --out x --seconds 0,5", "--seconds: found '0,5'")]
+    [InlineData("report --seed 1-3 --out x", "--seed: found '1-3'")]
+    [InlineData("run --seed -1", "--seed: found '-1'")]
+    [InlineData("check --history - --model kv --configurations-max 1e6", "--configurations-max: found '1e6'")]
+    [InlineData("run --seed 1 --history ", "An argument is empty")]
+    [InlineData("scenario /h", "'/h'")]
+    public void A_mistake_is_named(string line, string message)
+    {
+        (int code, string error) = Run(line.Split(' '));
+        Assert.Equal(ExitCodes.WrongUse, code);
+        Assert.Contains(message, error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_sweep_of_one_number_says_how_to_ask_for_so_many()
+    {
+        // The filter leaves the seed out, which saves its run.
+        int seed = Enumerable.Range(10, 100).First(seed => RunPlan.Draw((ulong)seed).Witnesses == 0);
+        string error = Run("sweep", "--seeds", $"{seed}", "--witnesses").Error;
+        Assert.Contains($"runs the one seed {seed}. For {seed} seeds, write --seeds 1-{seed}", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_page_of_a_failed_scenario_says_so_in_its_title_and_outlasts_a_refused_one()
+    {
+        (string scenario, string page) = (Path.Combine(_directory.FullName, "s"), Path.Combine(_directory.FullName, "page.html"));
+        File.WriteAllText(scenario, ReportPageTests.Unmet);
+        Assert.Equal(ExitCodes.No, Run("report", "--scenario", scenario, "--out", page).Code);
+        File.WriteAllText(scenario, "nonsense");
+        Assert.Equal(ExitCodes.WrongUse, Run("report", "--scenario", scenario, "--out", page).Code);
+        Assert.Contains(": Does not hold</title>", File.ReadAllText(page), StringComparison.Ordinal);
+    }
+
+    private static (int Code, string Error) Run(params string[] arguments)
+    {
+        using var error = new StringWriter();
+        return (SimulatorCommand.Run(arguments, Stream.Null, TextWriter.Null, error), error.ToString());
+    }
+}
