@@ -33,6 +33,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("nodes", p => $"{p.NodeCount}", ReadNodes),
         Count("spares", p => p.Spares, (p, n) => p with { Spares = n }, 0, 8),
         Count("witnesses", p => p.Witnesses, (p, n) => p with { Witnesses = n }, 0, 2),
+        Count("old-nodes", p => p.OldNodes, (p, n) => p with { OldNodes = n }, 0, 9),
         new("forming", p => p.IsForming ? "yes" : "no", (p, w) => p with { IsForming = YesNo(w) }),
         new("addresses", p => p.HasAddresses ? "yes" : "no", (p, w) => p with { HasAddresses = YesNo(w) }),
         new("own-machine", p => p.Machine is null ? "no" : p.Machine == Warehouse.Own ? "json" : p.Machine == Ledger.Own ? "yes" : "application",

@@ -43,6 +43,8 @@ internal static class StepWriter
         ProposeStep propose => $"propose n{propose.Node + 1} x{propose.Count}",
         SaveSnapshotStep save => $"snapshot n{save.Node + 1}",
         AcceptLossStep accept => $"accept-loss n{accept.Node + 1}",
+        InstallStep install => $"install n{install.Node + 1} {install.Level}",
+        UpgradeStep upgrade => $"upgrade n{upgrade.Node + 1}",
         WrongEffectStep wrong => $"corrupt n{wrong.Node + 1}",
         CutStep cut => $"{LinkShapes.Write(cut.Links, nodes)}{For(cut.Duration)}",
         ClogStep clog => $"clog {WriteLinks(clog.Links)}{For(clog.Duration)}",
