@@ -73,6 +73,7 @@ public sealed partial class EmbeddedEngine
             Observer = observer,
             OnFatal = OnFatal,
             OnPeerSeen = _network.OnPeerSeen,
+            OnPeerHeard = _network.OnPeerHeard,
             HttpConnections = services.HttpConnections,
         }, transport);
         SetDirectory(_loop.Directory);

@@ -52,6 +52,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.NodeId, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
+        if (await LeaderRelay.TryAsync(context, node.Require(), $"{{\"node_id\":{body.NodeId}}}").ConfigureAwait(false)) return;
         EmbeddedEngine engine = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
         await engine.ReplaceMemberAsync(body.NodeId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
@@ -61,6 +62,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     public async Task UpgradeAsync(HttpContext context)
     {
         _ = await RequestReader.ReadAsync(context, RequestFields.None, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
+        if (await LeaderRelay.TryAsync(context, node.Require(), "{}").ConfigureAwait(false)) return;
         EmbeddedEngine engine = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
         string level = await engine.UpgradeAsync(context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, level, static (json, level) => json.WriteString("feature_level"u8, level)).ConfigureAwait(false);

@@ -30,7 +30,9 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         {
             foreach (ConfigurationMistake mistake in e.Mistakes)
                 terminal.Error.WriteLine(mistake);
-            return ExitCode.WrongUse;
+
+            // A service manager does not restart a node after a wrong use.
+            return EmbeddedEngine.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.WrongUse;
         }
         catch (WrongDirectoryException e)
         {
