@@ -14,22 +14,26 @@ public sealed class WrongUseTests : IDisposable
     [InlineData("get")]
     [InlineData("put", "only-a-key")]
     [InlineData("get", "k", "--consistency", "strong")]
-    [InlineData("get", "k", "--endpoints", "nowhere")]
+    [InlineData("get", "k", "--endpoints", "no where")]
     [InlineData("get", "k", "--timeout", "0")]
     [InlineData("start")]
-    [InlineData("start", "not-an-assignment")]
+    [InlineData("start", "no-such-file")]
     [InlineData("start", "--config", "a", "CONFIG_PATH=b")]
     [InlineData("start", "CONFIG_PATH=/does/not/exist")]
-    [InlineData("accept-loss", "--endpoints", "127.0.0.1:9081")]
+    [InlineData("accept-loss", "--endpoints", "OWN")]
     [InlineData("accept-loss", "--yes")]
-    [InlineData("accept-loss", "--yes", "--endpoints", "127.0.0.1:9081,9082")]
+    [InlineData("accept-loss", "--yes", "--endpoints", "OWN,OWN")]
     [InlineData("watch", "k")]
     [InlineData("join")]
     [InlineData("promote")]
     [InlineData("remove", "four")]
     public async Task Wrong_use_is_exit_code_2_and_says_what_to_do(params string[] arguments)
     {
-        Session session = await Session.Run(arguments);
+        // A command that is let through by mistake must not reach a cluster that runs on this machine.
+        using Socket own = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        own.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        string address = own.LocalEndPoint!.ToString()!;
+        Session session = await Session.RunWith([.. arguments.Select(argument => argument.Replace("OWN", address, StringComparison.Ordinal))], address);
         Assert.Equal(2, session.ExitCode);
         Assert.NotEmpty(session.Error);
         Assert.Empty(session.Out);

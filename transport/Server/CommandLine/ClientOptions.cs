@@ -1,27 +1,35 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine;
 
 /// <summary>The options of every command that talks to a cluster.</summary>
+/// <param name="terminal">Has the environment, and gets the warnings.</param>
 /// <param name="oneNode">Whether it is meant for one node, which has to be named: no other one is asked in its place.</param>
-internal sealed class ClientOptions(bool oneNode)
+internal sealed class ClientOptions(Terminal terminal, bool oneNode)
 {
+    private const string EndpointsVariable = "DENGINE_ENDPOINTS";
+    private const string EndpointsDefault = "127.0.0.1:9081,9082,9083";
     private const double SecondsDefault = 10;
+    private const double SecondsMax = 3_600;
 
     private readonly Option<string> _endpoints = new("--endpoints", "-e")
     {
         Description = oneNode
             ? "The one node that is meant: HOST:PORT"
-            : "Nodes to ask, the first that is ready: HOST:PORT,HOST:PORT,… (a port alone has the host of the one before it)",
+            : "Nodes to ask, the first that is ready: HOST:PORT or http://HOST:PORT, with commas between (a port alone has the host of the one before it). "
+                + $"When left out: {EndpointsVariable}, or {EndpointsDefault}",
         HelpName = oneNode ? "HOST:PORT" : "HOST:PORT,…",
-        DefaultValueFactory = oneNode ? null : _ => Endpoints.Default,
     };
 
     private readonly Option<double> _timeout = new("--timeout")
     {
-        Description = "Give up after so many seconds",
+        Description = "Give up after so many seconds: 10, 0.5, 10s or 500ms",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => SecondsDefault,
+        CustomParser = ParseSeconds,
     };
 
     private readonly Option<bool> _wait = new("--wait") { Description = "Wait for nodes that are down, until the timeout" };
@@ -29,25 +37,15 @@ internal sealed class ClientOptions(bool oneNode)
 
     public void AddTo(Command command)
     {
-        _endpoints.Validators.Add(result =>
+        command.Validators.Add(result =>
         {
-            if (!Endpoints.TryParse(result.GetValueOrDefault<string>() ?? "", out IReadOnlyList<NodeAddress>? endpoints, out string? mistake))
-                result.AddError(mistake!);
+            (string source, string text) = EndpointsOf(result);
+            if (oneNode && result.GetResult(_endpoints) is null)
+                result.AddError($"{command.Name}: name the one node that it is for, --endpoints HOST:PORT (dengine cluster shows all of them)");
+            else if (!ConnectionString.TryParseEndpoints(text, out IReadOnlyList<NodeAddress>? endpoints, out string? mistake))
+                result.AddError($"{source}: {mistake}");
             else if (oneNode && endpoints.Count > 1)
                 result.AddError($"--endpoints: found {endpoints.Count} nodes, allowed: one, HOST:PORT; the order is for that node alone");
-        });
-        if (oneNode)
-        {
-            command.Validators.Add(result =>
-            {
-                if (result.GetResult(_endpoints) is null)
-                    result.AddError($"{command.Name}: name the one node that it is for, --endpoints HOST:PORT (dengine cluster shows all of them)");
-            });
-        }
-        _timeout.Validators.Add(result =>
-        {
-            if (result.Tokens.Count == 1 && !(double.TryParse(result.Tokens[0].Value, out double seconds) && seconds is > 0 and <= 3_600))
-                result.AddError($"--timeout: found \"{result.Tokens[0].Value}\", allowed: more than 0, at most 3600 seconds");
         });
         command.Add(_endpoints);
         command.Add(_timeout);
@@ -57,9 +55,33 @@ internal sealed class ClientOptions(bool oneNode)
 
     public bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
 
-    public ClusterClient Open(ParseResult parsed, Terminal terminal)
+    public ClusterClient Open(ParseResult parsed)
     {
-        _ = Endpoints.TryParse(parsed.GetValue(_endpoints) ?? "", out IReadOnlyList<NodeAddress>? endpoints, out _);
+        _ = ConnectionString.TryParseEndpoints(EndpointsOf(parsed.CommandResult).Text, out IReadOnlyList<NodeAddress>? endpoints, out _);
         return new ClusterClient(endpoints!, TimeSpan.FromSeconds(parsed.GetValue(_timeout)), terminal.Warn) { Waits = parsed.GetValue(_wait) };
+    }
+
+    private (string Source, string Text) EndpointsOf(CommandResult command) =>
+        command.GetResult(_endpoints) is { Tokens: [var given, ..] } ? (_endpoints.Name, given.Value)
+        : terminal.Variable(EndpointsVariable) is { Length: > 0 } variable ? (EndpointsVariable, variable)
+        : (_endpoints.Name, EndpointsDefault);
+
+    /// <summary>A comma is refused: 1,500 is a second and a half in some countries, and 25 minutes in others.</summary>
+    private static double ParseSeconds(ArgumentResult given)
+    {
+        string text = given.Tokens[0].Value;
+        (string number, double unit) = text switch
+        {
+            [.. var digits, 'm', 's'] => (digits, 0.001),
+            [.. var digits, 's'] => (digits, 1),
+            [.. var digits, 'm'] => (digits, 60),
+            _ => (text, 1),
+        };
+        if (double.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out double count) && count * unit is > 0 and <= SecondsMax)
+            return count * unit;
+
+        string hint = text.Contains(',', StringComparison.Ordinal) ? "; write a decimal point, and no comma" : "";
+        given.AddError($"--timeout: found {ScreenText.Quote(text)}, allowed: more than 0, at most {SecondsMax} seconds, such as 10, 0.5 or 500ms{hint}");
+        return SecondsDefault;
     }
 }

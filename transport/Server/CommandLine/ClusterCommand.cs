@@ -14,7 +14,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
 {
     private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    private readonly ClientOptions _options = new(oneNode);
+    private readonly ClientOptions _options = new(terminal, oneNode);
 
     protected Terminal Terminal { get; } = terminal;
 
@@ -40,7 +40,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        using ClusterClient cluster = _options.Open(parsed, Terminal);
+        using ClusterClient cluster = _options.Open(parsed);
         bool isDone = false;
         try
         {

@@ -1,10 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
-using System.CommandLine.Parsing;
-using DEngine.Configuration.Loading;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Directories;
 using DEngine.Server.CommandLine.KeyValue;
+using DEngine.Server.CommandLine.Shared;
 using DEngine.Server.CommandLine.Snapshots;
 
 namespace DEngine.Server.CommandLine;
@@ -25,10 +24,9 @@ internal static class DEngineCommandLine
 
     public static async Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal)
     {
-        RootCommand root = Build(terminal);
         if (arguments.Count == 0)
         {
-            _ = await root.Parse("--help").InvokeAsync(new InvocationConfiguration { Output = terminal.Error }).ConfigureAwait(false);
+            _ = await Parse(["--help"], terminal).InvokeAsync(new InvocationConfiguration { Output = terminal.Error }).ConfigureAwait(false);
             return ExitCode.WrongUse;
         }
 
@@ -36,22 +34,20 @@ internal static class DEngineCommandLine
         if (arguments.Any(argument => argument.Contains('\uFFFD', StringComparison.Ordinal)))
             return terminal.Fail(ExitCode.WrongUse, "an argument is not UTF-8; give the bytes of a value by - or --file");
 
-        // A value may begin with @, and names no file then.
-        ParseResult parsed = root.Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if (parsed is { Action: ParseErrorAction, CommandResult.Command: RootCommand } && !arguments[0].StartsWith('-'))
-        {
-            string nearest = NearestName.Of(arguments[0], root.Subcommands.Select(command => command.Name));
-            return terminal.Fail(ExitCode.WrongUse, $"'{arguments[0]}' is no command; did you mean '{nearest}'? 'dengine --help' says what there is");
-        }
-        if (parsed.Action is ParseErrorAction)
-        {
-            foreach (string mistake in parsed.Errors.Select(e => e.Message).Distinct())
-                _ = terminal.Fail(ExitCode.WrongUse, mistake);
-            return terminal.Fail(ExitCode.WrongUse, $"'{HelpFor(parsed)} --help' says what there is");
-        }
+        if (arguments[0] == "help")
+            arguments = [.. arguments.Skip(1), "--help"];
+        ParseResult parsed = Parse(arguments, terminal);
 
-        if (parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).FirstOrDefault(token => IsMistypedOption(parsed, token)) is { } option)
-            return terminal.Fail(ExitCode.WrongUse, $"{HelpFor(parsed)} has no option {option.Value}; if that is a key or a value, write -- before it");
+        // A flag takes a following true or false for its own. In "cas key --absent true" that word is the value.
+        if (parsed.Action is ParseErrorAction && arguments.Any(argument => bool.TryParse(argument, out _))
+            && Parse(arguments, terminal, flagsTakeValues: false) is { Action: not ParseErrorAction } plain)
+            parsed = plain;
+        if (ArgumentMistakes.Of(parsed, arguments) is { Count: > 0 } mistakes)
+        {
+            foreach (string mistake in mistakes)
+                terminal.Warn(mistake);
+            return ExitCode.WrongUse;
+        }
 
         // A node stops by its own rules (NodeProcess); every other command just ends.
         bool runsNode = parsed.CommandResult.Command.Name is "start";
@@ -94,9 +90,24 @@ internal static class DEngineCommandLine
         return root;
     }
 
-    private static bool IsMistypedOption(ParseResult parsed, Token token) =>
-        token.Value is ['-', '-', >= 'a' and <= 'z', ..] && parsed.CommandResult.Children.OfType<ArgumentResult>().Any(given => given.Tokens.Contains(token));
+    private static ParseResult Parse(IReadOnlyList<string> arguments, Terminal terminal, bool flagsTakeValues = true)
+    {
+        RootCommand root = Build(terminal);
+        HelpAliases.RemoveSlashes(root, arguments);
+        if (!flagsTakeValues)
+        {
+            foreach (Option<bool> flag in root.Subcommands.SelectMany(command => command.Options).OfType<Option<bool>>())
+                flag.Arity = ArgumentArity.Zero;
+        }
 
-    private static string HelpFor(ParseResult parsed) =>
-        parsed.CommandResult.Command is RootCommand ? "dengine" : $"dengine {parsed.CommandResult.Command.Name}";
+        return root.Parse(arguments, new ParserConfiguration
+        {
+            // A value may begin with @, and names no file then.
+            ResponseFileTokenReplacer = null,
+
+            // The value -hello is not -h -e llo. Only -cFILE and -eHOST:PORT join an option to its value.
+            EnablePosixBundling = arguments[0] == "start"
+                || arguments.Any(argument => argument is ['-', 'e', .. var rest] && ConnectionString.TryParseEndpoints(rest, out _, out _)),
+        });
+    }
 }

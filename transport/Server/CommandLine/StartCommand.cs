@@ -18,7 +18,7 @@ internal sealed class StartCommand(Terminal terminal)
 
     private readonly Argument<string[]> _assignments = new("NAME=VALUE")
     {
-        Description = "CONFIG_PATH=FILE names the configuration as --config does; DENGINE__SECTION__FIELD=… or section.field=… overrides a field",
+        Description = "FILE or CONFIG_PATH=FILE names the configuration as --config does; DENGINE__SECTION__FIELD=… or section.field=… overrides a field",
         Arity = ArgumentArity.ZeroOrMore,
     };
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine;
 
@@ -14,17 +15,38 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
     /// <summary>What lies under <see cref="Out"/>, for values that are no text.</summary>
     public Stream RawOut { get; init; } = Stream.Null;
 
-    /// <summary>Writes a key or a value as it is.</summary>
-    public void Write(byte[] bytes, string end)
+    /// <summary>The value of a variable of the environment; null: it is not set.</summary>
+    public Func<string, string?> Variable { get; init; } = _ => null;
+
+    /// <summary>Whether a person reads <see cref="Out"/>. A pipe or a file gets every byte as it is.</summary>
+    public bool IsOutScreen { get; private init; }
+
+    /// <summary>The same for <see cref="Error"/>.</summary>
+    public bool IsErrorScreen { get; private init; }
+
+    /// <summary>Puts a <see cref="ScreenWriter"/> in front of each writer that goes to a screen.</summary>
+    public static Terminal Of(TextWriter output, bool isOutScreen, TextWriter error, bool isErrorScreen) => new(
+        TextWriter.Synchronized(isOutScreen ? new ScreenWriter(output) : output), TextWriter.Synchronized(isErrorScreen ? new ScreenWriter(error) : error))
     {
-        if (Utf8.IsValid(bytes))
+        IsOutScreen = isOutScreen,
+        IsErrorScreen = isErrorScreen,
+    };
+
+    /// <summary>Writes a key or a value: as it is, or for a screen by <see cref="ScreenText.Show"/>.</summary>
+    public void Write(byte[] bytes, string end, bool keepsLines = false)
+    {
+        if (IsOutScreen)
+            Out.Write(ScreenText.Show(bytes, keepsLines));
+        else if (Utf8.IsValid(bytes))
             Out.Write(Encoding.UTF8.GetString(bytes));
         else
             RawOut.Write(bytes);
         Out.Write(end);
     }
 
-    public void Warn(string message) => Error.WriteLine($"dengine: {message}");
+    /// <summary>On a screen every further line is indented, so that quoted text cannot pass for a message of its own.</summary>
+    public void Warn(string message) => Error.WriteLine(
+        $"dengine: {(IsErrorScreen ? message.Replace("\n  ", "\n", StringComparison.Ordinal).Replace("\n", "\n  ", StringComparison.Ordinal) : message)}");
 
     /// <summary>One mistake or refusal: one line, and what to do about it.</summary>
     public int Fail(int exitCode, string message)
@@ -37,10 +59,12 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
     private static Terminal Make()
     {
         UTF8Encoding utf8 = new(encoderShouldEmitUTF8Identifier: false);
-        return new Terminal(
-            TextWriter.Synchronized(new StreamWriter(Console.OpenStandardOutput(), utf8) { AutoFlush = true }),
-            TextWriter.Synchronized(new StreamWriter(Console.OpenStandardError(), utf8) { AutoFlush = true }))
+        Terminal terminal = Of(
+            new StreamWriter(Console.OpenStandardOutput(), utf8) { AutoFlush = true }, !Console.IsOutputRedirected,
+            new StreamWriter(Console.OpenStandardError(), utf8) { AutoFlush = true }, !Console.IsErrorRedirected);
+        return terminal with
         {
+            Variable = Environment.GetEnvironmentVariable,
             In = Console.OpenStandardInput(),
             RawOut = Console.OpenStandardOutput(),
         };

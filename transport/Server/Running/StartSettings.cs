@@ -1,10 +1,11 @@
 using System.Collections;
 using DEngine.Configuration.Loading;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.Running;
 
 /// <summary>
-/// What <c>dengine start</c> was told, from all sides. A positional NAME=VALUE is as on the line of a shell: CONFIG_PATH names the file,
+/// What <c>dengine start</c> was told, from all sides. A positional NAME=VALUE is as on the line of a shell: CONFIG_PATH, or a word without =, names the file,
 /// DENGINE__SECTION__FIELD or section.field overrides a field; so <c>pkill -f CONFIG_PATH=config/n1</c> finds a node by its configuration.
 /// </summary>
 internal static class StartSettings
@@ -22,11 +23,11 @@ internal static class StartSettings
         foreach (string assignment in assignments)
         {
             int equals = assignment.IndexOf('=', StringComparison.Ordinal);
-            string name = equals < 0 ? assignment : assignment[..equals];
-            if (equals <= 0)
-                mistakes.Add($"\"{assignment}\": found no NAME=VALUE, allowed: CONFIG_PATH=…, DENGINE__SECTION__FIELD=… or section.field=…");
+            string name = equals < 0 ? PathVariable : assignment[..equals];
+            if (equals == 0)
+                mistakes.Add($"{ScreenText.Quote(assignment)} has no name before its =: write section.field=VALUE, without spaces");
             else if (name == PathVariable && path is not null)
-                mistakes.Add($"{PathVariable}: found a second configuration, allowed: one, {path} is given as well");
+                mistakes.Add($"{ScreenText.Quote(assignment)} would be a second configuration beside {ScreenText.Quote(path)}: name one file, and override a field by section.field=VALUE");
             else if (name == PathVariable)
                 path = assignment[(equals + 1)..];
             else
@@ -35,7 +36,7 @@ internal static class StartSettings
 
         path ??= Environment.GetEnvironmentVariable(PathVariable);
         if (path is null)
-            mistakes.Add("no configuration: name it with --config FILE or CONFIG_PATH=FILE");
+            mistakes.Add("no configuration: run 'dengine start FILE', or name it with --config FILE or CONFIG_PATH=FILE");
         if (mistakes.Count > 0)
             return (null, mistakes);
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Cluster;
 
@@ -7,7 +8,12 @@ namespace DEngine.Server.CommandLine.Cluster;
 internal sealed class AcceptLossCommand(Terminal terminal) : ClusterCommand(terminal, oneNode: true)
 {
     private readonly Option<bool> _yes = new("--yes") { Description = "Acknowledged writes may be lost, and that is accepted" };
-    private readonly Option<uint[]> _giveUp = new("--give-up") { Description = "A node whose longer log is gone for good; may be repeated", HelpName = "NODE" };
+    private readonly Option<uint[]> _giveUp = new("--give-up")
+    {
+        Description = "A node whose longer log is gone for good; may be repeated",
+        HelpName = "NODE",
+        CustomParser = WholeNumber.ManyFrom(1u),
+    };
 
     protected override Command Define()
     {
@@ -17,7 +23,7 @@ internal sealed class AcceptLossCommand(Terminal terminal) : ClusterCommand(term
             if (!result.GetValue(_yes))
             {
                 result.AddError("accept-loss may lose acknowledged writes. First try to bring every node back: then nothing needs to be accepted. "
-                    + "If that cannot be, say it to a majority of the voters with --yes, one by one, beginning with the longest log: `dengine cluster --endpoints HOST:PORT` shows the last index of that node");
+                    + "If you cannot, run it with --yes at a majority of the voters, one by one, beginning with the longest log: `dengine cluster --endpoints HOST:PORT` shows the last index of that node");
             }
         });
         return command;

@@ -1,11 +1,12 @@
 using System.CommandLine;
 using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Cluster;
 
 internal sealed class JoinCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    private readonly Argument<uint> _node = new("NODE") { Description = "The node; it runs" };
+    private readonly Argument<uint> _node = new("NODE") { Description = "The node; it runs", CustomParser = WholeNumber.From(1u) };
     private readonly Option<string?> _address = new("--address") { Description = "Its address, as in its own initial_cluster", HelpName = "HOST:PORT" };
 
     protected override Command Define() => new("join", "Add a node as a learner, or give a member that has moved its new address") { _node, _address };

@@ -1,12 +1,18 @@
 using System.CommandLine;
 using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Cluster;
 
 internal sealed class PromoteCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    private readonly Argument<uint[]> _nodes = new("NODE") { Description = "The learners", Arity = ArgumentArity.OneOrMore };
-    private readonly Option<uint[]> _remove = new("--remove") { Description = "A member that leaves in the same change; may be repeated", HelpName = "NODE" };
+    private readonly Argument<uint[]> _nodes = new("NODE") { Description = "The learners", Arity = ArgumentArity.OneOrMore, CustomParser = WholeNumber.ManyFrom(1u) };
+    private readonly Option<uint[]> _remove = new("--remove")
+    {
+        Description = "A member that leaves in the same change; may be repeated",
+        HelpName = "NODE",
+        CustomParser = WholeNumber.ManyFrom(1u),
+    };
 
     protected override Command Define() => new("promote", "Make learners that have caught up voters, in one change") { _nodes, _remove };
 

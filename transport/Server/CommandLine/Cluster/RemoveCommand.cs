@@ -1,11 +1,12 @@
 using System.CommandLine;
 using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Cluster;
 
 internal sealed class RemoveCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    private readonly Argument<uint[]> _nodes = new("NODE") { Description = "The members", Arity = ArgumentArity.OneOrMore };
+    private readonly Argument<uint[]> _nodes = new("NODE") { Description = "The members", Arity = ArgumentArity.OneOrMore, CustomParser = WholeNumber.ManyFrom(1u) };
 
     protected override Command Define() => new("remove", "Remove members, in one change; a leader hands over first") { _nodes };
 

@@ -1,12 +1,17 @@
 using System.CommandLine;
 using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Cluster;
 
 /// <summary>The operator's order for when the data directory of a voter is gone: the node that is there now under its number takes its place.</summary>
 internal sealed class ReplaceCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    private readonly Argument<uint> _node = new("NODE") { Description = "The node whose data directory was wiped or swapped; it runs" };
+    private readonly Argument<uint> _node = new("NODE")
+    {
+        Description = "The node whose data directory was wiped or swapped; it runs",
+        CustomParser = WholeNumber.From(1u),
+    };
 
     protected override Command Define() => new("replace", "Let a node whose data directory was wiped come back as a new member under its number") { _node };
 
@@ -16,7 +21,7 @@ internal sealed class ReplaceCommand(Terminal terminal) : ClusterCommand(termina
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        Terminal.Out.WriteLine($"node {parsed.GetValue(_node)} has caught up on its new data directory, and is what it was: see `dengine cluster`");
+        Terminal.Out.WriteLine($"node {parsed.GetValue(_node)} has caught up on its new data directory, and has its old role again: see `dengine cluster`");
         return ExitCode.Done;
     }
 }

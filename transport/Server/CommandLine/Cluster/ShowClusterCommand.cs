@@ -7,7 +7,7 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
 {
     private string _troubles = "";
 
-    protected override Command Define() => new("cluster", "Show members, leader, term and how far each one is");
+    protected override Command Define() => new("cluster", "Show members, leader, term and how far each one is") { Aliases = { "status" } };
 
     protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -29,7 +29,7 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
             Terminal.Out.WriteLine($"it is recovering ({reason}): it lacks what it has acknowledged, and neither votes nor counts until it is up to date");
         if (answer.Standing is { } standing && standing != EngineStatus.MemberStanding)
             Terminal.Out.WriteLine($"IT DOES NOT COUNT ({standing}): it neither votes nor serves requests, and may know nothing of the cluster; ask another node with --endpoints, and see docs/recovery.md");
-        Terminal.Out.WriteLine($"what it has applied comes to digest {answer.Digest ?? "-"}; a majority has applied the same up to {answer.ConfirmedDigestIndex}");
+        Terminal.Out.WriteLine($"its state has digest {answer.Digest ?? "-"}; a majority has confirmed its state up to entry {answer.ConfirmedDigestIndex}");
         if (answer.DoubtIndex > 0)
             Terminal.Out.WriteLine($"IT DIFFERS from another node at entry {answer.DoubtIndex}, and serves nothing until a majority has decided which is right");
         Terminal.Out.WriteLine($"the members as node {answer.MembersSeenBy} sees them:");

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Cluster;
 
@@ -9,6 +10,7 @@ internal sealed class TransferCommand(Terminal terminal) : ClusterCommand(termin
     {
         Description = "The node to lead from now on; when left out, the voter with the longest log",
         Arity = ArgumentArity.ZeroOrOne,
+        CustomParser = WholeNumber.OptionalFrom(1u),
     };
 
     protected override Command Define() => new("transfer", "Hand leadership to another node") { _node };

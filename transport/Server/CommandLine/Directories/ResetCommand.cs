@@ -32,13 +32,13 @@ internal sealed class ResetCommand(Terminal terminal)
             {
                 return terminal.Fail(
                     ExitCode.WrongUse,
-                    $"reset removes everything that this node has stored in {directory}, for good; what the cluster has acknowledged must be on a majority of the other nodes. Say --yes if "
+                    $"reset removes everything that this node has stored in {directory}, for good; what the cluster has acknowledged must be on a majority of the other nodes. Add --yes if "
                     + "that is meant");
             }
 
             List<string> left = Empty(directory);
             string remains = left.Count == 0 ? "" : $" Left there, for it is not the node's: {string.Join(", ", left)}.";
-            terminal.Out.WriteLine($"{directory} is empty.{remains} Start the node, then say 'dengine replace {Path.GetFileName(Path.TrimEndingDirectorySeparator(directory))}': it counts for nothing until then. "
+            terminal.Out.WriteLine($"{directory} is empty.{remains} Start the node, then run 'dengine replace {Path.GetFileName(Path.TrimEndingDirectorySeparator(directory))}': the node does not vote until then. "
                 + "But a node that is the only voter in its cluster.initial_cluster begins a new, empty cluster: if there are other voters, list them first");
             return ExitCode.Done;
         }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using DEngine.Protocol.Messages;
 using DEngine.Server.CommandLine.KeyValue;
+using DEngine.Server.CommandLine.Shared;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Wal;
 
@@ -10,7 +11,13 @@ namespace DEngine.Server.CommandLine.Directories;
 internal sealed class WalCommand(Terminal terminal)
 {
     private readonly Argument<string> _directory = new("DIR") { Description = "A node's data directory, such as db/1" };
-    private readonly Option<long> _from = new("--from") { Description = "Entries with a lower index are left out", HelpName = "INDEX" };
+    private readonly Option<long> _from = new("--from")
+    {
+        Description = "Entries with a lower index are left out",
+        HelpName = "INDEX",
+        CustomParser = WholeNumber.From(long.MinValue),
+    };
+
     private readonly Option<bool> _summary = new("--summary") { Description = "Only what there is in all, and whether it is damaged" };
 
     public Command Build()

@@ -7,7 +7,7 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
 {
     private readonly Argument<string> _key = new("KEY") { Description = "The key" };
 
-    protected override Command Define() => new("delete", "Delete a key; exit code 1 when there was none") { _key };
+    protected override Command Define() => new("delete", "Delete a key; exit code 1 when there was none") { Arguments = { _key }, Aliases = { "del" } };
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
         cluster.PostAsync("/delete", JsonSerializer.SerializeToUtf8Bytes(new KeyRequest(parsed.GetRequiredValue(_key)), ApiJson.Default.KeyRequest), cancellationToken);

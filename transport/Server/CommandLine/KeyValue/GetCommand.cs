@@ -16,7 +16,8 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        Terminal.Write(JsonSerializer.Deserialize(body, ApiJson.Default.EntryAnswer)!.ValueBytes, parsed.GetValue(_raw) ? "" : Environment.NewLine);
+        byte[] value = JsonSerializer.Deserialize(body, ApiJson.Default.EntryAnswer)!.ValueBytes;
+        Terminal.Write(value, parsed.GetValue(_raw) ? "" : Environment.NewLine, keepsLines: true);
         return ExitCode.Done;
     }
 }

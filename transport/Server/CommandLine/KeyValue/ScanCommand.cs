@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
@@ -12,7 +13,14 @@ internal sealed class ScanCommand(Terminal terminal) : ClusterCommand(terminal)
         DefaultValueFactory = _ => "",
     };
 
-    private readonly Option<int> _limit = new("--limit") { Description = "The most entries", HelpName = "N", DefaultValueFactory = _ => 100 };
+    private readonly Option<int> _limit = new("--limit")
+    {
+        Description = "The most entries",
+        HelpName = "N",
+        DefaultValueFactory = _ => 100,
+        CustomParser = WholeNumber.From(1),
+    };
+
     private readonly Option<string?> _after = new("--after") { Description = "Only keys behind this one", HelpName = "KEY" };
     private readonly Option<string?> _consistency = ConsistencyOption.Make();
 
@@ -36,7 +44,12 @@ internal sealed class ScanCommand(Terminal terminal) : ClusterCommand(terminal)
             Terminal.Write(entry.ValueBytes, Environment.NewLine);
         }
         if (answer.More)
-            Terminal.Error.WriteLine($"dengine: there are more; go on with --after {answer.Entries[^1].Key}");
+            Terminal.Warn($"there are more; {Continuation(answer.Entries[^1])}");
         return ExitCode.Done;
     }
+
+    /// <summary>An argument can hold neither a zero byte nor bytes that are not UTF-8.</summary>
+    private string Continuation(EntryAnswer last) => last.KeyEncoding is not null || last.Key.Contains('\0', StringComparison.Ordinal)
+        ? "the last key is not text, so --after cannot name it: raise --limit"
+        : $"go on with --after {(Terminal.IsErrorScreen ? ScreenText.Quote(last.Key) : last.Key)}";
 }

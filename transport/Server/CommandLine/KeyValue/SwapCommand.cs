@@ -37,7 +37,7 @@ internal sealed class SwapCommand(Terminal terminal) : ClusterCommand(terminal)
     {
         ConditionalAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalAnswer)!;
         if (!answer.Succeeded)
-            return Terminal.Fail(ExitCode.No, $"not swapped: the value is another one (revision {answer.Revision})");
+            return Terminal.Fail(ExitCode.No, $"not swapped: {(parsed.GetValue(_absent) ? "the key exists" : "the key is missing or has another value")} (revision {answer.Revision})");
         Terminal.Out.WriteLine($"swapped, revision {answer.Revision}");
         return ExitCode.Done;
     }

@@ -1,0 +1,156 @@
+using System.Text;
+using System.Text.Json;
+using DEngine.Server.Tests.Http;
+
+namespace DEngine.Server.Tests.CommandLine;
+
+/// <summary>What people type gives the clean result or names the mistake, and what they store stays text on a screen.</summary>
+public sealed class TypedInputTests(ServedNode node) : IClassFixture<ServedNode>
+{
+    private string Address => $"127.0.0.1:{node.Port}";
+
+    [Theory]
+    [InlineData("/h")]
+    [InlineData("/?")]
+    [InlineData("/h:1")]
+    [InlineData("@names")]
+    [InlineData("[suggest]")]
+    [InlineData("-5")]
+    [InlineData("-hello")]
+    [InlineData("-e1")]
+    [InlineData("put")]
+    [InlineData("help")]
+    [InlineData("true")]
+    public async Task A_word_that_parsers_know_is_a_key_and_a_value(string word)
+    {
+        Assert.StartsWith("swapped", (await Run("cas", word, "--absent", word)).Out, StringComparison.Ordinal);
+        Assert.StartsWith("written", (await Run("put", word, word)).Out, StringComparison.Ordinal);
+        Assert.Equal($"{word}\n", (await Run("get", word)).Out);
+        Assert.Equal($"{word}\t{word}\n", (await Run("scan", word)).Out);
+        Assert.StartsWith("deleted", (await Run("del", word)).Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("-h")]
+    [InlineData("-?")]
+    [InlineData("--help")]
+    [InlineData("--json")]
+    [InlineData("--other")]
+    public async Task A_value_that_looks_like_an_option_fails_unless_two_dashes_precede_it(string value)
+    {
+        Assert.Equal(2, (await Run("put", $"dash{value}", value)).ExitCode);
+        Assert.Equal(2, (await Run("cas", $"dash{value}", "--absent", value)).ExitCode);
+        Assert.Equal(1, (await Run("get", $"dash{value}")).ExitCode);
+        Assert.Equal(0, (await Run("put", "--", $"dash{value}", value)).ExitCode);
+        Assert.Equal($"{value}\n", (await Run("get", $"dash{value}")).Out);
+    }
+
+    [Theory]
+    [InlineData("put k v --timeout 0,5", "write a decimal point")]
+    [InlineData("put k v --timeout 1,000", "write a decimal point")]
+    [InlineData("put k v --timeout NaN", "--timeout: found 'NaN'")]
+    [InlineData("scan --limit 1.000", "--limit: found '1.000', allowed: a whole number")]
+    [InlineData("scan --limit 99999999999", "from 1 to 2147483647")]
+    [InlineData("scan --json=1", "--json takes no value")]
+    [InlineData("remove 4,5", "put spaces between")]
+    [InlineData("promote 4 --remove 1,2", "repeat the option")]
+    [InlineData("transfer n2", "NODE: found 'n2'")]
+    [InlineData("put k --ttl 5", "keys that expire are not in this version")]
+    [InlineData("put k v --ttl=5", "keys that expire are not in this version")]
+    [InlineData("txn --interactive", "transactions are not in this version")]
+    [InlineData("get k --prefix", "dengine scan PREFIX")]
+    [InlineData("get k --endpoint x", "did you mean --endpoints?")]
+    [InlineData("snapshot save", "'dengine snapshot save --help'")]
+    [InlineData("--timeout 5 get k", "options follow the command")]
+    [InlineData("rm k", "did you mean 'delete'?")]
+    [InlineData("clsuter", "did you mean 'cluster'?")]
+    [InlineData("compact", "'compact' is no command. ")]
+    [InlineData("a\nb", @"$'a\nb' is no command")]
+    public async Task A_mistake_is_named(string line, string message)
+    {
+        Session session = await Run(line.Split(' '));
+        Assert.Equal((2, ""), (session.ExitCode, session.Out));
+        Assert.Contains(message, session.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("status --timeout 30s")]
+    [InlineData("cluster --timeout 30000ms")]
+    [InlineData("cluster --timeout=30.5 --json true")]
+    [InlineData("help put")]
+    [InlineData("put k v --help")]
+    [InlineData("/?")]
+    public async Task Other_spellings_work(string line)
+    {
+        Session session = await Run(line.Split(' '));
+        Assert.Equal((0, ""), (session.ExitCode, session.Error));
+        Assert.NotEmpty(session.Out);
+    }
+
+    [Fact]
+    public async Task Endpoints_come_from_the_option_or_else_the_environment()
+    {
+        Assert.Equal(0, (await Session.RunWith(["cluster"], endpoints: $"http://{Address}/")).ExitCode);
+        Assert.Equal(0, (await Session.RunWith(["cluster", $"-e{Address}"], endpoints: "nonsense")).ExitCode);
+        Assert.StartsWith("dengine: DENGINE_ENDPOINTS: ", (await Session.RunWith(["cluster"], endpoints: "no such node")).Error, StringComparison.Ordinal);
+        Assert.Contains("name the one node", (await Run("accept-loss", "--yes")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Start_takes_its_file_as_an_argument()
+    {
+        string file = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllTextAsync(file, "[cluster]\nnode_id = 0\n");
+            Assert.Contains($"{Path.GetFileName(file)}:2: cluster.node_id", (await Run("start", file)).Error, StringComparison.Ordinal);
+            Assert.Contains("second configuration", (await Run("start", file, "cluster.node_id")).Error, StringComparison.Ordinal);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    [Fact]
+    public async Task A_screen_gets_one_row_for_each_key_and_a_pipe_gets_the_bytes()
+    {
+        await Run("put", "row/1\nrow/forged\tx", "\e[2J\u202Eabc");
+        await Run("put", "row/2", "C:\\größe 👩‍💻");
+        await node.Post("/put", """{"key":"row/3","value":"/5sn","encoding":"base64"}""");
+
+        Assert.Equal(
+            [@"$'row/1\nrow/forged\tx'", @"$'\x1b[2J\xe2\x80\xaeabc'", "row/2", "C:\\größe 👩‍💻", "row/3", @"$'\xff\x9b\''", ""],
+            (await OnScreen("scan", "row/")).Out.Split('\n', '\t'));
+        Assert.EndsWith(@"--after $'row/1\nrow/forged\tx'" + "\n", (await OnScreen("scan", "row/", "--limit", "1")).Error, StringComparison.Ordinal);
+        Assert.Equal("row/1\nrow/forged\tx\t\e[2J\u202Eabc\n", (await Run("scan", "row/1")).Out);
+    }
+
+    [Theory]
+    [InlineData("two\n\tlines\r\n", "two\n\tlines\r\n")]
+    [InlineData("shown\rhidden", @"$'shown\rhidden'")]
+    [InlineData("\u009b2J", @"$'\xc2\x9b2J'")]
+    [InlineData("$'plain'", @"$'$\'plain\''")]
+    public async Task A_value_on_a_screen_keeps_its_lines_and_no_other_control(string value, string shown)
+    {
+        await Run("put", "screen", value);
+        Assert.Equal(shown, (await OnScreen("get", "screen", "--raw")).Out);
+    }
+
+    [Fact]
+    public async Task Json_and_messages_on_a_screen_hold_no_control()
+    {
+        const string Text = "a\e]0;title\a\u202E\u2066\U000E0041";
+        await Run("put", "json", Text);
+        string json = (await OnScreen("get", "json", "--json")).Out;
+        Assert.True(Ascii.IsValid(json), json);
+        Assert.Equal(Text, JsonDocument.Parse(json).RootElement.GetProperty("value").GetString());
+
+        string error = (await OnScreen("put", "k", "--file", $"{Text}\ndengine: written")).Error;
+        Assert.Matches(@"^dengine: [ -~]*a\\u001b]0;title[ -~]*\n  dengine: written[ -~]*\n$", error);
+    }
+
+    private Task<Session> Run(params string[] arguments) => Session.RunWith(arguments, Address);
+
+    private Task<Session> OnScreen(params string[] arguments) => Session.RunWith(arguments, Address, isScreen: true);
+}

@@ -1,0 +1,104 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
+using DEngine.Configuration.Loading;
+using DEngine.Server.CommandLine.Shared;
+
+namespace DEngine.Server.CommandLine;
+
+/// <summary>Says what is wrong with a command line, including what the parser would take for something that was not meant.</summary>
+internal static class ArgumentMistakes
+{
+    private const int TyposMax = 2;
+
+    /// <summary>One line for each mistake; none: the command may run.</summary>
+    public static IReadOnlyList<string> Of(ParseResult parsed, IReadOnlyList<string> arguments)
+    {
+        Command command = parsed.CommandResult.Command;
+        if (parsed.Action is HelpAction)
+            return AmbiguousHelp(parsed) is { } help ? [help] : [];
+        if (parsed.Action is ParseErrorAction && command is RootCommand && !arguments[0].StartsWith('-'))
+            return [UnknownCommand(command, arguments[0])];
+        if (parsed.Action is ParseErrorAction && command is not RootCommand && arguments[0].StartsWith('-') && arguments[0] != "--version")
+            return [$"options follow the command: {NameOf(parsed)} ... {ScreenText.Quote(arguments[0])}"];
+        if (!LaterCommands.Has(command) && (UnknownOption(parsed) ?? FlagWithValue(command, arguments)) is { } option)
+            return [option];
+        return parsed.Action is ParseErrorAction
+            ? [.. parsed.Errors.Select(error => error.Message).Distinct(), $"'{NameOf(parsed)} --help' says what there is"]
+            : [];
+    }
+
+    /// <summary>In <c>put key "$value"</c> the value may be -h. Help and exit code 0 would tell a script that it was written.</summary>
+    private static string? AmbiguousHelp(ParseResult parsed)
+    {
+        Command command = parsed.CommandResult.Command;
+        int given = parsed.Tokens.Count(token => token.Type == TokenType.Argument && !IsOfOption(parsed, token));
+        return command.Name is "put" or "cas" && given > 0 && given < command.Arguments.Sum(argument => argument.Arity.MaximumNumberOfValues)
+            ? $"nothing was written: -h, -? and --help ask for help. If one is a key or a value, write -- before it; for help, run '{NameOf(parsed)} --help'"
+            : null;
+    }
+
+    private static string UnknownCommand(Command root, string name)
+    {
+        string? meant = name switch
+        {
+            "set" => "put",
+            "rm" => "delete",
+            "ls" or "list" or "keys" or "range" => "scan",
+            "member" or "members" or "endpoint" or "health" or "info" => "cluster",
+            "move-leader" => "transfer",
+            "backup" or "save" => "snapshot save",
+            "restore" => "snapshot restore",
+            "run" or "serve" or "server" => "start",
+            "version" => "--version",
+            _ => Nearest(name, root.Subcommands.Where(command => !command.Hidden).Select(command => command.Name)),
+        };
+        return $"{ScreenText.Quote(name)} is no command{(meant is null ? "." : $"; did you mean '{meant}'?")} 'dengine --help' says what there is";
+    }
+
+    /// <summary>The parser takes an unknown option for a key or a value.</summary>
+    private static string? UnknownOption(ParseResult parsed)
+    {
+        Token? unknown = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash)
+            .FirstOrDefault(token => token is { Type: TokenType.Argument, Value: ['-', '-', >= 'a' and <= 'z', ..] } && !IsOfOption(parsed, token));
+        if (unknown is null)
+            return null;
+
+        Command command = parsed.CommandResult.Command;
+        string name = unknown.Value.Split('=')[0];
+        string reason = (command.Name, name) switch
+        {
+            ("put" or "cas", "--ttl" or "--lease") => ": keys that expire are not in this version",
+            ("get", "--prefix") => ": 'dengine scan PREFIX' reads the keys that begin with a prefix",
+            ("scan", "--prefix") => ": write 'dengine scan PREFIX'",
+            _ => Nearest(name, command.Options.Select(option => option.Name)) is { } meant ? $" (did you mean {meant}?)" : "",
+        };
+        string escape = command.Name is "put" or "get" or "delete" or "cas" or "scan" ? "; if that is a key or a value, write -- before it" : "";
+        return $"{NameOf(parsed)} has no option {ScreenText.Show(System.Text.Encoding.UTF8.GetBytes(name))}{reason}{escape}";
+    }
+
+    /// <summary>The parser reads <c>scan --json=1</c> as a scan of the prefix 1.</summary>
+    private static string? FlagWithValue(Command command, IReadOnlyList<string> arguments) => arguments.TakeWhile(argument => argument != "--")
+        .Select(argument => argument.Split(['=', ':'], 2))
+        .Where(parts => parts.Length == 2 && !bool.TryParse(parts[1], out _) && command.Options.Any(option => option is Option<bool> && option.Name == parts[0]))
+        .Select(parts => $"{parts[0]} takes no value, and has {ScreenText.Quote(parts[1])}")
+        .FirstOrDefault();
+
+    private static bool IsOfOption(ParseResult parsed, Token token) =>
+        parsed.CommandResult.Children.OfType<OptionResult>().Any(option => option.Tokens.Any(own => ReferenceEquals(own, token)));
+
+    /// <summary>Null if none is near: a wrong guess sends people to a command that does something else.</summary>
+    private static string? Nearest(string name, IEnumerable<string> known) => known
+        .Select(candidate => (Name: candidate, Typos: NearestName.Distance(name.ToLowerInvariant(), candidate)))
+        .Where(candidate => (candidate.Typos <= TyposMax && candidate.Typos < name.Length) || (name.Length > 3 && candidate.Name.StartsWith(name, StringComparison.Ordinal)))
+        .OrderBy(candidate => candidate.Typos).Select(candidate => candidate.Name).FirstOrDefault();
+
+    private static string NameOf(ParseResult parsed)
+    {
+        string name = "";
+        for (SymbolResult? result = parsed.CommandResult; result is CommandResult { Command: not RootCommand } named; result = result.Parent)
+            name = $" {named.Command.Name}{name}";
+        return $"dengine{name}";
+    }
+}
