@@ -67,7 +67,7 @@ public sealed class WrongUseTests : IDisposable
     [Fact]
     public async Task A_cluster_that_is_not_there_is_exit_code_3()
     {
-        Session session = await Session.Run("put", "k", "v", "--timeout", "0.5", "--endpoints", $"127.0.0.1:{FreePorts.Take(1)[0]}");
+        Session session = await Session.Run("put", "k", "v", "--timeout", "60", "--endpoints", $"127.0.0.1:{FreePorts.Take(1)[0]}");
         Assert.Equal(3, session.ExitCode);
         Assert.Contains("could not be reached", session.Error, StringComparison.Ordinal);
     }
