@@ -47,7 +47,7 @@ internal readonly struct InboxItem
     /// <summary>The array of frames, the receiver of the answer, the action, or the result.</summary>
     public object? Reference { get; }
 
-    /// <summary>The id that a client gave its command, or the ticket.</summary>
+    /// <summary>The id that a client gave its command, the fence of an operation, or the ticket.</summary>
     public ulong Id { get; private init; }
 
     public ReadOnlyMemory<byte> Payload { get; private init; }
@@ -75,8 +75,8 @@ internal readonly struct InboxItem
     public static InboxItem Command(ICommandReceiver receiver, ulong id, EntryKind kind, ReadOnlyMemory<byte> payload) =>
         new(InboxKind.Command, receiver) { Id = id, EntryKind = kind, Payload = payload };
 
-    public static InboxItem Operation(IOperationReceiver receiver, CommandBuffer command, TimeSpan deadline) =>
-        new(InboxKind.Operation, receiver) { Payload = command.Payload, Deadline = deadline };
+    public static InboxItem Operation(IOperationReceiver receiver, CommandBuffer command, TimeSpan deadline, long fence = 0) =>
+        new(InboxKind.Operation, receiver) { Payload = command.Payload, Deadline = deadline, Id = (ulong)fence };
 
     public static InboxItem Read(IReadReceiver receiver, ReadConsistency consistency) =>
         new(InboxKind.Read, receiver) { Consistency = consistency };

@@ -52,6 +52,12 @@ internal sealed class LoopBody : IPassPort, IStopView
     /// <summary>What the node said of its directory after the last pass.</summary>
     public DirectoryStamp Directory { get; private set; }
 
+    /// <summary>When the last pass began, or should have begun if its thread woke late.</summary>
+    public TimeSpan PassDueAt { get; private set; }
+
+    /// <summary>When the last pass began.</summary>
+    public TimeSpan PassBeganAt { get; private set; }
+
     TimeSpan IPassPort.Now => _host.Now;
 
     bool IStopView.IsIdle => _replies.Count == 0;
@@ -110,11 +116,17 @@ internal sealed class LoopBody : IPassPort, IStopView
         // Where processors are few, many callers run first: else the first of their next requests would wake the loop for a pass of its own. A single
         // caller gains nothing, and would wait for a whole time slice of another program.
         if (_hasManyCallers && _inbox.IsEmpty) _host.Yield();
-        _arrivals = _inbox.Take(_items, Waits.Round(_node.NextDeadline - _host.Now, WaitMax));
+        TimeSpan now = _host.Now;
+        TimeSpan wait = Waits.Round(_node.NextDeadline - now, WaitMax);
+        PassDueAt = now + wait;
+        _arrivals = _inbox.Take(_items, wait);
     }
 
     void IPassPort.StepArrivals(TimeSpan now)
     {
+        PassBeganAt = now;
+        if (now < PassDueAt) PassDueAt = now;
+
         // Counted before it is handled: if one throws, the node may have taken it already, and not those behind it.
         for (_stepped = 0; _stepped < _arrivals;) Handle(_items[_stepped++], now);
         Array.Clear(_items, 0, _arrivals);
@@ -148,7 +160,7 @@ internal sealed class LoopBody : IPassPort, IStopView
             case InboxKind.Operation:
                 _host.OnProposal();
                 ulong token = ((IOperationReceiver)item.Reference!).Token = _replies.Add(item.Kind, item.Reference!, item.Id);
-                _node.SubmitOperation(token, new CommandBuffer(item.Payload), item.Deadline, now);
+                _node.SubmitFenced(token, new CommandBuffer(item.Payload), item.Deadline, fence: (long)item.Id, now);
                 break;
             case InboxKind.Read:
                 _node.SubmitRead(_replies.Add(item.Kind, item.Reference!, item.Id), item.Consistency);

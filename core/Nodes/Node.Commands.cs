@@ -1,4 +1,5 @@
 using DEngine.Core.Output;
+using DEngine.Core.Pacing;
 using DEngine.Core.Replication;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Client;
@@ -26,7 +27,7 @@ public sealed partial class Node
         _raft.Membership.ReachedByQuorum(this, static (node, voter) => voter == node.Id || node._ports.Network.IsConnected(voter) ? 1 : 0) > 0;
 
     /// <summary>How many commands wait, proposed or forwarded; never more than may (S3).</summary>
-    public int PendingWrites => _proposals.Count + _waitingForLeader.Count;
+    public int PendingWrites => _proposals.Count + _waitingForLeader.Count + _unchecked.Count;
 
     /// <summary>Bytes of the commands that wait: never more than may, but for a single one (S3).</summary>
     public long PendingWriteBytes { get; private set; }
@@ -50,19 +51,37 @@ public sealed partial class Node
     /// <param name="command">For the state machine; belongs to the node from now on.</param>
     /// <param name="deadline">When to give up.</param>
     /// <param name="now">The instant of arrival.</param>
-    public void SubmitOperation(ulong token, CommandBuffer command, TimeSpan deadline, TimeSpan now)
+    public void SubmitOperation(ulong token, CommandBuffer command, TimeSpan deadline, TimeSpan now) => SubmitFenced(token, command, deadline, fence: 0, now);
+
+    /// <summary>The same with a fence: unless that is 0, the command is proposed only while this node leads in that term, and is never forwarded.</summary>
+    internal void SubmitFenced(ulong token, CommandBuffer command, TimeSpan deadline, long fence, TimeSpan now)
     {
+        _now = now;
+
         // Waiting here does not help, and another node may serve.
         if (_stopping || IsInDoubt || !_raft.IsMember || _raft.IsOutside) _ports.Replies.OnOperationResult(token, OperationOutcome.NoLeader, default);
-        else _ownSession.Submit(token, command, deadline, _now = now);
+        else if (fence != 0 && !LeadsIn(fence)) _ports.Replies.OnOperationResult(token, OperationOutcome.NoLeader, default);
+        else if (_timer.CostOf(command.Payload.Span) is { } cost) _backlog.Submit(token, command, deadline, fence, cost, now);
+        else _ownSession.SubmitFenced(token, command, deadline, fence, now);
     }
 
     /// <summary>The caller no longer waits for an operation that has not been answered: it is answered in this pass, as if its deadline had come.</summary>
-    public void CancelOperation(ulong token) => _ownSession.Cancel(token);
+    public void CancelOperation(ulong token)
+    {
+        if (!_backlog.TryCancel(token)) _ownSession.Cancel(token);
+    }
+
+    private bool LeadsIn(long term) => _raft.IsLeader && _raft.Term == term;
 
     private void Execute(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
-        if (RefusalOf(payload.Span) is { } refusal) Refuse(target, refusal);
+        if (MustWaitForCheck(payload.Length)) WaitForCheck(new UncheckedCommand(target, kind, payload, _raft.Term, now));
+        else ExecuteNow(target, kind, payload, waited: default, now);
+    }
+
+    private void ExecuteNow(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan waited, TimeSpan now)
+    {
+        if (RefusalOf(payload.Span, waited) is { } refusal) Refuse(target, refusal);
         else if (_raft.IsLeader) Propose(target, kind, payload, now);
         else Forward(target, kind, payload.Span, now);
     }
@@ -71,14 +90,20 @@ public sealed partial class Node
     private void OnForwardedCommand(NodeId from, in ForwardedCommand command, ReadOnlySpan<byte> payload, TimeSpan now)
     {
         var target = ReplyTarget.ForPeer(from, command.Id);
-        ForwardedCopy copy = _raft.IsLeader && command.LeaderTerm == _raft.Term ? _copies.Note(from, command.Id, _raft.Term) : ForwardedCopy.Barred;
-        if ((copy == ForwardedCopy.Barred ? CommandStatus.Unknown : RefusalOf(payload)) is not { } refusal)
+        if (MustWaitForCheck(payload.Length)) WaitForCheck(new UncheckedCommand(target, command.Kind, payload.ToArray(), command.LeaderTerm, now));
+        else ExecuteForwarded(target, command.Kind, command.LeaderTerm, payload, waited: default, now);
+    }
+
+    private void ExecuteForwarded(ReplyTarget target, EntryKind kind, long leaderTerm, ReadOnlySpan<byte> payload, TimeSpan waited, TimeSpan now)
+    {
+        ForwardedCopy copy = LeadsIn(leaderTerm) ? _copies.Note(target.Peer, target.Id, _raft.Term) : ForwardedCopy.Barred;
+        if ((copy == ForwardedCopy.Barred ? CommandStatus.Unknown : RefusalOf(payload, waited)) is not { } refusal)
         {
-            Propose(target, command.Kind, payload.ToArray(), now);
+            Propose(target, kind, payload.ToArray(), now);
         }
         else if (copy == ForwardedCopy.First)
         {
-            _copies.Bar(from, command.Id);
+            _copies.Bar(target.Peer, target.Id);
             Refuse(target, refusal);
         }
         else
@@ -89,35 +114,49 @@ public sealed partial class Node
     }
 
     /// <summary>Why a command is not taken; null: it is. What cannot reach the leader, or a majority, is kept back while its outcome is certain.</summary>
-    private CommandStatus? RefusalOf(ReadOnlySpan<byte> payload)
+    private CommandStatus? RefusalOf(ReadOnlySpan<byte> payload, TimeSpan waited)
     {
         if (_stopping || IsInDoubt) return CommandStatus.NoLeader;
-        if (PendingWrites >= _options.PendingWritesMax) return CommandStatus.Overloaded;
-        if (PendingWrites > 0 && PendingWriteBytes + payload.Length > _options.PendingWriteBytesMax) return CommandStatus.Overloaded;
+        if (IsFull(payload.Length)) return CommandStatus.Overloaded;
         if (!_raft.IsLeader) return !_raft.Leader.IsNone && _ports.Network.IsConnected(_raft.Leader) ? null : CommandStatus.NoLeader;
         if (HasNoRoomFor(payload.Length)) return CommandStatus.StorageFull;
-        if (!_applier.CanApply(payload)) return CommandStatus.Malformed;
+        if (IsBacklogged(payload, waited)) return CommandStatus.Overloaded;
+        if (!_timer.CanApply(_applier, payload)) return CommandStatus.Malformed;
         return _raft.TakesProposals && IsConnectedToQuorum ? null : CommandStatus.NoLeader;
     }
+
+    private bool IsFull(int bytes) =>
+        PendingWrites >= _options.PendingWritesMax || (PendingWrites > 0 && PendingWriteBytes + bytes > _options.PendingWriteBytesMax);
 
     private void Propose(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         bool isProposed = _raft.Propose(kind, payload, now, out LogPosition position);
         Invariant.Holds(isProposed, "what is not refused is proposed");
-        _proposals.Enqueue(new Proposal(position, target, payload.Length));
+        MachineCost? cost = _timer.CostOf(payload.Span);
+        _proposals.Enqueue(new Proposal(position, target, payload.Length, cost));
         PendingWriteBytes += payload.Length;
+        cost?.Proposed += 1;
+    }
+
+    private void RemoveOldestProposal()
+    {
+        Proposal proposal = _proposals.Dequeue();
+        PendingWriteBytes -= proposal.Bytes;
+        proposal.Cost?.Proposed -= 1;
     }
 
     private void Refuse(ReplyTarget target, CommandStatus refusal)
     {
-        RefusedWrites++;
-        if (_now >= _nextRefusalToldAt)
-        {
-            _nextRefusalToldAt = _now + _options.Raft.ElectionTimeoutMin;
-            _ports.Observer.OnEvent(new CommandRefused(refusal, PendingWrites, PendingWriteBytes));
-        }
-
+        CountRefusal(refusal);
         Answer(target, refusal, default);
+    }
+
+    private void CountRefusal(CommandStatus refusal)
+    {
+        RefusedWrites++;
+        if (_now < _nextRefusalToldAt) return;
+        _nextRefusalToldAt = _now + _options.Raft.ElectionTimeoutMin;
+        _ports.Observer.OnEvent(new CommandRefused(refusal, PendingWrites, PendingWriteBytes));
     }
 
     private void Forward(ReplyTarget target, EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan now)
@@ -156,28 +195,29 @@ public sealed partial class Node
         _raft.IsMember && SessionReply.TryReadLastUseBefore(reply, out long index) && index <= forwarded.CommitIndex + 1;
 
     /// <summary>
-    /// Applies what is committed. Clients are answered after the run is published, so that a client that has its answer can read the effect here.
+    /// Applies what is committed, as far as the pass has time. Clients are answered after the run is published, so that a client that has its answer can read
+    /// the effect here.
     /// </summary>
     private void ApplyCommitted()
     {
+        _timer.Renew();
         long last = Math.Min(_raft.CommitIndex, _applier.AppliedIndex + _options.ApplyEntriesMax);
         if (_applier.AppliedIndex >= last) return;
-        for (long index = _applier.AppliedIndex + 1; index <= last; index++)
+        for (long index = _applier.AppliedIndex + 1; index <= last && _timer.MayApply; index++)
         {
             ref readonly Entry entry = ref _raft.Log[index];
-            ApplyStatus status = _applier.Apply(entry, out ReadOnlySpan<byte> reply);
+            ApplyStatus status = _timer.Apply(_applier, entry, out ReadOnlySpan<byte> reply);
             _appliedBytes += entry.Size;
             if (index >= _unansweredIndex) AnswerWaitingNotice();
             if (!_proposals.TryPeek(out Proposal proposal) || proposal.Position.Index != index) continue;
-            _proposals.Dequeue();
-            PendingWriteBytes -= proposal.Bytes;
+            RemoveOldestProposal();
             Invariant.Holds(proposal.Position == entry.Position, "a proposal is answered by its own entry (X1)", proposal.Position, entry.Position);
             // The state may be wrong, and then the reply is too.
             if (IsInDoubt) _appliedReplies.Add(new AppliedReply(proposal.Target, CommandStatus.Unknown, default));
             else _appliedReplies.Add(new AppliedReply(proposal.Target, ToCommandStatus(status), _replyBytes.Add(reply)));
         }
 
-        _applier.Publish();
+        using (_timer.Time(nameof(IStateMachine.Publish), AppliedIndex)) _applier.Publish();
         foreach (AppliedReply applied in _appliedReplies) Answer(applied.Target, applied.Status, _replyBytes.Get(applied.Reply));
         _appliedReplies.Clear();
         _replyBytes.Clear();
@@ -190,8 +230,7 @@ public sealed partial class Node
     {
         while (_proposals.TryPeek(out Proposal proposal) && (proposal.Position.Term != _raft.Term || !_raft.IsLeader))
         {
-            _proposals.Dequeue();
-            PendingWriteBytes -= proposal.Bytes;
+            RemoveOldestProposal();
             Answer(proposal.Target, CommandStatus.Unknown, default);
         }
     }
@@ -241,7 +280,7 @@ public sealed partial class Node
         _ => throw new InvariantViolationException($"unknown apply status {status}"),
     };
 
-    private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes);
+    private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, MachineCost? Cost);
 
     /// <summary>A command on its way to the leader, and what was committed here when it left.</summary>
     private readonly record struct Forwarded(ReplyTarget Target, NodeId Asked, long CommitIndex, int Bytes);
@@ -254,7 +293,10 @@ public sealed partial class Node
         public void Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now) =>
             node.Execute(ReplyTarget.OwnSession(attempt), kind, payload, now);
 
-        public void Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply) =>
+        public void Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
+        {
+            node._backlog.OnCompleted(operation);
             node._ports.Replies.OnOperationResult(operation, outcome, reply);
+        }
     }
 }

@@ -3,6 +3,7 @@ using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Core.Orders;
 using DEngine.Core.Output;
+using DEngine.Core.Pacing;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
 using DEngine.Core.Reads;
@@ -69,13 +70,15 @@ public sealed partial class Node
         _waitingForLeader = new WaitingTable<Forwarded>(random.NextUInt64());
         _remoteReads = new WaitingTable<ReadBatch>(random.NextUInt64());
         ulong firstOrderId = random.NextUInt64();
-        _ownSession = new SessionClient(start.Options.OwnSession, new OwnSessionPort(this), random.NextUInt64());
+        _ownSession = new SessionClient(start.Options.OwnSession, new OwnSessionPort(this), random.NextUInt64()) { IsFenceOpen = LeadsIn };
+        _timer = new MachineTimer(_options, ports.Clock, ports.CallWatcher);
         _snapshotPolicy = start.Options.Snapshots;
         _applier = new Applier(start.StateMachine, start.Options.Sessions, start.Options.DigestSpacing);
         if (start.Restore is { } restore) _applier.Restore(restore, start.Snapshot.Last);
         _raft = new RaftNode(
             start.Id, start.Restore?.Membership ?? start.Membership, start.Options.Raft, start.HardState, start.Log, random, now, start.Snapshot,
             start.Options.Snapshots, start.Recovery, start.Directory, start.Listed ?? start.Membership, start.Committed);
+        _backlog = new OperationBacklog(_raft, _ownSession, _options, _timer.Slice, RefuseOperation);
         _raft.LacksData |= _applier.LacksData;
         _raft.FollowTime(_applier.Time, now);
         _addresses = new AddressBook(_raft, ports.Network, guestTime: _options.Raft.ElectionTimeoutMax * 10);
@@ -134,13 +137,14 @@ public sealed partial class Node
         get
         {
             // What came up while clients were answered (their next commands) is for the pass that follows at once.
-            if (_applier.AppliedIndex < _raft.CommitIndex || !_raft.Effects.IsEmpty) return TimeSpan.Zero;
+            if (_applier.AppliedIndex < _raft.CommitIndex || !_raft.Effects.IsEmpty || HasUnchecked) return TimeSpan.Zero;
             TimeSpan next = _raft.NextDeadline;
             next = Earlier(next, _waitingForLeader.NextDeadline);
             next = Earlier(next, _remoteReads.NextDeadline);
             next = Earlier(next, _raft.NextReadDeadline);
             if (_raft.IsLeader) next = Earlier(next, _nextDigestAt);
             next = Earlier(next, _orderClient.NextDeadline);
+            next = Earlier(next, _backlog.NextDeadline);
             if (IsFilling) next = Earlier(next, _nextFillAt);
             if (_waitingForApply.TryPeek(out AppliedRead read)) next = Earlier(next, read.Deadline);
             return Earlier(next, _ownSession.NextDeadline);
@@ -181,10 +185,12 @@ public sealed partial class Node
     {
         _now = now;
         _raft.Tick(now);
+        CheckWaiting(now);
         _ownSession.Tick(now);
 
         // Waiting here will never help, and another node may serve.
-        if (_raft.IsAbandoned) _ownSession.Stop(now);
+        if (_raft.IsAbandoned) StopOperations(now);
+        _backlog.Tick(now);
         ExpireForwarded(now);
         ExpireReads(now);
         _orderClient.Tick(now);
@@ -222,6 +228,12 @@ public sealed partial class Node
     {
         _now = now;
         _stopping = true;
+        StopOperations(now);
+    }
+
+    private void StopOperations(TimeSpan now)
+    {
+        _backlog.Stop();
         _ownSession.Stop(now);
     }
 
@@ -261,4 +273,14 @@ public readonly record struct NodeStart(
 /// <param name="Permit">Where the gate of reads publishes; null: there is one thread only.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct NodePorts(
-    INetwork Network, IPersistence Persistence, ISnapshotPort Snapshots, IReplySink Replies, INodeObserver Observer, IPublishedPermit? Permit = null);
+    INetwork Network, IPersistence Persistence, ISnapshotPort Snapshots, IReplySink Replies, INodeObserver Observer, IPublishedPermit? Permit = null)
+{
+    /// <summary>
+    /// A monotonic clock that goes on within a pass; only differences are used. With it the node times the application's state machines, ends a run of slow
+    /// commands in time for heartbeats, and refuses a backlog. Null: applying counts as free.
+    /// </summary>
+    public Func<TimeSpan>? Clock { get; init; }
+
+    /// <summary>Needs a <see cref="Clock"/>.</summary>
+    internal IMachineCallWatcher? CallWatcher { get; init; }
+}

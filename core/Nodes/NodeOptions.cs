@@ -37,6 +37,12 @@ public sealed record NodeOptions
     /// <summary>Most entries applied in one pass, so that heartbeats are not late behind a long catch-up.</summary>
     public int ApplyEntriesMax { get; init; } = 4096;
 
+    /// <summary>
+    /// Whether <see cref="NodePorts.Clock"/> also times the commands that name no state machine. For a node whose only state machine is the application's; the
+    /// store's commands are too quick to be worth two readings of the clock.
+    /// </summary>
+    public bool TimesUnnamedCommands { get; init; }
+
     /// <summary>How often a leader compares what has been applied with the others (S2); above 0. Some 100 bytes to each of them.</summary>
     public TimeSpan DigestInterval { get; init; } = TimeSpan.FromSeconds(1);
 

@@ -23,6 +23,9 @@ public sealed partial class SessionClient
 
         public TimeSpan Deadline { get; } = deadline;
 
+        /// <summary>See <see cref="IsFenceOpen"/>; 0: none.</summary>
+        public long Fence { get; init; }
+
         /// <summary>The session that it is attempted in; 0 before it is in one.</summary>
         public ulong Session { get; set; }
 

@@ -56,6 +56,9 @@ public sealed partial class SessionClient
     /// <summary>Bytes of their commands.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>Whether an operation with this fence may be attempted now. A fence that has closed stays closed.</summary>
+    internal Func<long, bool>? IsFenceOpen { get; init; }
+
     private int Waiting => _again.Count + _queued.Count;
 
     /// <summary>When <see cref="Tick"/> next has something to do; null when nothing is under way.</summary>
@@ -66,7 +69,10 @@ public sealed partial class SessionClient
     /// <param name="command">Belongs to the session from now on.</param>
     /// <param name="deadline">When to give up.</param>
     /// <param name="now">The instant of the call.</param>
-    public void Submit(ulong id, CommandBuffer command, TimeSpan deadline, TimeSpan now)
+    public void Submit(ulong id, CommandBuffer command, TimeSpan deadline, TimeSpan now) => SubmitFenced(id, command, deadline, fence: 0, now);
+
+    /// <summary>The same with a fence: unless that is 0, the operation is given up in place of the first attempt that <see cref="IsFenceOpen"/> denies.</summary>
+    internal void SubmitFenced(ulong id, CommandBuffer command, TimeSpan deadline, long fence, TimeSpan now)
     {
         _now = now;
         if (Count >= _options.OperationsMax || (Count > 0 && Bytes + command.Length > _options.OperationBytesMax))
@@ -76,7 +82,7 @@ public sealed partial class SessionClient
         }
 
         Bytes += command.Length;
-        _queued.Enqueue(new Operation(id, command, deadline));
+        _queued.Enqueue(new Operation(id, command, deadline) { Fence = fence });
         Wake(deadline);
         Advance();
     }
@@ -299,6 +305,12 @@ public sealed partial class SessionClient
 
     private void Attempt(Operation operation)
     {
+        if (operation.Fence != 0 && !IsFenceOpen!(operation.Fence))
+        {
+            GiveUp(operation);
+            return;
+        }
+
         ulong attempt = NewAttempt();
         _byAttempt.Remove(operation.Attempt);
         _byAttempt.Add(attempt, operation);

@@ -1,0 +1,56 @@
+using DEngine.Core.Pacing;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Core.Nodes;
+
+/// <summary>Keeps slow state machines from holding the loop up: see <see cref="MachineTimer"/> and <see cref="OperationBacklog"/>.</summary>
+public sealed partial class Node
+{
+    private readonly MachineTimer _timer;
+    private readonly OperationBacklog _backlog;
+
+    /// <summary>Commands that reached this leader when the pass had no time left for <c>CanApply</c>, and all that came after them.</summary>
+    private readonly Queue<UncheckedCommand> _unchecked = new();
+
+    private bool HasUnchecked => _unchecked.Count > 0;
+
+    /// <summary>
+    /// Whether this leader's log holds so much for a state machine that a follower would stop waiting for its answer. Members that hold their own operations back
+    /// stay below that; nodes of release 0.1 and sessions of clients do not.
+    /// </summary>
+    /// <param name="payload">Of the command that has come.</param>
+    /// <param name="waited">How long it has waited for <c>CanApply</c>, whose cost only the leader knows.</param>
+    private bool IsBacklogged(ReadOnlySpan<byte> payload, TimeSpan waited) =>
+        _timer.CostOf(payload) is { } cost && waited + (cost.Proposed * cost.Median) > _options.ForwardTimeout / 2;
+
+    private bool MustWaitForCheck(int bytes) => (HasUnchecked || !_timer.MayCheck) && _raft.IsLeader && !IsFull(bytes);
+
+    private void WaitForCheck(in UncheckedCommand command)
+    {
+        _unchecked.Enqueue(command);
+        PendingWriteBytes += command.Payload.Length;
+    }
+
+    private void CheckWaiting(TimeSpan now)
+    {
+        while (_timer.MayCheck && _unchecked.TryDequeue(out UncheckedCommand command))
+        {
+            PendingWriteBytes -= command.Payload.Length;
+            TimeSpan waited = now - command.ArrivedAt;
+            if (command.Target.Route == ReplyRoute.Peer) ExecuteForwarded(command.Target, command.Kind, command.Term, command.Payload.Span, waited, now);
+            else if (LeadsIn(command.Term)) ExecuteNow(command.Target, command.Kind, command.Payload, waited, now);
+            else Refuse(command.Target, CommandStatus.NoLeader);
+        }
+    }
+
+    private void RefuseOperation(ulong token, OperationOutcome outcome)
+    {
+        if (outcome == OperationOutcome.Overloaded) CountRefusal(CommandStatus.Overloaded);
+        _ports.Replies.OnOperationResult(token, outcome, default);
+    }
+
+    /// <summary>A command, and the term whose leader it is meant for.</summary>
+    private readonly record struct UncheckedCommand(ReplyTarget Target, EntryKind Kind, ReadOnlyMemory<byte> Payload, long Term, TimeSpan ArrivedAt);
+}

@@ -1,0 +1,100 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Core.Pacing;
+
+/// <summary>
+/// Times the application's code on the loop. A pass spends one slice, a quarter of the heartbeat interval, in <c>Apply</c> and one in <c>CanApply</c>; the rest
+/// waits for the next pass. A command of the store reads no clock. Without a clock nothing is timed, and nothing waits.
+/// </summary>
+internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, IMachineCallWatcher? watcher)
+{
+    /// <summary>A peer can forward commands under any name. Further names are not timed.</summary>
+    private const int MachinesMax = 256;
+
+    private static readonly int NameHeaderBytes = MachineName.ToPrefix("a").Length - 1;
+
+    private readonly List<MachineCost> _named = [];
+    private readonly MachineCost? _unnamed = options.TimesUnnamedCommands ? new MachineCost("", []) : null;
+    private TimeSpan _applying;
+    private TimeSpan _checking;
+    private TimeSpan _calledAt;
+
+    public TimeSpan Slice { get; } = options.Raft.HeartbeatInterval / 4;
+
+    public bool MayApply => _applying <= Slice;
+
+    public bool MayCheck => _checking <= Slice;
+
+    /// <summary>The cost of the state machine that a log entry's payload is for; null: it is not timed.</summary>
+    public MachineCost? CostOf(ReadOnlySpan<byte> payload)
+    {
+        if (clock is null || payload.Length <= SessionEnvelope.HeaderSize) return null;
+        ReadOnlySpan<byte> command = payload[SessionEnvelope.HeaderSize..];
+        if (!MachineName.IsIn(command)) return _unnamed;
+        foreach (MachineCost known in _named)
+        {
+            if (command.StartsWith(known.Prefix)) return known;
+        }
+
+        if (_named.Count == MachinesMax) return null;
+        string name = MachineName.Of(command)!;
+        _named.Add(new MachineCost(name, command[..(NameHeaderBytes + name.Length)].ToArray()));
+        return _named[^1];
+    }
+
+    /// <summary>Both slices begin anew.</summary>
+    public void Renew() => _applying = _checking = TimeSpan.Zero;
+
+    /// <summary><see cref="Applier.Apply"/>, timed.</summary>
+    public ApplyStatus Apply(Applier applier, in Entry entry, out ReadOnlySpan<byte> reply)
+    {
+        if (entry.Kind != EntryKind.Command || CostOf(entry.Payload.Span) is not { } cost) return applier.Apply(entry, out reply);
+        Begin(nameof(IStateMachine.Apply), entry.Index, cost.Name);
+        ApplyStatus status = applier.Apply(entry, out reply);
+        TimeSpan took = End();
+        _applying += took;
+        if (status == ApplyStatus.Applied) cost.Add(took);
+        return status;
+    }
+
+    /// <summary><see cref="Applier.CanApply"/>, timed.</summary>
+    public bool CanApply(Applier applier, ReadOnlySpan<byte> payload)
+    {
+        if (CostOf(payload) is not { } cost) return applier.CanApply(payload);
+        Begin(nameof(IStateMachine.CanApply), index: 0, cost.Name);
+        bool canApply = applier.CanApply(payload);
+        _checking += End();
+        return canApply;
+    }
+
+    /// <summary>Times a call of all state machines, until the result is disposed of. Calls do not nest.</summary>
+    public Scope Time(string member, long index)
+    {
+        Begin(member, index, machine: null);
+        return new Scope(this);
+    }
+
+    private void Begin(string member, long index, string? machine)
+    {
+        if (clock is null) return;
+        watcher?.OnCall(new MachineCall(member, machine, index));
+        _calledAt = clock();
+    }
+
+    private TimeSpan End()
+    {
+        if (clock is null) return TimeSpan.Zero;
+        TimeSpan took = clock() - _calledAt;
+        watcher?.OnReturn(took);
+        return took;
+    }
+
+    internal readonly ref struct Scope(MachineTimer timer)
+    {
+        public void Dispose() => timer.End();
+    }
+}
