@@ -108,8 +108,9 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
         if (!next.IsQuorum(IsHeard)) return new OrderAnswer(OrderStatus.NoQuorum);
 
         // The next leader goes on with the order. If no voter stays, this one leads through the change and hands over then.
-        bool handsOver = order.Removed.Contains(raft.Id) && HandOver(voter => !order.Removed.Contains(voter), now);
-        return handsOver ? new OrderAnswer(OrderStatus.Begun) : Propose(order, [.. changes], now);
+        if (!order.Removed.Contains(raft.Id)) return Propose(order, [.. changes], now);
+        if (!raft.EndServices(now)) return new OrderAnswer(OrderStatus.Busy);
+        return HandOver(voter => !order.Removed.Contains(voter), now) is { } status ? new OrderAnswer(status) : Propose(order, [.. changes], now);
     }
 
     private OrderAnswer Transfer(NodeId node, TimeSpan now)
@@ -119,16 +120,22 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
         if (raft.Membership.IsWitness(node)) return new OrderAnswer(OrderStatus.Witness, node);
         if (raft.IsOutdated(node)) return Outdated(node);
         if (raft.ProgressOf(node) is { Counts: false }) return new OrderAnswer(OrderStatus.NotCaughtUp, node);
-        return new OrderAnswer(HandOver(voter => voter == node, now) ? OrderStatus.Begun : OrderStatus.NotHeard, node);
+        OrderStatus status = HandOver(voter => voter == node, now) ?? OrderStatus.NotHeard;
+        return new OrderAnswer(status, status == OrderStatus.Busy ? NodeId.None : node);
     }
 
     private OrderAnswer Outdated(NodeId node) => new(OrderStatus.Outdated, node) { Level = raft.Membership.Level };
 
     private OrderAnswer StepDown(TimeSpan now) =>
-        new(IsOnlyServer ? OrderStatus.LastVoter : HandOver(static _ => true, now) ? OrderStatus.Begun : OrderStatus.Busy);
+        new(IsOnlyServer ? OrderStatus.LastVoter : HandOver(static _ => true, now) ?? OrderStatus.Busy);
 
-    private bool HandOver(Func<NodeId, bool> mayLead, TimeSpan now) =>
-        raft.FindSuccessor(voter => mayLead(voter) && IsHeard(voter)) is { IsNone: false } successor && raft.TransferLeadership(successor, now);
+    /// <returns>Begun; Busy while the leader's services end; null: no voter can take over.</returns>
+    private OrderStatus? HandOver(Func<NodeId, bool> mayLead, TimeSpan now)
+    {
+        if (raft.FindSuccessor(voter => mayLead(voter) && IsHeard(voter)) is not { IsNone: false } successor) return null;
+        if (!raft.EndServices(now)) return OrderStatus.Busy;
+        return raft.TransferLeadership(successor, now) ? OrderStatus.Begun : null;
+    }
 
     private bool IsHeard(NodeId member) => member == raft.Id || (raft.ProgressOf(member) is { Counts: true } peer && peer.ConfirmedRound >= Round);
 

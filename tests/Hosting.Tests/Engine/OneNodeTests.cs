@@ -81,6 +81,7 @@ public sealed class OneNodeTests
         Assert.Equal((1L, status.LastIndex, 1L), (metrics.Term, metrics.LastIndex, metrics.Proposals));
         Assert.Equal(1, metrics.ReadsOf(ReadConsistency.Eventual));
         Assert.True(metrics.DiskSyncs > 0);
+        await EngineCluster.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Roles").Count() >= 3);
         Assert.Equal(
             ["[Node 1] Follower → Candidate (term 1)", "[Node 1] Candidate → Leader (term 1)", "[Node 1] Became leader (term 1)"],
             cluster.Loggers.LinesOf("DEngine.Roles"));

@@ -44,25 +44,25 @@ public sealed class ReadinessTests
     [Fact]
     public async Task A_node_that_has_not_caught_up_with_its_leader_is_not_ready()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, options =>
-        {
-            EngineCluster.Steady(options);
-            options.Snapshot.MaxLogEntriesBeforeSnapshot = 20;
-        });
-        EmbeddedEngine follower = cluster.Running.First(engine => !engine.IsLeader);
-        await EngineCluster.UntilAsync(async () => (await follower.GetReadinessAsync()).Leader is { } known && known == follower.Leader);
-
-        // The line about a snapshot is written on the loop's thread.
-        using var reached = new ManualResetEventSlim();
         using var goOn = new ManualResetEventSlim();
-        cluster.Loggers.OnLine = line =>
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        uint blocked = 0;
+        await using var cluster = new EngineCluster(3, EngineCluster.Steady);
+        foreach (int node in Enumerable.Range(1, 3))
         {
-            if (!line.StartsWith($"[Node {follower.NodeId}] Saved a snapshot", StringComparison.Ordinal)) return;
-            reached.Set();
-            goOn.Wait();
-        };
+            cluster.StateMachines["blocking"] = () => new BlockingMachine(() =>
+            {
+                if (node == blocked && reached.TrySetResult()) goOn.Wait(EngineCluster.Patience);
+            });
+            await cluster.StartNodeAsync(node);
+        }
+
         EmbeddedEngine leader = await cluster.LeaderAsync();
-        for (int i = 0; !reached.IsSet; i++) await leader.Client.PutAsync("a", $"{i}");
+        EmbeddedEngine follower = cluster.Running.First(engine => engine != leader);
+        await follower.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        blocked = follower.NodeId;
+        await leader.StateMachine<BlockingMachine>().ProposeAsync(1);
+        await reached.Task.WaitAsync(EngineCluster.Patience);
         Readiness behind = await follower.GetReadinessAsync();
         goOn.Set();
         Assert.Contains("has not caught up", behind.Reason, StringComparison.Ordinal);

@@ -24,7 +24,7 @@ public sealed class SnapshotTests
 
         EmbeddedEngine back = await cluster.StartNodeAsync(away);
         await UntilAsync(() => back.Metrics.AppliedIndex >= leader.Metrics.AppliedIndex);
-        Assert.Contains(cluster.Loggers.LinesOf("DEngine.Engine"), line => line.Contains("Received a snapshot", StringComparison.Ordinal));
+        await cluster.UntilLoggedAsync("Received a snapshot");
         ScanPage page = await back.Client.ScanAsync("", limit: Keys + 1, consistency: ReadConsistency.Eventual);
         Assert.Equal(Keys, page.Entries.Count);
         Assert.All(page.Entries, entry => Assert.Equal("second", entry.ValueText));

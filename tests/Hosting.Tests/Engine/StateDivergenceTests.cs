@@ -52,7 +52,7 @@ public sealed class StateDivergenceTests
             Assert.Equal(engine.Metrics.DoubtIndex, (await engine.GetStatusAsync()).DoubtIndex);
         }
 
-        Assert.Contains(cluster.Loggers.LinesOf("DEngine.Engine"), line => line.Contains("one of them is wrong", StringComparison.Ordinal));
+        await cluster.UntilLoggedAsync("one of them is wrong");
         Assert.Empty(cluster.Fatal);
     }
 

@@ -47,7 +47,7 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
         _onFullChanged = onFullChanged;
         _onFailed = onFailed;
         _onSynced = onSynced;
-        _thread = new Thread(Run) { Name = name, IsBackground = true };
+        _thread = NodeThread.Create(name, Run);
     }
 
     /// <summary>Syncs so far.</summary>

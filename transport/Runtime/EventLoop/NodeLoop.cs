@@ -13,6 +13,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Runtime.Disk;
 using DEngine.Runtime.Snapshots;
+using DEngine.Runtime.Threads;
 using DEngine.Threads;
 
 namespace DEngine.Runtime.EventLoop;
@@ -24,6 +25,8 @@ namespace DEngine.Runtime.EventLoop;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class NodeLoop : ILoopHost
 {
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+
     private readonly NodeLoopOptions _options;
     private readonly MonotonicClock _clock;
     private readonly Inbox<RealThreads> _inbox;
@@ -35,6 +38,7 @@ public sealed partial class NodeLoop : ILoopHost
     private readonly List<IFlushable> _dirty = [];
     private readonly Node _node;
     private readonly LoopBody _body;
+    private readonly StallWatcher _stalls;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Action<DirectoryStamp>? _onDirectory;
     private volatile bool _refusing;
@@ -54,24 +58,33 @@ public sealed partial class NodeLoop : ILoopHost
         _onDirectory = ports.OnDirectory;
         _inbox = new Inbox<RealThreads>(options.InboxItemsMax, options.InboxBytesMax);
         _onScrubbed = ports.OnScrubbed;
+        Action<TimeSpan>? onDiskSync = ports.OnDiskSync is { } report ? new SyncReports(report).Add : null;
         _disk = new DiskWorker<RealThreads>(
             ports.Storage, new LogWorkOptions { Flush = options.Flush, Scrub = options.Scrub }, $"dengine-disk-{start.Id.Value}",
-            ticket => _body!.PostDurable(ticket), isFull => _body!.PostDiskFull(isFull), Fail, ports.OnDiskSync, OnLogScrubbed,
+            ticket => _body!.PostDurable(ticket), isFull => _body!.PostDiskFull(isFull), Fail, onDiskSync, OnLogScrubbed,
             freeBytes => _body!.PostRoom(freeBytes));
         ISnapshotStorage snapshots = ports.Snapshots;
         _snapshots = new SnapshotWorker(
             now => new SnapshotWork(snapshots, options.SnapshotsRetained, () => _node!.BeginRestore(), options.Scrub, now),
             $"dengine-snapshots-{start.Id.Value}", result => _body!.PostSnapshot(result), Fail, ports.OnScrubbed);
         var replies = new ReplyTable();
-        var node = new NodePorts(ports.Network, _disk, _snapshots, replies, ports.Observer, new PublishedPermit());
+        _stalls = new StallWatcher(start.Options.Raft.ElectionTimeoutMin / 2, GC.GetTotalPauseDuration, stall => OnStall?.Invoke(stall));
+        var node = new NodePorts(ports.Network, _disk, _snapshots, replies, ports.Observer, new PublishedPermit())
+        {
+            Clock = () => _clock.Now,
+            CallWatcher = _stalls,
+        };
         _node = new Node(start, node, new DeterministicRandom(seed), ports.Clock.Now);
         _body = new LoopBody(_node, replies, new LoopPorts(this, _inbox, ports.Network, ports.Observer, ArrayPool<byte>.Shared), options.PassItemsMax);
-        _thread = new Thread(Run) { Name = $"dengine-loop-{start.Id.Value}", IsBackground = true };
+        _thread = NodeThread.Create($"dengine-loop-{start.Id.Value}", Run);
         Counters.Update(_node);
     }
 
     /// <summary>Numbers about the node, for any thread.</summary>
     public LoopCounters Counters { get; } = new();
+
+    /// <summary>Told what has held the loop up for half an election timeout, on the loop or on the pool. Set it before <see cref="Start"/>.</summary>
+    internal Action<LoopStall>? OnStall { get; set; }
 
     /// <summary>What waits for the loop, and how long. Any thread.</summary>
     public InboxLoad InboxLoad => _inbox.Load;
@@ -109,7 +122,11 @@ public sealed partial class NodeLoop : ILoopHost
     /// <param name="command">Belongs to the loop from now on, if accepted.</param>
     /// <param name="deadline">On the loop's clock.</param>
     public PostResult TrySubmitOperation(IOperationReceiver receiver, CommandBuffer command, TimeSpan deadline) =>
-        _refusing ? PostResult.Closed : _inbox.TryPost(InboxItem.Operation(receiver, command, deadline));
+        TrySubmitFenced(receiver, command, deadline, fence: 0);
+
+    /// <summary>The same with a fence: unless that is 0, the command is proposed only while this node leads in that term.</summary>
+    internal PostResult TrySubmitFenced(IOperationReceiver receiver, CommandBuffer command, TimeSpan deadline, long fence) =>
+        _refusing ? PostResult.Closed : _inbox.TryPost(InboxItem.Operation(receiver, command, deadline, fence));
 
     /// <summary>Has an accepted operation answered in the next pass, unless it has been answered. Its receiver is not used again. Any thread.</summary>
     public void Cancel(IOperationReceiver receiver) => _body.PostCancel(receiver);
@@ -145,10 +162,13 @@ public sealed partial class NodeLoop : ILoopHost
     {
         try
         {
+            using var looking = new Timer(_ => _stalls.Look(_clock.Now), null, LookInterval, LookInterval);
+            _stalls.Reset();
             while (!_endRequested)
             {
                 _body.RunPass();
                 Counters.Update(_node);
+                _stalls.OnPass(_body.PassDueAt, _body.PassBeganAt, _clock.Now);
             }
         }
 #pragma warning disable CA1031 // Whatever it was: the node stops, and callers are answered.
@@ -202,7 +222,7 @@ public sealed partial class NodeLoop : ILoopHost
 /// <param name="Observer">Told on the loop thread.</param>
 /// <param name="Clock">The node's.</param>
 /// <param name="OnFatal">The node cannot go on: a broken invariant, or a disk that failed. Once, on the loop's or the disk's thread.</param>
-/// <param name="OnDiskSync">Told how long each group commit took, on the disk's thread.</param>
+/// <param name="OnDiskSync">Told how long each group commit took, a moment later, on the pool. Must not throw.</param>
 /// <param name="OnScrubbed">Told of each piece of log and snapshots that has been read again, on the disk's and the snapshots' thread.</param>
 /// <param name="OnDirectory">Told what the node says of its directory whenever that changes, on the loop thread.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

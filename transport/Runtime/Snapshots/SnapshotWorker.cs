@@ -32,7 +32,7 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
         _loop = new SnapshotLoop(work(Now), this);
         _onResult = onResult;
         _onFailed = onFailed;
-        _thread = new Thread(Run) { Name = name, IsBackground = true };
+        _thread = NodeThread.Create(name, Run);
     }
 
     public TimeSpan Now => Stopwatch.GetElapsedTime(_origin);

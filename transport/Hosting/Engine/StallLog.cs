@@ -1,0 +1,49 @@
+using DEngine.Network;
+using DEngine.Protocol.Primitives;
+using DEngine.Runtime.EventLoop;
+using DEngine.Threads;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Engine;
+
+/// <summary>Says what has held the loop up. Any thread.</summary>
+/// <param name="log">Where.</param>
+/// <param name="node">This node.</param>
+/// <param name="machines">The names of the application's state machines.</param>
+internal sealed partial class StallLog(ILogger log, uint node, ICollection<string> machines)
+{
+    private const string KeepItShort = "Keep that call shorter than the heartbeat interval, and move slow work out of the state machine";
+
+    private readonly MonotonicClock _clock = new();
+    private readonly Throttle<(StallCause, string?, string?)> _lines = new(TimeSpan.FromSeconds(10));
+
+    public void OnStall(LoopStall stall)
+    {
+        if (!_lines.IsDue((stall.Cause, stall.Member, stall.Machine), _clock.Now, out int more)) return;
+        long milliseconds = (long)stall.Duration.TotalMilliseconds;
+        if (stall.Cause == StallCause.StateMachineHangs) Hangs(log, node, CallOf(stall), milliseconds);
+        else HeldUp(log, node, milliseconds, CauseOf(stall), more == 0 ? "" : $" ({more} more since the last such line)");
+    }
+
+    private string CauseOf(in LoopStall stall) => stall.Cause switch
+    {
+        StallCause.StateMachine or StallCause.StateMachineHangs => $"{CallOf(stall)}. {KeepItShort}",
+        StallCause.GarbageCollection => "a pause of the garbage collector. Give the process more memory, or raise the election timeout",
+        StallCause.NotScheduled => "the system, which did not schedule its thread. Look for a CPU limit, swapping, or a process or machine that was suspended",
+        StallCause.LongPass => "a long pass outside the application's code. Look for a CPU limit or swapping, and for a slow disk if the store is on FASTER",
+        _ => throw new InvariantViolationException($"unknown cause {stall.Cause}"),
+    };
+
+    private string CallOf(in LoopStall stall)
+    {
+        ICollection<string> names = stall.Machine is { } name ? [name] : machines;
+        string quoted = string.Join(" or ", names.Select(machine => $"\"{machine}\""));
+        return $"{stall.Member} of {(names.Count == 0 ? "the key-value store" : $"the state machine {quoted}")}{(stall.Index == 0 ? "" : $" at entry {stall.Index}")}";
+    }
+
+    [LoggerMessage(260, LogLevel.Warning, "[Node {Node}] The loop was held up for {Milliseconds} ms by {Cause}{More}")]
+    private static partial void HeldUp(ILogger logger, uint node, long milliseconds, string cause, string more);
+
+    [LoggerMessage(261, LogLevel.Error, "[Node {Node}] {Call} has not returned for {Milliseconds} ms or more. This node sends and answers nothing until it does")]
+    private static partial void Hangs(ILogger logger, uint node, string call, long milliseconds);
+}
