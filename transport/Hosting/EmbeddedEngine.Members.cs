@@ -45,7 +45,7 @@ public sealed partial class EmbeddedEngine
     public Task<bool> ChangeMembersAsync(IEnumerable<uint> promote, IEnumerable<uint> remove, CancellationToken cancellationToken = default) =>
         OrderAsync(MemberOrder.Change(promote.Select(node => new NodeId(node)), remove.Select(node => new NodeId(node))), cancellationToken);
 
-    /// <summary>Has the leader hand leadership over, and waits until that has happened.</summary>
+    /// <summary>Has the leader end its leader services and hand leadership over, and waits until that has happened.</summary>
     /// <param name="target">A voter; null for the one that is furthest along among those that answer.</param>
     /// <param name="cancellationToken">Stops the waiting, not the order.</param>
     /// <inheritdoc cref="JoinMemberAsync"/>
@@ -98,9 +98,11 @@ public sealed partial class EmbeddedEngine
     {
         if (!order.IsWellFormed) throw new InvalidRequestException($"Name 1 to {MemberOrder.NodesMax} nodes, each once, by numbers from 1 on.");
         cancellationToken.ThrowIfCancellationRequested();
-        PendingOrder pending = await AskLoopAsync(
-            (running, now) => running.SubmitOrder(order, now + _services.RequestTimeout), cancellationToken).ConfigureAwait(false);
-        (OrderAnswer answer, bool mayHaveActed) = await ResultAsync(pending, cancellationToken).ConfigureAwait(false);
+        (OrderAnswer answer, bool mayHaveActed) = await SubmitAsync(order, _services.RequestTimeout, cancellationToken).ConfigureAwait(false);
+
+        // The leader may be waiting for its services. It runs the same application, so this node knows for how long.
+        if (answer.Status == OrderStatus.Busy && !mayHaveActed && LeaderServices.StopTimeout is { Ticks: > 0 } longer)
+            (answer, mayHaveActed) = await SubmitAsync(order, longer, cancellationToken).ConfigureAwait(false);
         if (answer.Status == OrderStatus.Done) return mayHaveActed;
         string reason = Advise(OrderText.Of(order, answer));
         if (mayHaveActed) throw new UnknownOutcomeException($"The order may have been carried out, or may still be: give it again. The last answer was: {reason}");
@@ -109,8 +111,9 @@ public sealed partial class EmbeddedEngine
             : new InvalidRequestException($"{reason} Nothing was changed.");
     }
 
-    private async Task<OrderResult> ResultAsync(PendingOrder pending, CancellationToken cancellationToken)
+    private async Task<OrderResult> SubmitAsync(MemberOrder order, TimeSpan patience, CancellationToken cancellationToken)
     {
+        PendingOrder pending = await AskLoopAsync((running, now) => running.SubmitOrder(order, now + patience), cancellationToken).ConfigureAwait(false);
         try
         {
             while (true)

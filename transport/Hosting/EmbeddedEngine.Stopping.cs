@@ -1,5 +1,4 @@
 using DEngine.Engine;
-using DEngine.Protocol.Members;
 
 namespace DEngine;
 
@@ -22,8 +21,8 @@ public sealed partial class EmbeddedEngine
     private bool IsStopping => Volatile.Read(ref _stopping) is not null || Volatile.Read(ref _hasFailed) != 0;
 
     /// <summary>
-    /// Stops the node in good order: leads no more as far as the application sees, takes no more connections, answers what waits, hands leadership over, waits
-    /// for the disk, closes everything. Safe to call again; later calls wait for the first.
+    /// Stops the node in good order: ends its leader services, leads no more as far as the application sees, takes no more connections, answers what waits, hands
+    /// leadership over, waits for the disk, closes everything. Safe to call again; later calls wait for the first.
     /// </summary>
     /// <remarks>
     /// It always ends: after a few hundred milliseconds as a rule, after half a minute at most, each part having a limit of its own. If the disk hangs, its
@@ -44,17 +43,11 @@ public sealed partial class EmbeddedEngine
     /// </summary>
     public void Dispose() => StopAsync().GetAwaiter().GetResult();
 
-    /// <summary>Hands leadership over if this node has it, and goes on serving. Waits a second at most; the stop tries again.</summary>
-    internal async Task StepDownAsync(CancellationToken cancellationToken)
-    {
-        if (!IsLeader) return;
-        Task order = OrderAsync(MemberOrder.StepDown(new(NodeId)), cancellationToken);
-        await order.WaitAsync(_services.HandOverTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
     private async Task StopOnceAsync()
     {
         EngineLog.Stopping(_log, NodeId);
+        Task servicesEnded = LeaderServices.CloseAsync();
+        if (Volatile.Read(ref _hasFailed) == 0) await EndAsync(() => servicesEnded, LeaderServices.StopTimeout + PartPatience).ConfigureAwait(false);
         await EndAsync(DrainHttpAsync, PartPatience).ConfigureAwait(false);
         _board.Close();
         await Task.WhenAny(_dispatching, Task.Delay(_services.HandOverTimeout)).ConfigureAwait(false);
@@ -70,6 +63,7 @@ public sealed partial class EmbeddedEngine
             EngineLog.DiskHangs(_log, NodeId, DataDirectory);
         EngineLog.Stopped(_log, NodeId, Metrics.LastIndex, Metrics.DurableIndex);
         await EndAsync(() => Task.Run(Metrics.Dispose), PartPatience).ConfigureAwait(false);
+        ForgivingLoggers.Flush(_services.LoggerFactory);
         _stopped.TrySetResult();
     }
 

@@ -80,8 +80,12 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <param name="name">Null: the only one of that type.</param>
     /// <exception cref="InvalidOperationException">There is no such state machine, or more than one.</exception>
     public IReplicated<TMachine> StateMachine<TMachine>(string? name = null)
+        where TMachine : class, IStateMachine => StateMachineFencedBy<TMachine>(name, term: 0);
+
+    /// <summary>The same for a service that may write only while this node leads in <paramref name="term"/>; 0: no fence.</summary>
+    internal IReplicated<TMachine> StateMachineFencedBy<TMachine>(string? name, long term)
         where TMachine : class, IStateMachine =>
-        new Replicated<TMachine>(_storage.Machines.Find<TMachine>(name), _client, _options.Limits.MaxValueBytes);
+        new Replicated<TMachine>(_storage.Machines.Find<TMachine>(name), ClientFencedBy(term), _options.Limits.MaxValueBytes);
 
     /// <summary>The node and its cluster as it sees them now.</summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
@@ -118,15 +122,6 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
             LossOutcome.WouldGiveUpMore => throw new InvalidRequestException(NodeCondition.WhyNotGivenUp(answer.Longest.Value, answer.Last.Index)),
             _ => throw new InvariantViolationException($"unknown outcome {answer.Outcome}"),
         };
-    }
-
-    /// <summary>The term of this node's tenure, and how much longer it lasts at least; null: it has none.</summary>
-    internal async Task<(long Term, TimeSpan Left)?> GetTenureAsync(CancellationToken cancellationToken)
-    {
-        if (!IsLeader) return null;
-        (long term, TimeSpan? until) = await AskLoopAsync(
-            static (node, now) => (node.Raft.Term, node.Raft.TenureUntil(now)), cancellationToken).ConfigureAwait(false);
-        return until - _clock.Now is { Ticks: > 0 } left ? (term, left) : null;
     }
 
     /// <summary>Waits for what the loop answers.</summary>

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>Healthy while this node is ready: see <see cref="EmbeddedEngine.GetReadinessAsync(CancellationToken)"/>.</summary>
+/// <summary>Healthy while this node is ready, see <see cref="EmbeddedEngine.GetReadinessAsync(CancellationToken)"/>, and no leader service hangs.</summary>
 internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -17,6 +17,12 @@ internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
             ["commit_index"] = engine.Metrics.CommitIndex,
             ["applied_index"] = engine.Metrics.AppliedIndex,
         };
+        if (engine.LeaderServices.Hung is { } hung)
+        {
+            string reason = $"The leader service {hung} has not ended after its token was cancelled, and cannot run on this node until it does. Restart this process.";
+            return new HealthCheckResult(context.Registration.FailureStatus, reason, null, data);
+        }
+
         return readiness.IsReady
             ? HealthCheckResult.Healthy($"node {readiness.Leader.NodeId} leads in term {readiness.Leader.Term}", data)
             : new HealthCheckResult(context.Registration.FailureStatus, readiness.Reason, null, data);

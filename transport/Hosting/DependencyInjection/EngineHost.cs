@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
 using DEngine.Core.StateMachine;
@@ -13,7 +14,11 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
 {
     private readonly Lock _gate = new();
     private Task<EmbeddedEngine>? _starting;
+    private Task? _handingOver;
+    private CancellationTokenRegistration _onStopping;
     private bool _hasLifecycle;
+
+    public ServiceFences Fences { get; } = new(provider);
 
     /// <exception cref="NotReadyException">The application has not started it yet.</exception>
     public EmbeddedEngine Engine => IsStarted
@@ -31,12 +36,20 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
         return StartOnceAsync(cancellationToken);
     }
 
-    public Task StartAsync(CancellationToken cancellationToken) => StartOnceAsync(cancellationToken);
+    /// <summary>A signal announces the stop before the host calls any service, and the host calls those that were added later first.</summary>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await StartOnceAsync(cancellationToken).ConfigureAwait(false);
+        if (provider.GetService<IHostApplicationLifetime>() is { } lifetime) _onStopping = lifetime.ApplicationStopping.Register(() => _ = HandOverOnceAsync());
+    }
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>First of all: other services may use up the host's shutdown timeout.</summary>
-    public Task StoppingAsync(CancellationToken cancellationToken) => IsStarted ? Engine.StepDownAsync(cancellationToken) : Task.CompletedTask;
+    public async Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        if (IsStarted) await HandOverOnceAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     public Task StopAsync(CancellationToken cancellationToken) => _hasLifecycle ? Task.CompletedTask : StoppedAsync(cancellationToken);
 
@@ -48,7 +61,20 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
 
     public void Dispose()
     {
+        _onStopping.Dispose();
         if (IsStarted) Engine.Dispose();
+    }
+
+    private Task HandOverOnceAsync()
+    {
+        lock (_gate) return _handingOver ??= HandOverAsync();
+    }
+
+    /// <summary>If no node takes over in time, the engine's stop tries again.</summary>
+    private async Task HandOverAsync()
+    {
+        await Engine.LeaderServices.CloseAsync().ConfigureAwait(false);
+        await Engine.StepDownAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     private Task<EmbeddedEngine> StartOnceAsync(CancellationToken cancellationToken)
@@ -79,4 +105,8 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
 }
 
 /// <summary>A state machine that the application has added.</summary>
-internal sealed record MachineRegistration(string Name, Type Type);
+internal sealed record MachineRegistration(
+    string Name,
+    [param: DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)]
+    [property: DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)]
+    Type Type);

@@ -1,23 +1,36 @@
+using DEngine.Engine;
 using DEngine.Protocol.Messages;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace DEngine.DependencyInjection;
 
 /// <summary>The client that is injected: may be resolved before the engine has started, and is of use from then on.</summary>
-internal sealed class HostedClient(EngineHost host) : IKeyValueClient
+/// <param name="host">Has the engine.</param>
+/// <param name="fence">See <see cref="ServiceFences.TermFor"/>.</param>
+internal sealed class HostedClient(EngineHost host, long fence = 0) : IKeyValueClient
 {
+    private EngineClient Started => field ??= host.Engine.ClientFencedBy(fence);
+
+    /// <summary>The client for whatever <paramref name="provider"/> is constructing. Register it as transient, for the fence depends on the scope.</summary>
+    public static IKeyValueClient For(IServiceProvider provider)
+    {
+        EngineHost host = provider.GetRequiredService<EngineHost>();
+        return new HostedClient(host, host.Fences.TermFor(provider));
+    }
+
     public ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        host.Engine.Client.PutAsync(key, value, cancellationToken);
+        Started.PutAsync(key, value, cancellationToken);
 
     public ValueTask<KeyValueEntry?> GetAsync(
         ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
-        host.Engine.Client.GetAsync(key, consistency, cancellationToken);
+        Started.GetAsync(key, consistency, cancellationToken);
 
     public ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) =>
-        host.Engine.Client.DeleteAsync(key, cancellationToken);
+        Started.DeleteAsync(key, cancellationToken);
 
     public ValueTask<ConditionalResult> CompareAndSwapAsync(
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        host.Engine.Client.CompareAndSwapAsync(key, expected, value, cancellationToken);
+        Started.CompareAndSwapAsync(key, expected, value, cancellationToken);
 
     public ValueTask<ScanPage> ScanAsync(
         ReadOnlyMemory<byte> prefix,
@@ -25,5 +38,5 @@ internal sealed class HostedClient(EngineHost host) : IKeyValueClient
         int limit = 1000,
         ReadConsistency? consistency = null,
         CancellationToken cancellationToken = default) =>
-        host.Engine.Client.ScanAsync(prefix, after, limit, consistency, cancellationToken);
+        Started.ScanAsync(prefix, after, limit, consistency, cancellationToken);
 }

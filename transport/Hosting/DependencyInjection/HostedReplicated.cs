@@ -1,15 +1,23 @@
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Messages;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace DEngine.DependencyInjection;
 
 /// <summary>The handle that is injected: may be resolved before the engine has started, and is of use from then on.</summary>
-internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name) : IReplicated<TMachine>
+internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name, long fence = 0) : IReplicated<TMachine>
     where TMachine : class, IStateMachine
 {
     public TMachine Local => Started.Local;
 
-    private IReplicated<TMachine> Started => field ??= host.Engine.StateMachine<TMachine>(name);
+    private IReplicated<TMachine> Started => field ??= host.Engine.StateMachineFencedBy<TMachine>(name, fence);
+
+    /// <summary>As <see cref="HostedClient.For"/>.</summary>
+    public static IReplicated<TMachine> For(IServiceProvider provider, string? name)
+    {
+        EngineHost host = provider.GetRequiredService<EngineHost>();
+        return new HostedReplicated<TMachine>(host, name, host.Fences.TermFor(provider));
+    }
 
     public ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         Started.ProposeBytesAsync(command, cancellationToken);

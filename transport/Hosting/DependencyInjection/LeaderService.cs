@@ -1,49 +1,125 @@
+using System.Diagnostics.CodeAnalysis;
+using DEngine.Threads;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>Runs a service while this node has a tenure (E5). A timer cancels it at the tenure's end, so a loop that hangs cannot keep it running.</summary>
-internal sealed partial class LeaderService<TService>(EngineHost host, IServiceScopeFactory scopes, ILogger<TService> log) : BackgroundService
+/// <summary>
+/// Runs a service while this node has a tenure (E5). A timer cancels it at the tenure's end, so a loop that hangs cannot keep it running. The service's code,
+/// its cancellation callbacks included, runs in tasks of its own, so a service that hangs cannot stop this supervisor.
+/// </summary>
+internal sealed class LeaderService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService>(
+    EngineHost host, IServiceScopeFactory scopes, IOptions<LeaderServiceOptions> options, ILogger<TService> log) : BackgroundService
     where TService : BackgroundService
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
 
-    private TimeSpan Pause => TimeSpan.FromMilliseconds(Math.Max(1, host.Engine.Options.Replication.HeartbeatIntervalMs / 4));
+    /// <summary>If the service hangs on every node, leadership goes round no faster than this in the end.</summary>
+    private static readonly TimeSpan GiveAwayPauseMax = TimeSpan.FromMinutes(1);
+
+    private readonly TimeSpan _stopTimeout = options.Value.StopTimeout;
+    private readonly MonotonicClock _clock = new();
+
+    private static string Name => typeof(TService).Name;
+
+    private EmbeddedEngine Engine => host.Engine;
+
+    private TimeSpan Pause => TimeSpan.FromMilliseconds(Math.Max(1, Engine.Options.Replication.HeartbeatIntervalMs / 4));
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        while (!stoppingToken.IsCancellationRequested && !host.Engine.Completion.IsCompleted)
+        Engine.LeaderServices.StopTimeout = _stopTimeout;
+        while (!IsOver(stoppingToken))
         {
-            using var tenure = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
-            if (await RenewAsync(tenure, term: null).ConfigureAwait(false) is { } term) await LeadAsync(tenure, term).ConfigureAwait(false);
+            if (Engine.LeaderServices.IsClosed) await Engine.StepDownAsync(stoppingToken).ConfigureAwait(false);
+            else if (Engine.IsLeader && await LeadAsync(stoppingToken).ConfigureAwait(false) is { } hung) await OutlastAsync(hung, stoppingToken).ConfigureAwait(false);
             await Task.Delay(Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task LeadAsync(CancellationTokenSource tenure, long term)
+    private bool IsOver(CancellationToken stoppingToken) => stoppingToken.IsCancellationRequested || Engine.Completion.IsCompleted;
+
+    /// <summary>Runs the service for one tenure, if there is one.</summary>
+    /// <returns>The run, if it has not ended in time.</returns>
+    private async Task<Task?> LeadAsync(CancellationToken stoppingToken)
     {
-        Task running = Task.Run(() => RunAsync(term, tenure.Token));
+        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var tenure = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+        try
+        {
+            if (await RenewAsync(tenure, term: null).ConfigureAwait(false) is not { } term || !Engine.LeaderServices.TryAdd(over.Task)) return null;
+            Task kept = KeepAsync(tenure, term);
+            Task ended = RunUntilAsync(kept, term);
+            await kept.ConfigureAwait(false);
+            await ended.WaitAsync(_stopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (ended.IsCompleted) return null;
+            Engine.LeaderServices.AddHung(Name);
+            LeaderServiceLog.Hangs(Engine.Log, Engine.NodeId, Name, _stopTimeout.TotalSeconds);
+            return ended;
+        }
+        finally
+        {
+            Engine.OnServiceEnded(this);
+            over.SetResult();
+        }
+    }
+
+    /// <summary>Renews a tenure until it is over.</summary>
+    private async Task KeepAsync(CancellationTokenSource tenure, long term)
+    {
         do await Task.Delay(Pause, tenure.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (!tenure.IsCancellationRequested && await RenewAsync(tenure, term).ConfigureAwait(false) is not null);
-        await tenure.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await running.ConfigureAwait(false);
     }
 
     /// <returns>The term; null: there is no tenure, or it is of another term than the one that is named.</returns>
     private async Task<long?> RenewAsync(CancellationTokenSource tenure, long? term)
     {
-        try
+        if (await Engine.RenewServiceAsync(this, tenure.Token).ConfigureAwait(false) is not { } held || held.Term != (term ?? held.Term)) return null;
+        tenure.CancelAfter(held.Left);
+        return held.Term;
+    }
+
+    /// <summary>No second instance starts beside one that hangs. So this node gives leadership away whenever the service is due here, until that one ends.</summary>
+    private async Task OutlastAsync(Task hung, CancellationToken stoppingToken)
+    {
+        TimeSpan pause = PauseAfterFailure;
+        TimeSpan nextAt = TimeSpan.Zero;
+        while (!hung.IsCompleted && !IsOver(stoppingToken))
         {
-            if (await host.Engine.GetTenureAsync(tenure.Token).ConfigureAwait(false) is not { } held || held.Term != (term ?? held.Term)) return null;
-            tenure.CancelAfter(held.Left);
-            return held.Term;
+            if (Engine.IsLeader && _clock.Now >= nextAt && await IsDueAsync(stoppingToken).ConfigureAwait(false))
+            {
+                LeaderServiceLog.GivesAway(Engine.Log, Engine.NodeId, Name);
+                await Engine.StepDownAsync(stoppingToken).ConfigureAwait(false);
+                nextAt = _clock.Now + pause;
+                pause = pause * 2 < GiveAwayPauseMax ? pause * 2 : GiveAwayPauseMax;
+            }
+
+            await Task.Delay(Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        catch (Exception over) when (over is NotReadyException or OperationCanceledException)
-        {
-            return null;
-        }
+
+        // A host that stops waits for it as for any hosted service, within its shutdown timeout.
+        await hung.ConfigureAwait(false);
+        Engine.LeaderServices.RemoveHung(Name);
+        LeaderServiceLog.EndedLate(Engine.Log, Engine.NodeId, Name);
+    }
+
+    private async Task<bool> IsDueAsync(CancellationToken stoppingToken)
+    {
+        bool isDue = await Engine.RenewServiceAsync(this, stoppingToken).ConfigureAwait(false) is not null;
+        Engine.OnServiceEnded(this);
+        return isDue;
+    }
+
+    /// <summary>Completes when the service and its cancellation callbacks have ended.</summary>
+    private async Task RunUntilAsync(Task tenure, long term)
+    {
+        using var stopping = new CancellationTokenSource();
+        Task running = Task.Run(() => RunAsync(term, stopping.Token));
+        await tenure.ConfigureAwait(false);
+        await Task.WhenAll(stopping.CancelAsync(), running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task RunAsync(long term, CancellationToken tenure)
@@ -58,7 +134,7 @@ internal sealed partial class LeaderService<TService>(EngineHost host, IServiceS
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {
                 bool isCancelled = tenure.IsCancellationRequested && (failure is OperationCanceledException or { InnerException: OperationCanceledException });
-                if (!isCancelled) Failed(log, failure, typeof(TService).Name);
+                if (!isCancelled) LeaderServiceLog.Failed(log, failure, Name);
                 await Task.Delay(PauseAfterFailure, tenure).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -66,6 +142,7 @@ internal sealed partial class LeaderService<TService>(EngineHost host, IServiceS
 
     private async Task RunOnceAsync(long term, CancellationToken tenure)
     {
+        using IDisposable fence = host.Fences.Enter(term);
         AsyncServiceScope scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
@@ -79,7 +156,4 @@ internal sealed partial class LeaderService<TService>(EngineHost host, IServiceS
             await executing.ConfigureAwait(false);
         }
     }
-
-    [LoggerMessage(88, LogLevel.Error, "{Service} has failed; it starts again in a second if this node still leads")]
-    private static partial void Failed(ILogger logger, Exception failure, string service);
 }

@@ -32,6 +32,9 @@ internal sealed class EngineClient : IKeyValueClient
     private readonly NodeCondition _condition;
     private readonly EngineMetrics _metrics;
 
+    /// <summary>The term in which this node must lead for a write to be proposed; 0: any leader takes it.</summary>
+    private long _fence;
+
     public EngineClient(
         NodeLoop loop,
         IKeyValueReader store,
@@ -55,6 +58,14 @@ internal sealed class EngineClient : IKeyValueClient
     }
 
     public bool HasStore { get; init; } = true;
+
+    /// <summary>A client whose writes are proposed only while this node leads in <paramref name="term"/>, and are never forwarded.</summary>
+    public EngineClient FencedBy(long term)
+    {
+        var fenced = (EngineClient)MemberwiseClone();
+        fenced._fence = term;
+        return fenced;
+    }
 
     public ReadConsistency ConsistencyOf(ReadConsistency? asked) => _consistencyOf(asked);
 
@@ -186,7 +197,7 @@ internal sealed class EngineClient : IKeyValueClient
         cancellationToken.ThrowIfCancellationRequested();
         ThrowIfRefused();
         PendingWrite pending = _writes.Take();
-        PostResult posted = _loop.TrySubmitOperation(pending, command, _clock.Now + _timeout);
+        PostResult posted = _loop.TrySubmitFenced(pending, command, _clock.Now + _timeout, _fence);
         if (posted != PostResult.Accepted) pending.GiveBack();
         ThrowUnlessAccepted(posted);
         WriteResult result = await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -203,7 +214,7 @@ internal sealed class EngineClient : IKeyValueClient
         cancellationToken.ThrowIfCancellationRequested();
         ThrowIfRefused();
         PendingProposal pending = _proposals.Take();
-        ThrowUnlessAccepted(_loop.TrySubmitOperation(pending, command, _clock.Now + _timeout));
+        ThrowUnlessAccepted(_loop.TrySubmitFenced(pending, command, _clock.Now + _timeout, _fence));
         (OperationOutcome outcome, byte[]? reply) = await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
         if (reply is null && await TryCancelAsync(pending, pending.Late).ConfigureAwait(false)) (outcome, reply) = await pending.Late.ConfigureAwait(false);
         EngineActivities.End(activity, outcome, OperationOutcome.Applied);
@@ -223,11 +234,16 @@ internal sealed class EngineClient : IKeyValueClient
             new InvalidRequestException($"The leader lacks {target}, or cannot read this command for it. Run the same version of the application on every node."),
         OperationOutcome.NoLeader when cancellationToken.IsCancellationRequested =>
             new OperationCanceledException("The write was cancelled before a leader took it: it has not happened, and will not.", cancellationToken),
+        OperationOutcome.NoLeader when _fence != 0 => new NoLeaderException(
+            $"Nothing was written: this leader service belongs to term {_fence}, in which its node no longer leads or reaches no majority. Let the service end.", _leader()),
         OperationOutcome.NoLeader => NotTaken("write"),
-        OperationOutcome.Overloaded => new OverloadedException("Too many writes are waiting in the cluster (raft.backpressure). Nothing was written; try again."),
+        OperationOutcome.Overloaded => new OverloadedException(
+            $"Too many writes are waiting in the cluster: more than raft.backpressure allows, or than {target} can apply in time. Nothing was written; try again."),
         OperationOutcome.StorageFull => new StorageFullException(StorageFullException.WhatToDo),
         OperationOutcome.Unknown when cancellationToken.IsCancellationRequested => new UnknownOutcomeException(
             "The caller stopped waiting: the write may have happened, or may still.", new OperationCanceledException(cancellationToken)),
+        OperationOutcome.Unknown when _fence != 0 => new UnknownOutcomeException(
+            $"No answer came while this node led in term {_fence}: the write may have happened, or may still, but not after a write of a later leader."),
         OperationOutcome.Unknown => new UnknownOutcomeException("No answer came in time: the write may have happened, or may still."),
         _ => throw new InvariantViolationException($"unknown outcome {outcome}"),
     };
