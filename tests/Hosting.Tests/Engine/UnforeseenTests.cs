@@ -54,7 +54,6 @@ public sealed class UnforeseenTests
         await disposed.Task.WaitAsync(EngineCluster.Patience);
     }
 
-    /// <summary>Durations of syncs are recorded on the log's thread, where an exception means that the disk has failed.</summary>
     [Fact]
     public async Task A_listener_of_metrics_that_throws_ends_no_node()
     {
@@ -72,7 +71,7 @@ public sealed class UnforeseenTests
         });
         listener.Start();
         for (int i = 0; i < 3; i++) await cluster.Any.Client.PutAsync("a", $"{i}");
-        Assert.True(thrown > 0);
+        await EngineCluster.UntilAsync(() => Volatile.Read(ref thrown) > 0);
         Assert.Empty(cluster.Fatal);
     }
 
