@@ -104,6 +104,7 @@ internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
             (OrderStatus.NotMember, _) => !_members.IsMember(node) && (order.Kind == OrderKind.Transfer || !_members.WasRemoved(node)),
             (OrderStatus.NotVoter, _) => _members.IsMember(node) && !_members.IsVoter(node),
             (OrderStatus.ReadOnly, _) => _members.Named(node).Attributes.HasFlag(MemberAttributes.ReadOnly),
+            (OrderStatus.Outdated, _) => answer.Level == _members.Level && raft.SaidBy(node).Incarnation.Level < answer.Level,
             (OrderStatus.Witness, _) => _members.IsWitness(node),
             (OrderStatus.WasRemoved, OrderKind.JoinSelf) => _members.WasRemoved(node),
             (OrderStatus.LastVoter, OrderKind.Change) =>
