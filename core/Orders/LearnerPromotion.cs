@@ -46,8 +46,8 @@ internal sealed class LearnerPromotion(RaftNode raft, RaftOptions options)
         long lag = raft.Log.LastIndex - peer.CountedMatch;
         long received = peer.Transfer?.Confirmed ?? 0;
         bool isReady = raft.HasCaughtUp(peer.Id) && peer.CountedMatch >= raft.MembershipIndex && now - peer.LastContact <= options.HeartbeatInterval;
-        if (isReady || lag < learner.LeastLag || received > learner.Received) (learner.ProgressAt, learner.LeastLag, learner.IsReported) = (now, lag, false);
-        learner.Received = received;
+        if (isReady || peer.CountedMatch > learner.MatchMax || received > learner.Received) (learner.ProgressAt, learner.IsReported) = (now, false);
+        (learner.MatchMax, learner.Received) = (Math.Max(learner.MatchMax, peer.CountedMatch), received);
         if (isReady)
         {
             _changes.Add(new MembershipChange(peer.Id, MembershipTarget.Voter));
@@ -67,7 +67,8 @@ internal sealed class LearnerPromotion(RaftNode raft, RaftOptions options)
     {
         public PeerProgress Peer => peer;
 
-        public long LeastLag { get; set; } = long.MaxValue;
+        /// <summary>The most that it has held: one that restarts again and again gets no further by acknowledging the same.</summary>
+        public long MatchMax { get; set; } = -1;
 
         /// <summary>Bytes of the snapshot that is on its way.</summary>
         public long Received { get; set; }

@@ -95,10 +95,16 @@ public sealed partial class RaftNode
         return isBusy ? MembershipStatus.Busy : MembershipStatus.Proposed;
     }
 
+    /// <summary>A learner that has what this leader had so long ago has caught up, however many entries are under way to it.</summary>
+    internal TimeSpan CatchUpTime => _options.ElectionTimeoutMin;
+
     /// <summary>A learner that would hold up commitment as a voter has not (thesis §4.2.1, BUGS M15); nor has one whose directory is not known.</summary>
     internal bool HasCaughtUp(NodeId learner) =>
-        _progress.Find(learner) is { } peer && peer.CountedMatch + _options.LearnerLagMax >= Log.LastIndex && peer.CountedMatch > 0
+        _progress.Find(learner) is { CountedMatch: > 0 and var match } && (match + _options.LearnerLagMax >= Log.LastIndex || IsRecent(match + 1))
         && Membership.IdentityOf(learner).IsNone == Identity.IsNone;
+
+    /// <summary>The stamp of an earlier leader's entry does not tell its age: the cluster's time may have stood still since.</summary>
+    private bool IsRecent(long index) => index >= Log.FirstIndex && Log[index].Term == Term && ClusterTime - Log[index].Stamp.Time < CatchUpTime;
 
     private void AppendMembership(Membership membership)
     {

@@ -152,10 +152,11 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         return null;
     }
 
-    /// <summary>A node that gets a vote has what the leader had then, but for as much as a learner may lag (thesis §4.2.1).</summary>
+    /// <summary>A node that gets a vote has what the leader had then, but for as much as a learner may lag, in entries or in time (thesis §4.2.1).</summary>
     private void JudgePromotion(RaftNode leader, in Member promoted, LogPosition at)
     {
         long owed = at.Index - 1 - learnerLagMax;
+        while (owed > leader.Log.Base.Index && leader.Log[at.Index].Stamp.Time - leader.Log[owed].Stamp.Time < leader.CatchUpTime) owed--;
         if (owed <= leader.Log.Base.Index || !leader.Log.TryTermAt(owed, out long term)) return;
         DurableShadow disk = checker.DiskOf((int)promoted.Id.Value - 1);
         var position = new LogPosition(term, owed);

@@ -54,8 +54,6 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
         {
             PeerProgress peer = learner.Peer;
             long lag = raft.Log.LastIndex - peer.CountedMatch;
-            if (lag < learner.LeastLag) learner.GotOnAt = now;
-            learner.LeastLag = Math.Min(learner.LeastLag, learner.Lag);
             bool isReady = mayChange && lag == 0 && now - peer.LastContact <= options.HeartbeatInterval && !raft.Membership.IdentityOf(peer.Id).IsNone
                 && (!peer.IsWitness || MayAddWitness());
             learner.ReadySince = isReady ? learner.ReadySince ?? now : null;
@@ -77,10 +75,11 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
     {
         PeerProgress peer = learner.Peer;
         long received = peer.Transfer?.Confirmed ?? 0;
-        if (received > learner.Received) learner.GotOnAt = now;
-        if (received != learner.Received || peer.CountedMatch != learner.Match || (IsAnswering(peer, now) && !ChangeChecker.Lags(raft, options, peer.Id)))
+        if (received > learner.Received || peer.CountedMatch > learner.MatchMax) learner.GotOnAt = now;
+        if (received != learner.Received || peer.CountedMatch != learner.Match
+            || (IsAnswering(peer, now) && !ChangeChecker.IsFarBehind(raft, options, peer.Id)))
             (learner.MayHaveGotOnAt, learner.IsReported) = (now, false);
-        (learner.Received, learner.Match, learner.Lag) = (received, peer.CountedMatch, raft.Log.LastIndex - peer.CountedMatch);
+        (learner.Received, learner.Match, learner.MatchMax) = (received, peer.CountedMatch, Math.Max(learner.MatchMax, peer.CountedMatch));
     }
 
     private void Judge(in MembershipChange change, TimeSpan now)
@@ -112,13 +111,11 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
 
         public long Match { get; set; }
 
-        public long Lag { get; set; }
-
-        public long LeastLag { get; set; } = long.MaxValue;
+        public long MatchMax { get; set; }
 
         public long Received { get; set; }
 
-        /// <summary>When it last came closer than ever, or took in a part of a snapshot.</summary>
+        /// <summary>When it last held more than ever, or took in a part of a snapshot.</summary>
         public TimeSpan GotOnAt { get; set; }
 
         /// <summary>When anything last moved, or it answered and was close.</summary>

@@ -53,7 +53,7 @@ public sealed class LearnerPromotionTests
     {
         var watch = new Watch("1 2lp");
         watch.Leader.Propose(3);
-        watch.Tick(0);
+        watch.Tick(1000);
         watch.Tick(4999, heard: 2);
         Assert.Empty(watch.Leader.Told<LearnerStalls>());
         watch.Tick(1, heard: 2);
@@ -67,11 +67,11 @@ public sealed class LearnerPromotionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Less_lag_or_more_bytes_of_a_snapshot_give_a_learner_its_whole_time_again(bool isSnapshot)
+    public void More_entries_or_more_bytes_of_a_snapshot_give_a_learner_its_whole_time_again(bool isSnapshot)
     {
         var watch = new Watch("1 2lp");
         watch.Leader.Propose(9);
-        watch.Tick(0);
+        watch.Tick(1000);
         watch.Tick(9000);
         if (isSnapshot)
         {
@@ -88,6 +88,25 @@ public sealed class LearnerPromotionTests
         Assert.Equal("n1 (n2)", watch.Tick(9999));
         Assert.Equal(2, watch.Leader.Told<LearnerStalls>().Count);
         Assert.Equal("n1", watch.Tick(1));
+    }
+
+    [Theory]
+    [InlineData(500, "n1 n2")]
+    [InlineData(1500, "n1 (n2)")]
+    public void A_learner_that_keeps_up_with_many_writes_stays_and_is_promoted_if_it_is_less_than_an_election_timeout_behind(int behindMs, string after)
+    {
+        var watch = new Watch("1 2lp");
+        for (int ms = 0; ms < 30_000 && !watch.Leader.Raft.Membership.IsVoter(N2); ms += 100)
+        {
+            watch.Leader.Now += Ms(100);
+            watch.Leader.Propose(10);
+            if (ms < behindMs) continue;
+            watch.Leader.AcknowledgeUpTo(2, watch.Leader.Raft.Log.LastIndex - (behindMs / 10));
+            watch.Tick(0);
+        }
+
+        Assert.Equal(after, watch.Tick(0));
+        Assert.Empty(watch.Leader.Told<LearnerStalls>());
     }
 
     [Fact]

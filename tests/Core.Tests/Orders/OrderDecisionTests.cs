@@ -76,6 +76,7 @@ public sealed class OrderDecisionTests
     {
         var desk = new Desk("1 2 3lr 4l 5l 6l", MemberOrder.Change([new NodeId(id)], []));
         desk.Leader.Propose(3);
+        desk.Leader.Pass(ScriptedRaft.Options.ElectionTimeoutMin);
         desk.Leader.Acknowledge(2, 3, 4, 6);
         Assert.Equal(status, desk.Confirm(2, 3, 4, 5).Status);
         Assert.Equal(status == OrderStatus.Begun ? 1 : 0, desk.Leader.Told<ChangeProposed>().Count);

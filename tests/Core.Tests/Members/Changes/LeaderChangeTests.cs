@@ -33,15 +33,17 @@ public sealed class LeaderChangeTests
     }
 
     [Theory]
-    [InlineData(1, 2, MembershipStatus.Proposed)]
-    [InlineData(1, 3, MembershipStatus.NotCaughtUp)]
-    [InlineData(0, 0, MembershipStatus.NotCaughtUp)]
-    public void A_learner_is_promoted_if_it_holds_something_and_lacks_no_more_than_is_allowed(long held, int more, MembershipStatus status)
+    [InlineData(1, 2, 1000, MembershipStatus.Proposed)]
+    [InlineData(1, 3, 1000, MembershipStatus.NotCaughtUp)]
+    [InlineData(1, 300, 900, MembershipStatus.Proposed)]
+    [InlineData(0, 0, 0, MembershipStatus.NotCaughtUp)]
+    public void A_learner_is_promoted_if_it_holds_something_and_lacks_few_entries_or_only_recent_ones(long held, int more, int ageMs, MembershipStatus status)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l").Elect();
         n1.Acknowledge(2);
         if (held > 0) n1.Acknowledge(4);
         n1.Propose(more);
+        n1.Pass(Ms(ageMs));
         Assert.Equal(status, n1.Change(Promote));
         Assert.Equal(status == MembershipStatus.Proposed, n1.Raft.Membership.IsVoter(N4));
     }

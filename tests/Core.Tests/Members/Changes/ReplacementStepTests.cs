@@ -98,6 +98,7 @@ public sealed class ReplacementStepTests
         var replacement = new Replacement(N3, isListed: true);
         Advance(n1, replacement);
         n1.Propose(3);
+        n1.Pass(ScriptedRaft.Options.ElectionTimeoutMin);
         n1.Beat(3);
         Assert.Equal(Waits(ReplacementReason.NotCaughtUp), Advance(n1, replacement));
         n1.Acknowledge(3);
