@@ -1,3 +1,4 @@
+using DEngine.Core.Elections;
 using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Core.Replication;
@@ -7,7 +8,11 @@ namespace DEngine.Core.Raft;
 
 public sealed partial class RaftNode
 {
+    /// <summary>How many election timeouts a read of a snapshot may wait behind one step of the state machine that is being saved.</summary>
+    private const int TimeoutsBehindSave = 100;
+
     private readonly HeartbeatTimer _heartbeat;
+    private bool _isSaving;
     private TimeSpan _nextHandOverForRoomAt;
 
     /// <summary>When <see cref="Tick"/> next has something to do, which lies ahead when a pass is over (S4). Calling it earlier does no harm.</summary>
@@ -51,11 +56,18 @@ public sealed partial class RaftNode
         // answers there too (Y3).
         bool campaigns = MayCampaign || IsNeeded;
         if (IsRecovering && (campaigns || (IsMember && !Membership.WasRemoved(Id)))) AskAround();
-        if (!campaigns) return;
+        if (!campaigns || Abstains(now)) return;
 
         // A node whose disk hangs would only raise the term, again and again, and disturb a slower candidate.
         if (DiskBusySince is { } since && now - since >= _options.ElectionTimeoutMax * 2) return;
         if (Counts && Log.Last >= RequiredLast) StartPreVote();
+    }
+
+    /// <summary>Before each <see cref="Tick"/>: whether a snapshot of the node's own state is being written.</summary>
+    internal void SetSaving(bool isSaving, TimeSpan now)
+    {
+        if (_isSaving && !isSaving) _sender.OnReadGoesOn(now);
+        _isSaving = isSaving;
     }
 
     private void TickLeader()
@@ -70,7 +82,7 @@ public sealed partial class RaftNode
 
         if (!IsAlone && BusySince is { } since && GivesUpOnDisk(_now - since)) return;
         if (_now >= _transfer.Deadline) _transfer.End();
-        if (_now < _heartbeat.Deadline) return;
+        if (_now < _heartbeat.Deadline || GivesUpOnCommits()) return;
         FeedWitnesses();
         HandOverIfOthersHaveRoom();
         BroadcastHeartbeat();
@@ -78,7 +90,13 @@ public sealed partial class RaftNode
     }
 
     /// <summary>When the disk was given what it has done nothing about since, be it to write or to read.</summary>
-    private TimeSpan? BusySince => DiskBusySince is { } written && !(_sender.ReadingSince < written) ? written : _sender.ReadingSince;
+    private TimeSpan? BusySince => DiskBusySince is { } written && !(ReadingSince < written) ? written : ReadingSince;
+
+    /// <summary>
+    /// The thread that reads snapshots also saves them, and runs the state machine's code for that. Such a wait counts only much later, so it may begin in
+    /// the future.
+    /// </summary>
+    private TimeSpan? ReadingSince => _sender.ReadingSince + (_isSaving ? _options.ElectionTimeoutMax * TimeoutsBehindSave : TimeSpan.Zero);
 
     /// <summary>
     /// A leader whose disk hangs can commit by the others, but neither vote nor read what it has stored. It hands leadership over; if no node takes it in time,
@@ -87,14 +105,14 @@ public sealed partial class RaftNode
     private bool GivesUpOnDisk(TimeSpan hangs)
     {
         if (hangs < _options.ElectionTimeoutMax) return false;
+        LeaderTrouble trouble = BusySince == DiskBusySince ? LeaderTrouble.LogHangs : LeaderTrouble.SnapshotHangs;
         if (hangs < _options.ElectionTimeoutMax * 2)
         {
-            if (!_transfer.IsUnderWay) TransferLeadership(NodeId.None, _now);
+            if (!_transfer.IsUnderWay) TryHandOver(trouble);
             return false;
         }
 
-        Effects.Events.Add(new SteppedDown("its disk hangs"));
-        BecomeFollower(Term, NodeId.None);
+        StepDown(trouble, "its disk hangs");
         return true;
     }
 
@@ -107,7 +125,7 @@ public sealed partial class RaftNode
     {
         if (!IsStorageFull || CommitIndex <= DurableIndex || _now < _nextHandOverForRoomAt) return;
         if (_tickets.PendingSince is { } since && _now - since < _options.ElectionTimeoutMax) return;
-        if (TransferLeadership(NodeId.None, _now)) _nextHandOverForRoomAt = _now + (_options.ElectionTimeoutMax * 10);
+        if (TryHandOver(LeaderTrouble.DiskFull)) _nextHandOverForRoomAt = _now + (_options.ElectionTimeoutMax * 10);
     }
 
     private void ResetElectionTimer() =>

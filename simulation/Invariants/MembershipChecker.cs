@@ -56,6 +56,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     public static bool MustCampaign(RaftNode raft, TimeSpan now)
     {
         if (raft.Role != Role.Follower || now < raft.NextDeadline || !raft.IsMember || raft.IsRecovering || raft.DurableTicket != raft.LastTicket) return false;
+        if (raft.Abstains(now)) return false;
         for (long index = raft.CommitIndex; index <= raft.Log.LastIndex; index++)
         {
             if (raft.MembershipAt(index) is var members && members.IsVoter(raft.Id) && members.IdentityOf(raft.Id) == raft.Identity) return true;

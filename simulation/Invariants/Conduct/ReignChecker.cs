@@ -4,11 +4,16 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>A leader keeps its term while a quorum answers it and its disk works, and not much longer. It hands over for a reason, and for a limited time.</summary>
+/// <summary>
+/// A leader keeps its term while a quorum answers it, its disk works and it commits, and not much longer. It hands over for a reason, and for a limited time.
+/// </summary>
 internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait disk, PeerViews peers)
 {
     /// <summary>When the node last had a reason to begin a transfer.</summary>
     private TimeSpan? _mayTransferAt;
+
+    /// <summary>Since when the same entry is the first that waits; the term and that entry.</summary>
+    private (TimeSpan Since, long Term, long Index) _waiting;
 
     /// <summary>An operator has given this node an order that is not answered yet, and which it may serve itself in any pass.</summary>
     public bool HasOrder { get; set; }
@@ -33,11 +38,14 @@ internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait 
         if (!raft.IsLeader)
         {
             bool isVoter = raft.IsMember && raft.Membership.IsVoter(raft.Id);
-            if (isVoter && !hasDiskTrouble && IsHeardByQuorum(now - Bounds.TooShort(options), surely: true))
-                throw Dear("steps down, although a quorum answers it and its disk works");
+            bool isStalled = _waiting.Term == raft.Term && _waiting.Index > raft.CommitIndex && now - _waiting.Since >= options.ElectionTimeoutMax * 2;
+            if (isVoter && !hasDiskTrouble && !isStalled && IsHeardByQuorum(now - Bounds.TooShort(options), surely: true))
+                throw Dear("steps down, although a quorum answers it, its disk works and it commits");
             return;
         }
 
+        long first = Math.Min(raft.CommitIndex + 1, raft.Log.LastIndex);
+        if ((_waiting.Term, _waiting.Index) != (raft.Term, first)) _waiting = (now, raft.Term, first);
         TimeSpan bound = Bounds.ForTimeout(options);
         if (!raft.IsAlone && !IsHeardByQuorum(now - bound, surely: false)) throw Slow("has long heard no quorum, and goes on leading");
         if (!raft.IsAlone && disk.HasHung(bound, now)) throw Slow("leads on a disk that hangs");

@@ -1,3 +1,4 @@
+using DEngine.Core.Elections;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
@@ -102,7 +103,7 @@ public sealed class TimerTests
         ScriptedRaft node = Leading().Propose().TickInTouch(3999);
         Assert.Single(node.SentTo<Heartbeat>(2));
         Assert.Equal(node.Now + Ms(1), node.Raft.NextDeadline);
-        Assert.Equal(SteppingDown("its disk hangs"), node.TickInTouch(1).Events);
+        Assert.Equal(SteppingDown("its disk hangs"), node.TickInTouch(1).Events.Where(told => told is not LeaderGivesWay));
     }
 
     [Fact]

@@ -1,0 +1,91 @@
+using DEngine.Core.Elections;
+using DEngine.Core.Tests.Members.Scripted;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using static DEngine.Core.Tests.Members.Scripted.Roster;
+
+namespace DEngine.Core.Tests.Raft;
+
+/// <summary>A leader that cannot do its work says why, and gives way (E6). The longest election timeout is 20 heartbeats.</summary>
+public sealed class LeaderTroubleTests
+{
+    private readonly ScriptedRaft _n1 = new ScriptedRaft("1 2 3").Lead();
+
+    [Fact]
+    public void A_leader_that_commits_nothing_names_who_it_waits_for_steps_down_and_campaigns_only_later()
+    {
+        _n1.Propose();
+        Beat(50);
+        CommitsStalled stalled = Assert.Single(_n1.Told<CommitsStalled>());
+        Assert.Equal(_n1.Raft.Log.LastIndex, stalled.Index);
+        Assert.Equal([N2, N3], stalled.Lacking);
+        Beat(15);
+        Assert.Equal([new LeaderGivesWay(LeaderTrouble.NoCommit, NodeId.None)], _n1.Told<LeaderGivesWay>());
+        Assert.Equal([false, false, true], [_n1.Campaigns(), _n1.Campaigns(), _n1.Campaigns()]);
+    }
+
+    [Fact]
+    public void A_stall_ends_with_the_next_commit()
+    {
+        _n1.Propose();
+        Beat(50);
+        _n1.Acknowledge(2);
+        Beat(100);
+        Assert.Single(_n1.Told<CommitsResumed>());
+        Assert.True(_n1.Raft.IsLeader);
+    }
+
+    [Fact]
+    public void Acknowledgements_that_bring_nothing_new_are_no_progress()
+    {
+        _n1.Propose();
+        for (int i = 0; i < 70 && _n1.Raft.IsLeader; i++)
+        {
+            _n1.Receive(2, new AppendRejected(_n1.Raft.Term, 2, _n1.Raft.Log[1].Position, _n1.Raft.Round, DirectoryOf(2)));
+            _n1.AcknowledgeUpTo(2, 1);
+            Beat(1);
+        }
+
+        Assert.False(_n1.Raft.IsLeader);
+    }
+
+    [Fact]
+    public void A_follower_that_the_next_commit_needs_may_take_long_to_catch_up()
+    {
+        _n1.Propose(10);
+        _n1.Acknowledge(2);
+        _n1.Propose();
+        for (int index = 2; index <= 11; index++)
+        {
+            Beat(30);
+            _n1.AcknowledgeUpTo(3, index);
+        }
+
+        Assert.Empty(_n1.Told<CommitsStalled>());
+        Assert.True(_n1.Raft.IsLeader);
+    }
+
+    [Fact]
+    public void A_large_entry_gets_more_time()
+    {
+        _n1.Raft.Propose(EntryKind.Command, new byte[1 << 20], _n1.Now, out _);
+        Beat(120);
+        Assert.True(_n1.Raft.IsLeader);
+    }
+
+    [Fact]
+    public void A_leader_that_hands_over_because_of_its_disk_says_so()
+    {
+        _n1.DiskHangs = true;
+        _n1.Propose();
+        _n1.Acknowledge(2);
+        Beat(25);
+        Assert.Equal([new LeaderGivesWay(LeaderTrouble.LogHangs, N2)], _n1.Told<LeaderGivesWay>());
+    }
+
+    private void Beat(int times)
+    {
+        for (int i = 0; i < times && _n1.Raft.IsLeader; i++) _n1.Beat(2, 3);
+    }
+}
