@@ -1,3 +1,4 @@
+using DEngine.Core.Members;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -28,6 +29,7 @@ internal sealed class NativeWay : IClientPort
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private ulong _nextId;
     private long _answering;
+    private Membership? _told;
     private TimeSpan? _leaderlessSince;
 
     /// <param name="world">Where it lives.</param>
@@ -84,7 +86,9 @@ internal sealed class NativeWay : IClientPort
     public void OnConnected(SimulatedWire wire, NodeId node)
     {
         Wire = wire;
-        _router.OnConnected(wire.Connection, node, Now);
+        _told = null;
+        if (_learns && _world.Nodes[wire.Endpoint].Node is { Raft: var raft }) _router.OnGreeted(wire.Connection, node, raft.Identity, raft.History, Now);
+        else _router.OnConnected(wire.Connection, node, Now);
         ScheduleNext();
     }
 
@@ -189,10 +193,13 @@ internal sealed class NativeWay : IClientPort
     /// <summary>The connected node names the members. When the faults are over an operator helps: every node that the client knows may have left.</summary>
     private void LearnMembers()
     {
-        if (_world.IsSettled)
-            _endpoints.Learn([.. Enumerable.Range(0, _world.Nodes.Length)], _router);
-        else if (Wire is { State: WireState.Open } wire && _world.Nodes[wire.Endpoint].Node is { Raft: var raft })
-            _endpoints.Learn([.. raft.MembershipAt(raft.CommitIndex).Members.ToArray().Select(member => (int)member.Id.Value - 1)], _router);
+        if (_world.IsSettled) _endpoints.Learn([.. Enumerable.Range(0, _world.Nodes.Length)], _router);
+        if (Wire is not { State: WireState.Open } wire || !_router.Uses(wire.Connection) || _world.Nodes[wire.Endpoint].Node is not { Raft: var raft }) return;
+        Membership committed = raft.MembershipAt(raft.CommitIndex);
+        if (!_world.IsSettled) _endpoints.Learn([.. committed.Members.ToArray().Select(member => (int)member.Id.Value - 1)], _router);
+        if (ReferenceEquals(_told, _told = committed)) return;
+        IEnumerable<Member> serving = committed.Members.ToArray().Where(member => member is { IsWitness: false, Identity.IsNone: false });
+        _router.OnMembers(wire.Connection, [.. serving.Select(member => new MemberEndpoint(member.Identity, ""))], Now);
     }
 
     private void ScheduleNext()

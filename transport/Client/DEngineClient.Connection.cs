@@ -84,12 +84,17 @@ public sealed partial class DEngineClient
             await using (connection.ConfigureAwait(false))
             {
                 if (!endpoint.Directory.IsNone && endpoint.Directory != connection.Directory) throw new IOException("another node answers there");
-                if (_options.DiscoversMembers) connection.WatchMembers();
                 lock (_gate)
                 {
                     wire.Connection = connection;
-                    _lastWords[endpoint.Address] = $"node {connection.Node.Value} took the connection";
-                    _router.OnConnected(wire.Id, connection.Node, _clock.Now, FrameFormat.PayloadBytesMax(connection.FrameBytesMax));
+
+                    // Under the gate and before any request, so that the list comes after the greeting is judged, and before the answer to a read.
+                    connection.WatchMembers();
+                    bool isOwn = _router.OnGreeted(
+                        wire.Id, connection.Node, connection.Directory, connection.History, _clock.Now, FrameFormat.PayloadBytesMax(connection.FrameBytesMax));
+                    _lastWords[endpoint.Address] = isOwn
+                        ? $"node {connection.Node.Value} took the connection"
+                        : $"node {connection.Node.Value} is not of the cluster that this client has worked with, and may have lost its data directory";
                 }
 
                 await wire.Closed.ConfigureAwait(false);
@@ -121,7 +126,7 @@ public sealed partial class DEngineClient
     }
 
     /// <summary>A connection, or what may become one, under its number.</summary>
-    private sealed class Wire(DEngineClient client, long id) : INativeReceiver
+    private sealed class Wire(DEngineClient client, long id, string address) : INativeReceiver
     {
         private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -160,7 +165,12 @@ public sealed partial class DEngineClient
 
         public void OnMembers(in ClientMembers members)
         {
-            lock (client._gate) client._endpoints.Learn(members.Members, client._router);
+            lock (client._gate)
+            {
+                if (!client._router.Uses(Id)) return;
+                if (client._options.DiscoversMembers) client._endpoints.Learn(members.Members, client._router);
+                if (!client._router.OnMembers(Id, members.Members, client._clock.Now)) client._lastWords[address] = "the node is no member";
+            }
         }
 
         public void OnClosed(NativeConnection connection, string reason) => _closed.TrySetResult();
@@ -171,9 +181,9 @@ public sealed partial class DEngineClient
     {
         public void Dial(long connection, int endpoint)
         {
-            var wire = new Wire(client, connection);
-            client._wires.Add(connection, wire);
             MemberEndpoint target = client._endpoints[endpoint];
+            var wire = new Wire(client, connection, target.Address);
+            client._wires.Add(connection, wire);
             wire.Running = Task.Run(() => client.RunWireAsync(wire, target));
         }
 

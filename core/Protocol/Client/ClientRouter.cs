@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -18,6 +19,7 @@ public sealed partial class ClientRouter
     private readonly IClientPort _port;
     private readonly SessionClient _session;
     private readonly Dialer _dialer;
+    private readonly HomeCluster _home;
     private bool _hasOthers;
     private readonly UnansweredAttempts _unanswered = new();
     private long _connection;
@@ -25,6 +27,7 @@ public sealed partial class ClientRouter
     private TimeSpan _lastHeard;
     private TimeSpan? _leaderlessSince;
     private NodeId _leader;
+    private NodeIdentity _directory;
     private bool _isStopped;
 
     /// <param name="endpoints">How many there are; at least one. Any node will do for any request.</param>
@@ -40,6 +43,7 @@ public sealed partial class ClientRouter
         _hasOthers = endpoints > 1;
         _session = new SessionClient(options.Session, new SessionPort(this), random.NextUInt64());
         _dialer = new Dialer(endpoints, options, port, random.NextUInt64());
+        _home = new HomeCluster(options.DialTimeout);
     }
 
     /// <summary>The node at the other end of the connection; none while there is no connection.</summary>
@@ -90,6 +94,7 @@ public sealed partial class ClientRouter
 
         _connection = connection;
         _payloadBytesMax = payloadBytesMax;
+        _directory = NodeIdentity.None;
         Node = node;
         _lastHeard = now;
         _leaderlessSince = null;
@@ -97,6 +102,42 @@ public sealed partial class ClientRouter
         _session.Tick(now);
         SendReads(now);
     }
+
+    /// <summary>The same as <see cref="OnConnected"/>, for a node that has said which directory it runs on, and of which history.</summary>
+    /// <returns>False: the node belongs to another cluster than the client has worked with, and the connection is closed.</returns>
+    public bool OnGreeted(long connection, NodeId node, NodeIdentity directory, HistoryId history, TimeSpan now, int payloadBytesMax = int.MaxValue)
+    {
+        if (_connection == 0 && !_home.Admits(directory, history, now))
+        {
+            _port.HangUp(connection);
+            _dialer.OnClosed(connection, now);
+            return false;
+        }
+
+        OnConnected(connection, node, now, payloadBytesMax);
+        if (_connection != connection) return true;
+        _directory = directory;
+        _home.OnConnected(directory, history);
+        return true;
+    }
+
+    /// <summary>A node has named the members. If it is none of them it is left: it would answer eventual reads from a state that no write reaches.</summary>
+    /// <returns>False: the client has left it.</returns>
+    public bool OnMembers(long connection, IReadOnlyList<MemberEndpoint> members, TimeSpan now)
+    {
+        ArgumentNullException.ThrowIfNull(members);
+        if (connection != _connection) return true;
+        _home.Learn(members);
+
+        // A full list may have been cut.
+        bool isOutsider = !_directory.IsNone && members.Count is > 0 and < ClientMembers.CountMax && members.All(member => member.Directory != _directory);
+        if (!isOutsider || !_hasOthers) return true;
+        Leave(now);
+        return false;
+    }
+
+    /// <summary>Whether the client works over this connection.</summary>
+    public bool Uses(long connection) => connection == _connection;
 
     /// <summary>A connection did not come about, or is over: what was sent over it and not answered will not be.</summary>
     public void OnClosed(long connection, TimeSpan now)

@@ -99,6 +99,6 @@ public sealed record ServerHello
     /// <summary>Largest whole frame that the answering node accepts on this connection.</summary>
     public required int FrameBytesMax { get; init; }
 
-    /// <summary>The directory that the answering node runs on, if a peer asked; default if a client did.</summary>
+    /// <summary>The directory that the answering node runs on, and its history. A client is told nothing else.</summary>
     public DirectoryStamp Directory { get; init; }
 }

@@ -56,7 +56,7 @@ public static class HandshakePolicy
             ClusterId = own.ClusterId,
             Node = own.Node,
             FrameBytesMax = hello.Role != ConnectionRole.Client ? own.PeerFrameBytesMax : own.ClientFrameBytesMax,
-            Directory = hello.Role != ConnectionRole.Client ? own.Directory : new DirectoryStamp(own.Directory.Directory, default, default),
+            Directory = hello.Role != ConnectionRole.Client ? own.Directory : new DirectoryStamp(own.Directory.Directory, default, own.Directory.History),
         };
     }
 

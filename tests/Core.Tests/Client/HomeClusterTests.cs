@@ -1,0 +1,85 @@
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.Client;
+
+/// <summary>Which node a client goes on at. It has worked with the directories 1, 2 and 3, and no node that it reaches has a leader (Z6).</summary>
+public sealed class HomeClusterTests
+{
+    private static readonly HistoryId Home = new(0, 7, 7), Anew = new(0, 8, 8), Restored = new(5, 9, 9);
+    private static readonly MemberEndpoint[] Members = [.. Enumerable.Range(1, 3).Select(id => new MemberEndpoint(new NodeIdentity((ulong)id), $"n{id}:1"))];
+
+    private readonly ScriptedNodes _nodes = new();
+    private readonly ClientRouter _router;
+    private readonly HashSet<ulong> _used = [];
+    private TimeSpan _now;
+
+    public HomeClusterTests()
+    {
+        _router = new ClientRouter(3, new ClientRouterOptions(), _nodes, new DeterministicRandom(7));
+        _router.Tick(_now);
+        _router.OnGreeted(1, new NodeId(1), new NodeIdentity(1), Home, _now);
+        _router.OnMembers(1, Members, _now);
+    }
+
+    public static TheoryData<HistoryId> Emptied => [HistoryId.None, Anew];
+
+    [Theory]
+    [MemberData(nameof(Emptied))]
+    public void An_emptied_founder_is_refused_while_one_member_answers_and_followed_when_none_does(HistoryId history)
+    {
+        Run(60, (11, history), (2, Home), null);
+        Assert.Equal([2UL], _used);
+        Run(2, (11, history), null, null);
+        Assert.Empty(_used);
+        Run(15, (11, history), null, null);
+        Assert.Equal([11UL], _used);
+    }
+
+    [Fact]
+    public void A_recovered_node_is_followed_at_once_although_an_old_member_runs()
+    {
+        Run(1, (11, Restored), (2, Home), null);
+        Assert.Contains(11UL, _used);
+    }
+
+    [Fact]
+    public void A_member_that_the_client_has_not_heard_of_and_one_that_names_no_history_are_used()
+    {
+        Run(1, (4, Home), (2, HistoryId.None), null);
+        Assert.Equal([2UL, 4UL], _used.Order());
+    }
+
+    [Fact]
+    public void A_node_that_is_not_among_the_members_that_it_names_is_left()
+    {
+        Assert.True(_router.OnMembers(1, [], _now));
+        Assert.Empty(_nodes.HungUp);
+        Assert.False(_router.OnMembers(1, Members[1..], _now));
+        Assert.Equal([1L], _nodes.HungUp);
+    }
+
+    /// <summary>Each endpoint greets so, or is down. Every connection ends soon. Notes the directories that the client has used.</summary>
+    private void Run(int seconds, params (ulong Directory, HistoryId History)?[] endpoints)
+    {
+        _used.Clear();
+        _router.OnClosed(1, _now);
+        for (int i = 0; i < seconds * 100; i++)
+        {
+            _nodes.Dialled.Clear();
+            _router.Tick(_now += TimeSpan.FromMilliseconds(10));
+            foreach ((long connection, int endpoint) in _nodes.Dialled)
+            {
+                if (endpoints[endpoint] is var (directory, history)
+                    && _router.OnGreeted(connection, new NodeId((uint)endpoint + 1), new NodeIdentity(directory), history, _now))
+                {
+                    _used.Add(directory);
+                }
+
+                _router.OnClosed(connection, _now);
+            }
+        }
+    }
+}
