@@ -68,6 +68,7 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, MessageS
         OrderAnswer answer = served.Decide(order, now);
         if (answer.Status == OrderStatus.NotHeard && order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id)
         {
+            if (order.Kind == OrderKind.Join) raft.OnInvited(order.Node);
             addresses.Keep(order.Node, order.Address);
             sender.Send(order.Node, new JoinProbe(served.ProbeId));
         }

@@ -86,9 +86,10 @@ public sealed partial class RaftNode
 
     /// <summary>
     /// This node alone is a cluster, and the nodes that it should be one with are another. Where the log names other voters, it cannot lead without a quorum of
-    /// them, unless they have joined the cluster that it formed alone.
+    /// them, unless they have joined the cluster that it formed alone. One node's word stops only a founder that is still the only voter.
     /// </summary>
-    private bool IsOfOtherCluster => _otherCluster.IsMajority && (IsAlone || Listed.Members.Length == 1);
+    private bool IsOfOtherCluster =>
+        (_otherCluster.IsMajority && (IsAlone || Listed.Members.Length == 1)) || (_otherCluster.HasFormerMember && IsAlone && Listed.IsAlone(Id));
 
     /// <summary>
     /// Whether a frame is to be read, by what its sender says of its directory. The sender hears why not, unless its log is of another history: that its
@@ -150,7 +151,7 @@ public sealed partial class RaftNode
     public void OnGreeting(NodeId from, in DirectoryStamp sender, TimeSpan now)
     {
         AdvanceTo(now);
-        if (_otherCluster.OnHeard(from, sender.History, History)) TellStanding();
+        OnHistoryHeard(from, sender.History);
     }
 
     /// <summary>What this leader knows of the directory that a member has run on since an instant.</summary>
@@ -186,7 +187,7 @@ public sealed partial class RaftNode
     /// Whether a candidate's question is for this node on its present directory. A candidate that does not know the directories of the voters yet forms a
     /// cluster, and only a node that belongs to no cluster votes for it.
     /// </summary>
-    private bool IsAddressed(NodeIdentity voter) => voter == Identity || (voter.IsNone && Membership.IdentityOf(Id).IsNone);
+    private bool IsAddressed(NodeIdentity voter) => voter == Identity || (voter.IsNone && Membership.IdentityOf(Id).IsNone && !WaitsForMembers);
 
     /// <summary>Whether a node that names its directory is the member that it says it is, as far as the members are known here.</summary>
     private bool IsKnownAs(NodeId node, NodeIdentity identity) => Membership.IdentityOf(node) == identity;

@@ -57,6 +57,11 @@ public sealed partial class RaftNode
         bool campaigns = MayCampaign || IsNeeded;
         if (IsRecovering && (campaigns || (IsMember && !Membership.WasRemoved(Id)))) AskAround();
         if (!campaigns || Abstains(now)) return;
+        if (WaitsForMembers)
+        {
+            TellOfWaiting();
+            return;
+        }
 
         // A node whose disk hangs would only raise the term, again and again, and disturb a slower candidate.
         if (DiskBusySince is { } since && now - since >= _options.ElectionTimeoutMax * 2) return;

@@ -82,6 +82,8 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
         Member[] named = [.. raft.Membership.Members, .. raft.Listed.Members];
         foreach (NodeId peer in named.Select(member => member.Id).Union(routes().Select(route => route.Peer)))
         {
+            // A cluster of one need not look for the founder of another.
+            if (raft.IsAlone && raft.Listed.IsAlone(peer) && !raft.Membership.IsMember(peer)) continue;
             IReadOnlyList<string> actual = RouteTo(peer)?.Addresses ?? [];
             string?[] said = [raft.Membership.Named(peer).Address, raft.SaidBy(peer).Address, raft.Listed.Named(peer).Address];
             string[] due = peer != raft.Id && named.Any(member => member.Id == peer) ? [.. said.OfType<string>().Distinct()] : [];

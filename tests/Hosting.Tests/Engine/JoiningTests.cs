@@ -122,7 +122,7 @@ public sealed class JoiningTests
 
         // Learners by their logs and voters by their files neither campaign nor ask to join.
         for (int node = 2; node <= 3; node++) await cluster.StartNodeAsync(node);
-        await UntilAsync(() => wiped.Standing == "other_cluster");
+        await EngineCluster.UntilAsync(async () => (await wiped.GetReadinessAsync()).Reason?.Contains("dengine replace 1", StringComparison.Ordinal) == true);
     }
 
     private static Task<EmbeddedEngine> StartAsync(

@@ -40,6 +40,7 @@ internal static class EngineSettings
             HeartbeatInterval = TimeSpan.FromMilliseconds(options.Replication.HeartbeatIntervalMs),
             LeaseDuration = TimeSpan.FromMilliseconds(options.ReadConsistency.LeaseDurationMs),
             AppendEntriesMax = options.Replication.AppendEntriesMaxEntries,
+            Bootstrap = options.Cluster.Bootstrap,
             LearnerLagMax = options.Promotion.LearnerCatchupThreshold,
             StaleLearnerTimeout = TimeSpan.FromSeconds(options.Promotion.StaleLearnerThresholdSeconds),
         },

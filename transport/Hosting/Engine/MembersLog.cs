@@ -1,3 +1,4 @@
+using DEngine.Core.Identity;
 using DEngine.Core.Members;
 using DEngine.Core.Orders;
 using DEngine.Core.Output;
@@ -25,6 +26,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<(NodeId, OrderStatus)> _failures = new(TimeSpan.FromMinutes(1));
     private readonly Throttle<WitnessStage> _witnessed = new(TimeSpan.FromMinutes(1));
+    private readonly LevelLog _levels = new(self, loggers);
     private bool _isLearner = !(recovered ?? listed).IsVoter(self);
     private bool _isToldOfGrowth;
     private bool _isRelianceTold;
@@ -33,6 +35,8 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private volatile string? _whyNotJoined = recovered is null && !listed.IsVoter(self) ? "This node is asking the members of its initial_cluster to let it join." : null;
 
     public bool IsMemFirst { get; init; }
+
+    public LeaderLog Leading { get; } = new(self, loggers);
 
     /// <summary>Why this node is not a member at its address yet, or cannot be elected; null: nothing is known. Any thread.</summary>
     public string? WhyNotJoined => _whyNotJoined;
@@ -43,6 +47,8 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
         WarnIfGrown(members);
         uint[] absent = [.. listed.Members.ToArray().Select(member => member.Id).Where(id => id != self && !members.IsMember(id)).Select(id => id.Value)];
         if (absent.Length > 0) OthersListed(_engine, self.Value, string.Join(", ", absent), members.ToString());
+        if (members is { IsInitial: false, Members: [var only] } && only.Id == self && listed.Voters is [var founder] && founder != self)
+            OwnCluster(_engine, self.Value, founder.Value);
         if (members.Find(self)?.Address is not { } logged || listed.Find(self)?.Address is not { } own || logged == own) return;
         Moved(_engine, self.Value, own, logged);
         _whyNotJoined = $"The members know this node at {logged}. If it has moved, say `dengine join {self.Value} --address {own}`.";
@@ -51,11 +57,19 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     /// <summary>Loop thread.</summary>
     public void OnEvent(NodeEvent happened)
     {
+        Leading.OnEvent(happened);
         switch (happened)
         {
             case RoleChange change:
                 _term = change.Term;
                 if (!change.Leader.IsNone) _whyNotJoined = null;
+                break;
+            case WaitingForMembers { Member: var member }:
+                string awaited = _whyNotJoined = DescribeWait(member);
+                Waits(_engine, self.Value, awaited);
+                break;
+            case OutdatedProgram outdated:
+                _levels.OnOutdated(outdated);
                 break;
             case MembersCommitted committed:
                 WarnOfWitnesses(committed.Membership);
@@ -79,6 +93,12 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
                 break;
         }
     }
+
+    private string DescribeWait(NodeId member) => member.IsNone
+        ? "This node's data directory is empty and cluster.bootstrap is false, so it forms no cluster and waits for the members to reach it. "
+            + $"If it has lost its data, say `dengine replace {self.Value}` to them. To begin a new cluster, start every voter once with bootstrap = true."
+        : $"This node's data directory is empty and node {member.Value} belongs to a cluster, so it forms none and waits for that cluster's leader. "
+            + $"Start the other members, and say `dengine replace {self.Value}` to them. To begin a new cluster, stop all of them and restart this node.";
 
     private void OnWitness(WitnessEvent happened)
     {
@@ -136,6 +156,13 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
         _ => $"Adding node {change.Node.Value} at {change.Address} as a learner",
     };
 
+    [LoggerMessage(210, LogLevel.Warning, "[Node {Node}] {Reason}")]
+    private static partial void Waits(ILogger logger, uint node, string reason);
+
+    [LoggerMessage(211, LogLevel.Warning, "[Node {Node}] By its data directory this node is a cluster of one, so it does not join node {Founder} of its initial_cluster. "
+        + "If it is to join, stop it, say `dengine reset`, and start it")]
+    private static partial void OwnCluster(ILogger logger, uint node, uint founder);
+
     [LoggerMessage(EventId = 86, Message = "[Node {Node}] {Text}")]
     private static partial void OfWitness(ILogger logger, LogLevel level, uint node, string text);
 
@@ -154,7 +181,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     [LoggerMessage(84, LogLevel.Warning, "[Node {Node}] initial_cluster gives this node the address {Own}, and the members know it at {Logged}. If it has moved, say `dengine join {Node} --address {Own}`")]
     private static partial void Moved(ILogger logger, uint node, string own, string logged);
 
-    [LoggerMessage(85, LogLevel.Warning, "[Node {Node}] The cluster has grown. List the other voters in this node's initial_cluster (no restart is needed): "
+    [LoggerMessage(85, LogLevel.Warning, "[Node {Node}] The cluster has grown. List the other voters in this node's initial_cluster, or set cluster.bootstrap = false (no restart is needed): "
         + "as the file is, the node would form a new cluster if it lost its data directory")]
     private static partial void Grown(ILogger logger, uint node);
 

@@ -16,20 +16,27 @@ internal sealed class NodeCondition(
 {
     public const string Stopped = "This node is stopping or has stopped.";
 
+    /// <summary>Why this node leads and commits nothing; it gives null while that is not so.</summary>
+    public Func<string?> WhyStalled { get; init; } = static () => null;
+
+    /// <summary>Adds to a text what the application has to know beside it.</summary>
+    public Func<string, string> Advise { get; init; } = static text => text;
+
     private string ToReplace =>
         $"stop the node, say `dengine reset` with its configuration, start it, and say `dengine replace {node}`. Where no leader can be elected, reset nothing and see docs/recovery.md";
 
     /// <summary>Why all but eventual reads is refused at once: waiting here does not help, and another node may serve. Null: requests are taken.</summary>
-    public string? WhyRefused => WhatIsWrong ?? OfWitness;
+    public string? WhyRefused => Advised(WhatIsWrong ?? OfWitness);
 
     /// <summary>Why requests would be refused or kept waiting, as far as this node can know alone. Null: its leader has to be asked.</summary>
-    public string? WhyNotReady => WhatIsWrong ?? (IsRecovering ? Recovering : OfDisk ?? (leader() is { } known ? OfWayTo(known) : NoLeader));
+    public string? WhyNotReady =>
+        Advised(WhatIsWrong ?? (IsRecovering ? Recovering : OfDisk ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() : NoLeader)));
 
     /// <summary>Why a loss cannot be accepted here.</summary>
-    public string WhyNoLossToAccept => OfStanding(counters.Standing) is { } standing
+    public string WhyNoLossToAccept => Advise(OfStanding(counters.Standing) is { } standing
         ? $"There is no loss to accept at this node, for it does not count. {standing}"
         : "This node lacks nothing that it has acknowledged: there is no loss to accept here. Give the order to nodes that are recovering; this one leads them as soon as a "
-            + "majority counts.";
+            + "majority counts.");
 
     /// <summary>Why a loss is not accepted as it was ordered.</summary>
     public static string WhyNotGivenUp(uint holder, long last) => last == 0
@@ -87,6 +94,8 @@ internal sealed class NodeCondition(
         }
     }
 
+    private string? Advised(string? text) => text is null ? null : Advise(text);
+
     private bool Reaches(NodeId other) => other.Value == node || isConnected(other);
 
     private string? OfWayTo(LeaderInfo known) =>
@@ -110,7 +119,8 @@ internal sealed class NodeCondition(
             $"Node {node} holds entries that the cluster has given up in an accepted loss. Keep a copy of its data directory, then {ToReplace}",
         DirectoryStanding.Removed => $"Node {node} is not a member: it has been removed, or never was one. Ask another node, or add this one with `dengine join {node} --address HOST:PORT`.",
         DirectoryStanding.OtherCluster =>
-            $"Node {node} has formed a cluster by itself, and most nodes of its initial_cluster belong to another one. Keep a copy of its data directory, then {ToReplace}",
+            $"Node {node} has formed a cluster by itself, and nodes that take it for their peer belong to another one. If its data is the right one, reset those nodes. "
+            + $"If not, keep a copy of its data directory, list them in its initial_cluster, {ToReplace}",
         _ => throw new InvariantViolationException($"unknown standing {standing}"),
     };
 }
