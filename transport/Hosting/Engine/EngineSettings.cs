@@ -90,6 +90,7 @@ internal static class EngineSettings
         {
             ClientFrameBytesMax = Math.Max(FrameFormat.ClientFrameBytesMax, largest),
             ConnectionsMax = DescriptorLimit.Connections(options.Limits.MaxConnections, files),
+            PeerSilenceTimeout = TimeSpan.FromMilliseconds(Math.Max(5000, 2L * options.Election.ElectionTimeoutMaxMs)),
             SparePlaces = DescriptorLimit.Spare(files),
             ClientBytesMax = 2 * options.Backpressure.MaxPendingWriteBytes,
         };
