@@ -20,7 +20,7 @@ public sealed partial class ClientRouter
     private readonly SessionClient _session;
     private readonly Dialer _dialer;
     private readonly HomeCluster _home;
-    private bool _hasOthers;
+    private int _endpoints;
     private readonly UnansweredAttempts _unanswered = new();
     private long _connection;
     private int _payloadBytesMax;
@@ -40,7 +40,7 @@ public sealed partial class ClientRouter
         ArgumentOutOfRangeException.ThrowIfLessThan(endpoints, 1);
         _options = options;
         _port = port;
-        _hasOthers = endpoints > 1;
+        _endpoints = endpoints;
         _session = new SessionClient(options.Session, new SessionPort(this), random.NextUInt64());
         _dialer = new Dialer(endpoints, options, port, random.NextUInt64());
         _home = new HomeCluster(options.DialTimeout);
@@ -79,7 +79,7 @@ public sealed partial class ClientRouter
     /// <summary>There are so many endpoints from now on.</summary>
     internal void SetEndpoints(int count)
     {
-        _hasOthers = count > 1;
+        _endpoints = count;
         _dialer.Resize(count);
     }
 
@@ -107,7 +107,8 @@ public sealed partial class ClientRouter
     /// <returns>False: the node belongs to another cluster than the client has worked with, and the connection is closed.</returns>
     public bool OnGreeted(long connection, NodeId node, NodeIdentity directory, HistoryId history, TimeSpan now, int payloadBytesMax = int.MaxValue)
     {
-        if (_connection == 0 && !_home.Admits(directory, history, now))
+        // Up to one dial in three is out of turn, for an endpoint that the client was given.
+        if (_connection == 0 && !_home.Admits(connection, dialsPerRound: _endpoints * 3 / 2, directory, history, now))
         {
             _port.HangUp(connection);
             _dialer.OnClosed(connection, now);
@@ -131,7 +132,7 @@ public sealed partial class ClientRouter
 
         // A full list may have been cut.
         bool isOutsider = !_directory.IsNone && members.Count is > 0 and < ClientMembers.CountMax && members.All(member => member.Directory != _directory);
-        if (!isOutsider || !_hasOthers) return true;
+        if (!isOutsider || _endpoints == 1) return true;
         Leave(now);
         return false;
     }
@@ -203,7 +204,7 @@ public sealed partial class ClientRouter
     {
         TimeSpan at = TimeSpan.MaxValue;
         if (OldestUnanswered() is { } oldest) at = Max(oldest, _lastHeard) + _options.SilenceTimeout;
-        return _hasOthers && _leaderlessSince is { } since ? Min(at, since + _options.LeaderlessMax) : at;
+        return _endpoints > 1 && _leaderlessSince is { } since ? Min(at, since + _options.LeaderlessMax) : at;
     }
 
     private TimeSpan? OldestUnanswered()

@@ -10,10 +10,12 @@ namespace DEngine.Protocol.Client;
 /// <param name="dialTimeout">How long a member may take to greet.</param>
 internal sealed class HomeCluster(TimeSpan dialTimeout)
 {
-    private readonly HashSet<NodeIdentity> _refused = [];
     private NodeIdentity[] _members = [];
     private ulong _root;
     private ulong _formerRoot;
+
+    /// <summary>The first connection that was refused since the client last had a node; null: none was.</summary>
+    private long? _firstRefused;
 
     /// <summary>From when on this cluster counts as gone, unless one of its nodes greets before.</summary>
     private TimeSpan? _goneAt;
@@ -24,20 +26,20 @@ internal sealed class HomeCluster(TimeSpan dialTimeout)
         if (members.Count > 0) _members = [.. members.Select(member => member.Directory)];
     }
 
-    /// <summary>
-    /// A node of another cluster is admitted if an operator has made that from a backup, or if this one is gone. Endpoints are dialled in turn, so all others
-    /// have been dialled when a node is refused for the second time.
-    /// </summary>
+    /// <summary>A node of another cluster is admitted if an operator has made that from a backup, or if every endpoint has been dialled in vain.</summary>
+    /// <param name="connection">Connections are numbered as they are dialled.</param>
+    /// <param name="dialsPerRound">So many dials reach every endpoint.</param>
     /// <param name="directory">The node's.</param>
     /// <param name="history">Its history; none: it has none yet, or is of a release that does not say.</param>
     /// <param name="now">The instant of the greeting.</param>
-    public bool Admits(NodeIdentity directory, HistoryId history, TimeSpan now)
+    public bool Admits(long connection, int dialsPerRound, NodeIdentity directory, HistoryId history, TimeSpan now)
     {
         bool isRestored = history.Backup != 0 && !(history.IsFormed && history.Root == _formerRoot);
 
         // A cluster of one does not outlive its node's directory.
         if (IsHome(directory, history) || isRestored || _members.Length <= 1 || now >= _goneAt) return true;
-        if (!_refused.Add(directory)) _goneAt ??= now + dialTimeout;
+        _firstRefused ??= connection;
+        if (connection - _firstRefused >= dialsPerRound) _goneAt ??= now + dialTimeout;
         return false;
     }
 
@@ -46,8 +48,7 @@ internal sealed class HomeCluster(TimeSpan dialTimeout)
     {
         if (!IsHome(directory, history)) (_members, _formerRoot, _root) = ([], _root, 0);
         if (history.IsFormed) _root = history.Root;
-        _refused.Clear();
-        _goneAt = null;
+        (_firstRefused, _goneAt) = (null, null);
     }
 
     private bool IsHome(NodeIdentity directory, HistoryId history) => _members.Contains(directory) || (history.IsFormed && history.Root == _root);
