@@ -90,7 +90,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
     {
         try
         {
-            return IsWhole(command) && Decode(command) is not null;
+            return IsWhole(command) && Decode(command) is not null && _commandJson.IsReadableAt(Level, command[..^sizeof(uint)]);
         }
         catch (InvalidDataException)
         {

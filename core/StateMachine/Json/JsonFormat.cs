@@ -52,6 +52,20 @@ internal sealed record JsonFormat<T>
         using (new JsonScope(Rules).Enter()) return StateShape.Read(document, Exact, what);
     }
 
+    /// <summary>Whether a program of a level can read a document that this one can. The node that wrote it may not have known the level yet.</summary>
+    public bool IsReadableAt(FeatureLevel level, ReadOnlySpan<byte> document)
+    {
+        try
+        {
+            if (level < FeatureLevel.Second) _ = StateShape.Read(document, First, "A command");
+            return true;
+        }
+        catch (InvalidDataException)
+        {
+            return false;
+        }
+    }
+
     /// <exception cref="JsonException">It does not fit the type.</exception>
     public T? ReadReply(ReadOnlySpan<byte> document)
     {

@@ -48,6 +48,16 @@ public sealed class JsonMachineTests
         Assert.Equal(mayEnter, _machine.CanApply(WithChecksum(json)));
 
     [Fact]
+    public void A_command_that_older_members_could_not_read_enters_the_log_only_at_level_0_2()
+    {
+        byte[] command = _machine.Encode(NoUnicode);
+        Assert.True(_machine.CanApply(command));
+        _machine.Level = FeatureLevel.First;
+        Assert.False(_machine.CanApply(command));
+        Assert.True(_machine.CanApply(_machine.Encode("\ud83d\ude00")));
+    }
+
+    [Fact]
     public void A_command_whose_reply_does_not_survive_JSON_fails_and_changes_nothing()
     {
         _machine.Step = (state, command) => (state + command, NoUnicode);
