@@ -6,7 +6,9 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>The collections that a state may hold. Hash tables are left out, because their order differs between processes; a stack, because JSON turns it over.</summary>
+/// <summary>
+/// The collections that a state may hold. Hash tables are left out, because their order differs between processes; a stack, because JSON turns it over.
+/// </summary>
 internal static class CollectionConverters
 {
     public static bool Knows(Type collection) => DefinitionFor(collection) is not null;
@@ -62,14 +64,16 @@ internal static class CollectionConverters
     {
         protected override ImmutableQueue<T> Empty(StringComparer? order) => [];
 
-        protected override ImmutableQueue<T> Append(ImmutableQueue<T> collection, List<T> items) => items.Aggregate(collection, (queue, item) => queue.Enqueue(item));
+        protected override ImmutableQueue<T> Append(ImmutableQueue<T> collection, List<T> items) =>
+            items.Aggregate(collection, (queue, item) => queue.Enqueue(item));
 
         protected override bool HasMoreThan(ImmutableQueue<T> collection, int count) => collection.Skip(count).Any();
     }
 
     private sealed class Sets<T> : CollectionConverter<ImmutableSortedSet<T>, T>
     {
-        protected override ImmutableSortedSet<T> Empty(StringComparer? order) => ImmutableSortedSet.Create(typeof(T) == typeof(string) ? order as IComparer<T> : null);
+        protected override ImmutableSortedSet<T> Empty(StringComparer? order) =>
+            ImmutableSortedSet.Create(typeof(T) == typeof(string) ? order as IComparer<T> : null);
 
         protected override ImmutableSortedSet<T> Append(ImmutableSortedSet<T> collection, List<T> items) => collection.Union(items);
 

@@ -17,9 +17,11 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
     private const string Inexact = "comes back equal but not the same: with another scale, sign of zero, offset or kind. Let its JsonConverter keep that";
     private const string LocalTime = "is a DateTime of kind Local, which each node reads in its own time zone. Use UTC (ToUniversalTime) or a DateTimeOffset";
     private const string CultureOrder = "is sorted by the culture of the thread, so nodes may differ in its order and in which keys are equal. Make it an "
-        + "ImmutableSortedDictionary or ImmutableSortedSet with StringComparer.Ordinal; in place of a tuple, use a record whose CompareTo calls string.CompareOrdinal";
+        + "ImmutableSortedDictionary or ImmutableSortedSet with StringComparer.Ordinal; in place of a tuple, "
+        + "use a record whose CompareTo calls string.CompareOrdinal";
 
-    private const string RandomOrder = "has another order in each process. Use ImmutableSortedDictionary or ImmutableSortedSet, with StringComparer.Ordinal for strings";
+    private const string RandomOrder =
+        "has another order in each process. Use ImmutableSortedDictionary or ImmutableSortedSet, with StringComparer.Ordinal for strings";
 
     /// <summary>From the root to what is being compared; null stands for an item.</summary>
     private readonly List<FieldInfo?> _path = [];
@@ -59,7 +61,8 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
         if (written is byte[] bytes && read is byte[] again) return bytes.AsSpan().SequenceEqual(again) ? null : At(Changed);
         if (written is IEnumerable items && read is IEnumerable others) return OfCollections(items, others);
         Type type = written.GetType();
-        if (type != read.GetType()) return At($"is a {TypeFacts.NameOf(type)} and comes back as a {TypeFacts.NameOf(read.GetType())}. Name it in a [JsonDerivedType] of that type");
+        if (type != read.GetType())
+            return At($"is a {TypeFacts.NameOf(type)} and comes back as a {TypeFacts.NameOf(read.GetType())}. Name it in a [JsonDerivedType] of that type");
         TypeFacts facts = TypeFacts.Of(type);
         if (facts.IsPlain) return written is JsonElement or ReadOnlyMemory<byte> or Memory<byte> ? null : OfPlainValues(written, read);
         foreach (FieldInfo field in facts.Fields)
@@ -104,7 +107,7 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
         {
             if (!IsSameComparer(comparer, comparer.GetValue(written), comparer.GetValue(read)))
             {
-                return At("loses its comparer. Use the default one, or StringComparer.Ordinal in an ImmutableSortedDictionary or ImmutableSortedSet, and normalise the keys"
+                return At("loses its comparer. Use the default one, or StringComparer.Ordinal in an ImmutableSortedDictionary or ImmutableSortedSet"
                     + (rules is null ? ". At feature level 0.1 a reply keeps ordinal keys only if the initial state has them" : ""));
             }
         }

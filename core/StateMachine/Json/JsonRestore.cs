@@ -9,7 +9,8 @@ internal sealed class JsonRestore<TState>(TState initial, JsonFormat<TState> jso
 
     public void Read(ReadOnlySpan<byte> piece)
     {
-        if (piece is not [0 or 1, ..]) throw new InvalidDataException($"A snapshot of {TypeFacts.NameOf(typeof(TState))} is not JSON: another kind of state machine wrote it.");
+        if (piece is not [0 or 1, ..])
+            throw new InvalidDataException($"A snapshot of {TypeFacts.NameOf(typeof(TState))} is not JSON: another kind of state machine wrote it.");
         _document ??= new DocumentReader<TState>(json.Exact, json.Rules);
         try
         {

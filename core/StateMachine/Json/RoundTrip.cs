@@ -39,7 +39,8 @@ internal static class RoundTrip
 
     public static NotSupportedException Refuse(JsonTypeInfo json, string what, Exception failure) =>
         Refuse(json, what, failure is NotSupportedException && FindBaseType(json, failure.Message) is { } family
-            ? $"{family} must name each type that derives from it. Put [JsonDerivedType(typeof(TheDerivedType), \"a-name\")] on {family}, once for each. {failure.Message.TrimEnd('.')}"
+            ? $"{family} must name each type that derives from it. Put [JsonDerivedType(typeof(TheDerivedType), \"a-name\")] on {family}, once for each. "
+                + failure.Message.TrimEnd('.')
             : $"{failure.Message} Look for a computed property that throws (mark it [JsonIgnore]), or an ImmutableArray that was never set");
 
     /// <summary>The abstract or polymorphic type that an error of the serializer is about.</summary>

@@ -58,7 +58,8 @@ internal sealed class StateShape
         }
 
         if (json.Kind != JsonTypeInfoKind.Object) return;
-        if (type.IsAbstract && json.PolymorphismOptions is null) throw Refuse(path, $"is abstract. Name the types that derive from {name} with [JsonDerivedType] on it");
+        if (type.IsAbstract && json.PolymorphismOptions is null)
+            throw Refuse(path, $"is abstract. Name the types that derive from {name} with [JsonDerivedType] on it");
         foreach (JsonDerivedType derived in json.PolymorphismOptions?.DerivedTypes ?? []) Check(derived.DerivedType, path);
         foreach (FieldInfo field in type.IsAbstract ? [] : TypeFacts.Of(type).Fields) Check(field, json, path);
     }
