@@ -16,7 +16,7 @@ public sealed partial class EmbeddedEngine
     /// <param name="monitoringPort">Null: the node's own port.</param>
     /// <param name="cancellationToken">Ends the wait for the look-up of a name.</param>
     /// <exception cref="ConfigurationException">See also <see cref="IsAddressMissing"/>.</exception>
-    internal static async Task<Listeners> OpenPortAsync(DEngineOptions options, int? monitoringPort, CancellationToken cancellationToken)
+    internal static async Task<Listeners> ListenAsync(DEngineOptions options, int? monitoringPort, CancellationToken cancellationToken)
     {
         string text = options.Cluster.ListenAddress;
         bool isAddress = NodeAddress.TryParse(text, out NodeAddress address);

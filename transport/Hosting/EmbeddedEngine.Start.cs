@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Collections;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
@@ -26,7 +25,7 @@ namespace DEngine;
 
 public sealed partial class EmbeddedEngine
 {
-    private EmbeddedEngine(DEngineOptions options, EngineServices services, EngineStorage storage, Socket listener, IHttpApi? http)
+    private EmbeddedEngine(DEngineOptions options, EngineServices services, EngineStorage storage, Listeners listener, IHttpApi? http)
     {
         var loggers = new ForgivingLoggers(services.LoggerFactory ?? NullLoggerFactory.Instance);
         _options = options;
@@ -158,7 +157,7 @@ public sealed partial class EmbeddedEngine
 
     private static async Task<EmbeddedEngine> OpenAsync(DEngineOptions options, EngineServices services, IHttpApi? http, CancellationToken cancellationToken)
     {
-        Socket listener = await ListenAsync(options, monitoringPort: null, cancellationToken).ConfigureAwait(false);
+        Listeners listener = await ListenAsync(options, monitoringPort: null, cancellationToken).ConfigureAwait(false);
         EngineStorage? storage = null;
         try
         {

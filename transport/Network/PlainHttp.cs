@@ -10,8 +10,8 @@ internal static class PlainHttp
     public const int HeadBytesMax = 4096;
 
     public static readonly ReadOnlyMemory<byte> NoApi = Answer("400 Bad Request", ErrorCodes.InvalidRequest,
-        "This node runs inside an application and has no HTTP API. Nothing was done. "
-        + "Call the method of EmbeddedEngine there, such as GetStatusAsync or ReplaceMemberAsync (docs/embedding.md).");
+        "This node runs inside an application and has no HTTP API. Nothing was done. Turn it on there with AddDEngineHttpApi() or WithHttpApi() of the package "
+        + "DEngine.AspNetCore, or call the method of EmbeddedEngine, such as GetStatusAsync or ReplaceMemberAsync (docs/embedding.md).");
 
     public static readonly ReadOnlyMemory<byte> NoPlace = Answer("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded,
         "This node has as many connections as it may (raft.limits.max_connections, ulimit -n). Nothing was done. Ask again, or another node.");

@@ -78,13 +78,13 @@ internal sealed partial class NodeHttp : IHttpApi
 
     /// <summary>Where the node itself can be reached from, its metrics can be too, and from nowhere else.</summary>
     /// <exception cref="ConfigurationException">With the node's own port too, if that is taken as well.</exception>
-    private static async Task<Socket> ListenForMonitoringAsync(DEngineOptions options)
+    private static async Task<Listeners> ListenForMonitoringAsync(DEngineOptions options)
     {
         try
         {
             return await EmbeddedEngine.ListenAsync(options, options.Monitoring.PrometheusPort, CancellationToken.None).ConfigureAwait(false);
         }
-        catch (ConfigurationException first)
+        catch (ConfigurationException first) when (!EmbeddedEngine.IsAddressMissing(first))
         {
             try
             {
