@@ -82,6 +82,8 @@ public sealed class SyntaxTests : IDisposable
     [InlineData("cluster_id = [1, 2\nadvertise_address = \"a:1\"", "the array of line 7 lacks its ]")]
     [InlineData("cluster_id = \"C:\\Users\\me\"", "write a path with / or in single quotes")]
     [InlineData("cluster_id\u00A0= \"shop\"", "the invisible character U+00A0")]
+    [InlineData("[raft.snapshot]\renable = true", "not in CR alone")]
+    [InlineData("```", "remove the Markdown fence")]
     [InlineData("[raft.snapshot]\nenable = True", "true or false in lower case")]
     [InlineData("[raft.election]\nelection_timeout_min = 1000ms", "without a unit")]
     public void A_usual_slip_is_named_in_plain_words(string lines, string hint) =>

@@ -10,6 +10,8 @@ internal static partial class TomlHints
     /// <returns>A clause to append to the message, or nothing.</returns>
     public static string For(string line, int? openArrayLine) =>
         Invisible().Match(line) is { Success: true } found ? $"; the line has the invisible character U+{(int)found.Value[0]:X4}"
+        : line.Contains('\r', StringComparison.Ordinal) ? "; lines must end in LF or CRLF, not in CR alone"
+        : line.StartsWith("```", StringComparison.Ordinal) ? "; remove the Markdown fence"
         : openArrayLine is not null && Statement().IsMatch(line) ? $"; the array of line {openArrayLine} lacks its ]"
         : Backslash().IsMatch(line) ? "; write a path with / or in single quotes"
         : UnclosedText().IsMatch(line) ? "; the closing quote is missing"
