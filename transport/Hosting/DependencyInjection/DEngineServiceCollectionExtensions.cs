@@ -96,16 +96,14 @@ public static partial class DEngineServiceCollectionExtensions
     {
         _ = MachineName.ToPrefix(name);
         services.AddSingleton(new MachineRegistration(name, typeof(TStateMachine)));
-        services.TryAddSingleton(provider => Handle(provider, null));
-        return services.AddKeyedSingleton(name, (provider, _) => Handle(provider, name));
-
-        static IReplicated<TStateMachine> Handle(IServiceProvider provider, string? name) =>
-            new HostedReplicated<TStateMachine>(provider.GetRequiredService<EngineHost>(), name);
+        services.TryAddTransient(provider => HostedReplicated<TStateMachine>.For(provider, null));
+        return services.AddKeyedTransient(name, (provider, _) => HostedReplicated<TStateMachine>.For(provider, name));
     }
 
     /// <summary>
     /// Runs a service on one instance of the application, the leader. Its token is cancelled before another instance starts it, unless the process stands
     /// still: see <see cref="Leadership"/>. Each run has a new instance and a scope of its own. One that throws is logged and started again.
+    /// The clients that it injects write only while this node leads in the service's term; see docs/leader-services.md.
     /// </summary>
     public static IServiceCollection AddLeaderHostedService<[DynamicallyAccessedMembers(Constructors)] TService>(this IServiceCollection services)
         where TService : BackgroundService
@@ -134,7 +132,7 @@ public static partial class DEngineServiceCollectionExtensions
         services.TryAddSingleton<EngineHost>();
         services.AddHostedService(provider => provider.GetRequiredService<EngineHost>());
         services.AddSingleton(provider => provider.GetRequiredService<EngineHost>().StartNow());
-        services.AddSingleton<IKeyValueClient>(provider => new HostedClient(provider.GetRequiredService<EngineHost>()));
+        services.AddTransient(HostedClient.For);
         return services;
     }
 }
