@@ -79,7 +79,7 @@ internal static class ConfigurationSchema
     [
         Integer("raft.learner_catchup_threshold", 0, 1_000_000, "entries",
             o => o.Promotion.LearnerCatchupThreshold, (o, v) => o.Promotion.LearnerCatchupThreshold = v,
-            "The largest lag at which a learner is promoted."),
+            "A learner is promoted when it lacks at most this many entries, or none older than election_timeout_min."),
         Integer(FieldPaths.ElectionTimeoutMin, 10, 60_000, "ms",
             o => o.Election.ElectionTimeoutMinMs, (o, v) => o.Election.ElectionTimeoutMinMs = v,
             "The lower bound of the random time without a leader before a node starts an election."),
