@@ -11,7 +11,7 @@ WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
 builder.Logging.AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
 builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
 
-// Services stop in reverse order, so a leader hands over before the drain begins.
+// Services stop in reverse order, so a leader hands over before the drain begins, even without a signal.
 builder.Services.AddHostedService<Drain>();
 builder.Services.AddDEngine(flags.ConfigPath).AddDEngineHttpApi();
 builder.WebHost.ConfigureKestrel(kestrel =>

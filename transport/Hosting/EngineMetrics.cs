@@ -247,7 +247,7 @@ public sealed partial class EngineMetrics : IDisposable
         if (step.Damage.Length > 0) Interlocked.Increment(ref _scrubDamage);
     }
 
-    /// <summary>On the log's thread, which runs the application's listeners by this. What they throw is their own affair: the disk has not failed.</summary>
+    /// <summary>Runs the application's listeners. What they throw is their own affair.</summary>
     internal void RecordSync(TimeSpan duration)
     {
         CountSync(duration);
