@@ -184,6 +184,7 @@ public sealed partial class Node
     public void Tick(TimeSpan now)
     {
         _now = now;
+        _raft.SetSaving(_isSaving, now);
         _raft.Tick(now);
         CheckWaiting(now);
         _ownSession.Tick(now);
