@@ -74,6 +74,7 @@ public sealed partial class Node
 
     private void OnFillAnswer(NodeId from, in FillAnswer answer, ReadOnlySpan<Entry> entries, TimeSpan now)
     {
+        if (_raft.TakeWitnessed(from, answer.Previous, entries, now)) return;
         StopFillingIfReplaced(_raft.Effects.Persist);
         if (_fill is not { } fill || _raft.RefusesMembers(from, entries) || _raft.RefusesOmitted(from, entries)) return;
         TakeForEarlierGaps(from, answer, entries);

@@ -43,7 +43,12 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
                 break;
             case AppendRequest append:
                 framed = append;
-                if (append != _framed) attachment = EntriesOf(append);
+                if (append != _framed) attachment = EntriesOf(append.Previous, append.EntryCount);
+                break;
+            case FillAnswer { EntryCount: > 0 } witnessed when attachment.Entries.IsEmpty:
+                // A leader may have changed the witness's log later in the same pass.
+                if (!raft.Log.Contains(witnessed.Previous) || !raft.Log.Contains(new LogPosition(witnessed.Anchor.Term, witnessed.Anchor.Index - 1))) return;
+                attachment = EntriesOf(witnessed.Previous, witnessed.EntryCount);
                 break;
             case Heartbeat { CommitIndex: var commit }:
                 Invariant.Holds(commit <= raft.CommitIndex, "a heartbeat does not commit more than the leader", commit, raft.CommitIndex);
@@ -71,18 +76,18 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
         for (int i = 1; i <= append.EntryCount; i++)
         {
             Entry entry = raft.Log[append.Previous.Index + i];
-            _omitted.Add(entry.Kind == EntryKind.Membership ? entry : entry with { Kind = EntryKind.Omitted, Payload = default });
+            _omitted.Add(RaftNode.IsWitnessedWhole(entry) ? entry : entry with { Kind = EntryKind.Omitted, Payload = default });
         }
 
         return new Attachment(CollectionsMarshal.AsSpan(_omitted));
     }
 
-    private Attachment EntriesOf(scoped in AppendRequest append)
+    private Attachment EntriesOf(LogPosition previous, int count)
     {
-        Invariant.Holds(raft.Log.Contains(append.Previous), "what precedes an append is in the log", append.Previous, raft.Log.Last);
-        Invariant.Holds(append.Previous.Index + append.EntryCount <= raft.Log.LastIndex, "an append sends what is in the log");
-        if (append.EntryCount == 0) return default;
-        raft.Log.Range(append.Previous.Index + 1, append.EntryCount, out ReadOnlySpan<Entry> first, out ReadOnlySpan<Entry> second);
+        Invariant.Holds(raft.Log.Contains(previous), "what precedes an append is in the log", previous, raft.Log.Last);
+        Invariant.Holds(previous.Index + count <= raft.Log.LastIndex, "an append sends what is in the log");
+        if (count == 0) return default;
+        raft.Log.Range(previous.Index + 1, count, out ReadOnlySpan<Entry> first, out ReadOnlySpan<Entry> second);
         return new Attachment(first, second);
     }
 }

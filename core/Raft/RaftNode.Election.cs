@@ -34,7 +34,7 @@ public sealed partial class RaftNode
         bool isShorter = request.LastLog < Log.Last && request.LastLog >= MembershipPosition;
         if (isShorter && !ProtectsLeader() && IsAddressed(request.Voter)) _election.OnShorterCandidate();
         Effects.Outbox.Send(from, new PreVoteResponse(granted ? request.Term : Term, granted, request.Candidate));
-        if (IsWitness && request.LastLog < Log.Last && !ProtectsLeader()) Effects.Outbox.Send(from, Notice(RecoveryStep.Witnessed, 0, Log.Last));
+        if (IsWitness && request.LastLog < Log.Last && !ProtectsLeader()) AnswerShorterCandidate(from, request.LastLog);
         if (!granted) TellIfNoMember(from, request.Candidate);
     }
 

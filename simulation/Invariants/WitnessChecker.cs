@@ -1,6 +1,7 @@
 using DEngine.Core.Members;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -32,7 +33,9 @@ internal sealed class WitnessChecker(SafetyChecker checker)
         if (entries.IsEmpty || !leader.Membership.IsWitness(target)) return;
         foreach (ref readonly Entry entry in entries)
         {
-            if (entry.Kind is not (EntryKind.Omitted or EntryKind.Membership)) throw new ViolationException($"WIT {leader.Id} sends {entry} to {target}, a witness");
+            bool isNoop = entry.Kind == EntryKind.Noop && entry.Stamp.Level >= FeatureLevel.Second;
+            if (entry.Kind is not (EntryKind.Omitted or EntryKind.Membership) && !isNoop)
+                throw new ViolationException($"WIT {leader.Id} sends {entry} to {target}, a witness");
         }
 
         LogPosition last = entries[^1].Position;
