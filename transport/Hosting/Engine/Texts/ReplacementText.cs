@@ -16,14 +16,14 @@ internal static class ReplacementText
     public static string Of(in ReplacementStep refused, uint self, uint node) => refused.Reason switch
     {
         ReplacementReason.NotLeader => $"Node {self} does not lead; ask the leader.",
-        ReplacementReason.IsLeader => $"Node {node} leads: it is the member that the others know.",
+        ReplacementReason.IsLeader => $"Node {node} leads, so it has its own data directory: nothing to replace.",
         ReplacementReason.Unknown => $"There is no node {node} in initial_cluster, or among the members.",
         ReplacementReason.NeverMember => $"Node {node} never was a member: `dengine join {node}` adds it. {NewMachine}",
         ReplacementReason.WasRemoved => $"Node {node} has been removed: `dengine join {node}` adds it again.",
         ReplacementReason.Outdated => OrderText.Outdated(node, refused.Level),
-        ReplacementReason.NotReplaced => $"Node {node} votes on the directory that the members know it by: nothing to replace.",
+        ReplacementReason.NotReplaced => $"Node {node} still has its own data directory, and votes: nothing to replace.",
         ReplacementReason.WrongDirectory =>
-            $"Node {node} runs on {NameOf(refused.Standing)}. Stop it, keep a copy of that directory if you need it, say `dengine reset` with the node's configuration, start it, and ask again.",
+            $"Node {node} runs on {NameOf(refused.Standing)}. Stop it, keep a copy of that directory if you need it, run `dengine reset` with the node's configuration, start it, and ask again.",
         ReplacementReason.WouldStop =>
             $"Too few of the other voters are up: once the old member {node} has left, nothing could be written. Start them first, then ask again.",
         _ => throw new InvariantViolationException($"{refused.Reason} is no refusal"),
