@@ -1,6 +1,6 @@
 using System.Globalization;
 using DEngine.Core.Members;
-using DEngine.Protocol.Identity;
+using DEngine.Engine;
 
 namespace DEngine;
 
@@ -13,7 +13,7 @@ public sealed partial class EmbeddedEngine
     /// one, and go back to the version before. Older versions cannot join or start with this data afterwards. May be repeated.
     /// </summary>
     /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <returns>The feature level of the cluster, which is the newest that every member knows. Example: 0.1.</returns>
+    /// <returns>The feature level of the cluster, which is the newest that every member knows; the log names members that hold it back. Example: 0.2.</returns>
     /// <exception cref="InvalidRequestException">This node does not lead, or a member is silent.</exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     /// <exception cref="UnknownOutcomeException">It is not committed in time, <see cref="EngineServices.RequestTimeout"/>. Ask again.</exception>
@@ -22,8 +22,13 @@ public sealed partial class EmbeddedEngine
         TimeSpan deadline = _clock.Now + _services.RequestTimeout;
         while (true)
         {
-            (MembershipStatus status, FeatureLevel level) = await RaiseFeatureLevelAsync(cancellationToken).ConfigureAwait(false);
-            if (status == MembershipStatus.Unchanged) return level.ToString();
+            (MembershipStatus status, Membership members) = await RaiseFeatureLevelAsync(cancellationToken).ConfigureAwait(false);
+            if (status == MembershipStatus.Unchanged)
+            {
+                LevelLog.NameOlderMembers(_log, NodeId, members);
+                return members.Level.ToString();
+            }
+
             if (status == MembershipStatus.NotLeader)
                 throw new InvalidRequestException(string.Create(CultureInfo.InvariantCulture, $"Node {NodeId} does not lead the cluster. Ask the leader."));
             if (status == MembershipStatus.NotCaughtUp)
@@ -33,6 +38,6 @@ public sealed partial class EmbeddedEngine
         }
     }
 
-    private Task<(MembershipStatus Status, FeatureLevel Level)> RaiseFeatureLevelAsync(CancellationToken cancellationToken) =>
-        AskLoopAsync(static (node, now) => (node.Raft.RaiseFeatureLevel(now, out FeatureLevel level), level), cancellationToken);
+    private Task<(MembershipStatus Status, Membership Members)> RaiseFeatureLevelAsync(CancellationToken cancellationToken) =>
+        AskLoopAsync(static (node, now) => (node.Raft.RaiseFeatureLevel(now, out _), node.Raft.Membership), cancellationToken);
 }

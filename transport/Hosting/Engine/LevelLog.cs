@@ -1,5 +1,6 @@
 using DEngine.Core.Members;
 using DEngine.Network;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Threads;
 using Microsoft.Extensions.Logging;
@@ -13,12 +14,25 @@ internal sealed partial class LevelLog(NodeId self, ILoggerFactory loggers)
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<NodeId> _outdated = new(TimeSpan.FromMinutes(1));
 
+    /// <summary>After an upgrade: says which members keep the cluster below the newest level that another member knows. Any thread.</summary>
+    public static void NameOlderMembers(ILogger logger, uint self, Membership members)
+    {
+        Member[] all = members.Members.ToArray();
+        FeatureLevel newest = all.Max(member => member.Incarnation.Level);
+        foreach (Member older in all.Where(member => member.Incarnation.Level < newest))
+            HoldsBack(logger, self, members.Level, older.Id.Value, newest);
+    }
+
     public void OnOutdated(OutdatedProgram program)
     {
-        if (_outdated.IsDue(program.Node, _clock.Now, out _)) Outdated(_engine, self.Value, program.Node.Value, program.Known.ToString(), program.Needed.ToString());
+        if (_outdated.IsDue(program.Node, _clock.Now, out _)) Outdated(_engine, self.Value, program.Node.Value, program.Known, program.Needed);
     }
 
     [LoggerMessage(200, LogLevel.Error, "[Node {Node}] Node {Peer} takes no entries and does not count: its program reads up to feature level {Known}, and the cluster "
         + "is at {Needed}. Install DEngine {Needed} or later on it, and start it again")]
-    private static partial void Outdated(ILogger logger, uint node, uint peer, string known, string needed);
+    private static partial void Outdated(ILogger logger, uint node, uint peer, FeatureLevel known, FeatureLevel needed);
+
+    [LoggerMessage(201, LogLevel.Warning, "[Node {Node}] The cluster stays at feature level {Level}: node {Peer} runs a program that does not know {Newest}. "
+        + "Install DEngine {Newest} or later on it, start it again, and repeat the upgrade")]
+    private static partial void HoldsBack(ILogger logger, uint node, FeatureLevel level, uint peer, FeatureLevel newest);
 }
