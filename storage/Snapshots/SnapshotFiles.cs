@@ -178,6 +178,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
         BinaryPrimitives.WriteInt64LittleEndian(count, _newChunks);
         Write(SnapshotSection.End, count);
         Sync(_new!);
+        CloseReaders(_newLast);
         _disk.Rename(SnapshotName.New, SnapshotName.Of(_newLast));
         SyncDirectory();
         _new!.Dispose();
@@ -233,8 +234,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
     {
         _damaged.Remove(last);
         _undecided.Remove(last);
-        if (_scrubbed?.Last == last) EndScrub();
-        DropSent(last);
+        CloseReaders(last);
     }
 
     /// <summary>Whole snapshots, oldest first.</summary>
