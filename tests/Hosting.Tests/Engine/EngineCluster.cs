@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using DEngine.Configuration;
 using DEngine.Core.StateMachine;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Hosting.Tests.Engine;
 
@@ -30,6 +31,9 @@ internal sealed class EngineCluster : IAsyncDisposable
 
     /// <summary>The run of the machine that nodes are started in from now on; another one: the power was gone.</summary>
     public long MachineRun { get; set; } = 1;
+
+    /// <summary>What the program of the nodes that are started from now on knows.</summary>
+    public FeatureLevel KnownLevel { get; set; } = FeatureLevel.Newest;
 
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
@@ -95,6 +99,7 @@ internal sealed class EngineCluster : IAsyncDisposable
             LoggerFactory = Loggers,
             RequestTimeout = RequestTimeout,
             MachineRun = MachineRun,
+            KnownLevel = KnownLevel,
             StateMachines = StateMachines,
             HandOverTimeout = TimeSpan.FromSeconds(30),
         };

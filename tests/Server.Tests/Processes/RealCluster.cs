@@ -93,6 +93,13 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         _nodes[node - 1] = new RealNode(config, around);
     }
 
+    /// <summary>The same with the server of another release.</summary>
+    public void StartOther(int node, string program)
+    {
+        _nodes[node - 1]?.Dispose();
+        _nodes[node - 1] = RealNode.Run(program, "start", $"CONFIG_PATH={Configure(node)}");
+    }
+
     public RealNode this[int node] => _nodes[node - 1]!;
 
     /// <summary>The same, made already: for something to be mounted there.</summary>
