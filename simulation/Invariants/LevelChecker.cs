@@ -31,6 +31,8 @@ internal sealed class LevelChecker(SafetyChecker checker)
 
     public bool IsReported(SimulatedNode node) => _reported.Contains(node.Id);
 
+    public bool HasRunBelow(NodeId node, FeatureLevel level) => _programs.Any(program => program.Key.Node == node && program.Value < level);
+
     public void OnStarted(NodeId node, Incarnation life, FeatureLevel known)
     {
         _programs[(node, life)] = known;
@@ -47,8 +49,8 @@ internal sealed class LevelChecker(SafetyChecker checker)
 
     public void OnOutdated(NodeId reporter, OutdatedProgram report)
     {
-        bool hasRunIt = _programs.Any(program => program.Key.Node == report.Node && program.Value == report.Known);
-        if (!hasRunIt || report.Known >= report.Needed || report.Needed > Highest) throw new ViolationException($"LVL {reporter} reports {report}, which is not so");
+        if (!HasRunBelow(report.Node, report.Needed) || report.Known >= report.Needed || report.Needed > Highest)
+            throw new ViolationException($"LVL {reporter} reports {report}, which is not so");
         _reported.Add(report.Node);
     }
 

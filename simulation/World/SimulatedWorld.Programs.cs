@@ -29,10 +29,13 @@ internal sealed partial class SimulatedWorld
     /// <summary>Once a leader has raised the level, an old program is a fault like any other, and heals. Else the cluster has to get on as mixed as it is.</summary>
     private void UpdateOutdated()
     {
+        // A cluster that has yet to form may do so at the newest level, and a leader may not have written its raise yet.
+        bool mayRise = Checker.CommittedMembership is null || Array.Exists(_nodes, node => node.Node?.Raft.Membership.Level > Levels.Highest);
+        FeatureLevel needed = mayRise ? FeatureLevel.Newest : Levels.Highest;
         foreach (SimulatedNode node in _nodes)
         {
-            if (node.NeedsNewerProgram || node.Installed.Level < Levels.Highest) node.Installed = node.Installed with { Level = FeatureLevel.Newest };
-            if (node.Node is not null && node.Program.Level < Levels.Highest) node.Crash(Unsynced.Stays);
+            if (node.NeedsNewerProgram || node.Installed.Level < needed) node.Installed = node.Installed with { Level = FeatureLevel.Newest };
+            if (node.Node is not null && node.Program.Level < needed) node.Crash(Unsynced.Stays);
         }
     }
 }

@@ -87,13 +87,14 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
             throw new ViolationException($"{said} {result.Answer.Node}; the members were {string.Join<Membership>(", ", meanwhile)}");
     }
 
-    private static bool IsTrue(Given given, in OrderAnswer answer, Membership members) => (answer.Status, given.Order) switch
+    private bool IsTrue(Given given, in OrderAnswer answer, Membership members) => (answer.Status, given.Order) switch
     {
         (OrderStatus.Done, { Kind: OrderKind.Join } join) => members.Find(join.Node) is { } member && member.Address == (join.Address ?? member.Address),
         (OrderStatus.Done, { Kind: OrderKind.Change } change) =>
             !members.IsJoint && change.Promoted.ToArray().All(members.IsVoter) && !change.Removed.ToArray().Any(members.IsMember),
         (OrderStatus.Done, { Kind: OrderKind.Transfer } transfer) => given.Leaders.Contains(transfer.Node),
         (OrderStatus.Done, _) => given.Leaders.Count > 1,
+        (OrderStatus.Outdated, _) => answer.Level == members.Level && world.Levels.HasRunBelow(answer.Node, answer.Level),
         (OrderStatus.Witness, _) => members.IsWitness(answer.Node),
         (OrderStatus.NotMember, _) => !members.IsMember(answer.Node),
         (OrderStatus.NotVoter or OrderStatus.ReadOnly, _) => members.IsMember(answer.Node) && !members.IsVoter(answer.Node),

@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire;
 using DEngine.Simulation.Plans;
@@ -52,6 +53,8 @@ public sealed class RoundTripTests
         new TransferStep(0, 2),
         new ProposeStep(0, 5),
         new SaveSnapshotStep(2),
+        new InstallStep(1, FeatureLevel.First),
+        new UpgradeStep(0),
         new WrongEffectStep(1),
         new CutStep(Links, Time),
         new CutStep([], Time),

@@ -1,0 +1,70 @@
+using DEngine.Core.Members;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+public sealed class LevelCheckerTests
+{
+    private static readonly FeatureLevel First = FeatureLevel.First;
+    private static readonly FeatureLevel Second = FeatureLevel.Second;
+
+    [Fact]
+    public void An_entry_is_of_the_level_in_effect()
+    {
+        Append(new Stage(), First);
+        Red("LVL", "behind an entry of level 0.1", () => Append(new Stage(), Second));
+        Red("LVL", "behind an entry of level 0.2", () => Append(Upgraded(), First));
+    }
+
+    [Fact]
+    public void The_level_rises_only_to_what_all_members_run_and_never_falls()
+    {
+        Append(new Stage(), Second, namesMembers: true);
+        Red("LVL", "have level 0.1 in common", () => Append(new Stage(settings: "old-nodes 1"), Second, namesMembers: true));
+        Red("LVL", "behind an entry of level 0.2", () => Append(Upgraded(), First, namesMembers: true));
+    }
+
+    [Fact]
+    public void An_old_program_holds_no_newer_entry()
+    {
+        Stage stage = Upgraded();
+        stage.World.Levels.JudgeEnd(N2, new LogPosition(1, 1), First);
+        Red("LVL", "its log goes up to", () => stage.World.Levels.JudgeEnd(N2, stage.Raft(2).Log.Last, First));
+    }
+
+    [Fact]
+    public void Snapshots_and_backups_say_their_level()
+    {
+        Stage stage = Upgraded();
+        Entry last = stage.Raft(1).Log[stage.Raft(1).Log.LastIndex];
+        using SnapshotCapture capture = SnapshotCapture.WithoutData(last.Position, stage.Raft(1).Membership.With(First));
+        Red("LVL", "writes a snapshot of level 0.1", () => stage.World.Levels.OnSaving(N1, capture));
+        byte[] header = new byte[SnapshotFormat.HeaderBytes];
+        SnapshotFormat.WriteHeader(header, last.Position, First);
+        Red("LVL", "a backup says", () => LevelChecker.JudgeBackup(header, last));
+    }
+
+    [Fact]
+    public void Only_an_old_program_is_refused()
+    {
+        Stage stage = Upgraded();
+        Red("LVL", "does not start", () => stage.World.Levels.OnStartRefused(stage[2], Second.Refusal("The log")));
+        Red("LVL", "which is not so", () => stage.World.Levels.OnOutdated(N1, new OutdatedProgram(N2, First, Second)));
+    }
+
+    private static Stage Upgraded() => new("upgrade n1; wait 50ms");
+
+    private static void Append(Stage stage, FeatureLevel level, bool namesMembers = false)
+    {
+        byte[] payload = namesMembers ? MembershipFormat.Write(stage.Raft(1).Membership.With(level)) : [];
+        var position = new LogPosition(1, stage.Raft(1).Log.LastIndex + 1);
+        var entry = new Entry(position, namesMembers ? EntryKind.Membership : EntryKind.Noop, payload, new EntryStamp(TimeSpan.Zero, level));
+        stage.World.Checker.OnAppended(stage.Node(1), BatchOf(entry));
+        stage.World.Levels.OnAppended(N1, BatchOf(entry));
+    }
+}
