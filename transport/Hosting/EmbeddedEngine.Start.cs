@@ -54,7 +54,11 @@ public sealed partial class EmbeddedEngine
         _loop.OnStall = new StallLog(_log, NodeId, services.StateMachines.Keys).OnStall;
 
         var requests = new KeyValueRequests(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes);
-        _condition = new NodeCondition(NodeId, _loop.Counters, Metrics, () => Leader, RefusalByPeer, () => _observer.MissingMembers, _network.IsConnected);
+        _condition = new NodeCondition(NodeId, _loop.Counters, Metrics, () => Leader, RefusalByPeer, () => _observer.MissingMembers, _network.IsConnected)
+        {
+            Advise = Advise,
+            WhyStalled = () => _membersLog.Leading.WhyStalled,
+        };
         _client = new EngineClient(_loop, storage.Reader, requests, _clock, services.RequestTimeout, ConsistencyOf, () => Leader, _condition, Metrics)
         {
             HasStore = options.Storage.StateMachine != StateMachineKind.None,
