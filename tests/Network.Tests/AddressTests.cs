@@ -78,6 +78,16 @@ public sealed class AddressTests
         Assert.Equal(IPAddress.Loopback, TcpSockets.SourceOf(((NetworkStream)stream).Socket));
     }
 
+    /// <summary>The one listener of the tests beyond loopback. It accepts and serves nothing.</summary>
+    [Fact]
+    public async Task The_wildcard_of_IPv6_takes_IPv4_too()
+    {
+        using Listeners listeners = Listeners.Open([IPAddress.IPv6Any], 0);
+        using var client = new TcpClient(AddressFamily.InterNetwork);
+        await client.ConnectAsync(IPAddress.Loopback, listeners.Port);
+        Assert.True(client.Connected);
+    }
+
     [Fact]
     public void A_name_is_listened_on_at_the_addresses_that_this_machine_has()
     {

@@ -63,19 +63,18 @@ public sealed class ReachTests
         answer.SetResult([]);
     }
 
-    [Theory]
-    [InlineData("localhost")]
-    [InlineData("[::]")]
-    public async Task Both_ports_answer_at_every_loopback_address_also_after_empty_lines(string host)
+    [Fact]
+    public async Task Both_ports_answer_at_every_address_of_localhost_also_after_empty_lines()
     {
         using var cluster = new RealCluster(nodes: 1);
         int port = IPEndPoint.Parse(cluster.Addresses[0]).Port;
         int monitoring = FreePorts.Take(1)[0];
         using RealNode node = RealNode.Override(cluster.Configure(1),
-            [$"cluster.listen_address={host}:{port}", "monitoring.prometheus_enabled=true", $"monitoring.prometheus_port={monitoring}"]);
+            [$"cluster.listen_address=localhost:{port}", "monitoring.prometheus_enabled=true", $"monitoring.prometheus_port={monitoring}"]);
         await cluster.PutAsync("k", "v");
+        Assert.Equal("v", (await Session.Run("get", "k", "--endpoints", $"[::]:{port}", "--timeout", "60")).Out.Trim());
 
-        IPAddress[] addresses = host == "localhost" ? await Dns.GetHostAddressesAsync(host) : [IPAddress.Loopback, IPAddress.IPv6Loopback];
+        IPAddress[] addresses = await Dns.GetHostAddressesAsync("localhost");
         foreach (IPEndPoint endpoint in addresses.Where(IsOwn).SelectMany(address => new IPEndPoint[] { new(address, port), new(address, monitoring) }))
         {
             using TcpClient client = new(endpoint.AddressFamily);

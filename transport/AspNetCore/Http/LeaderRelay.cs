@@ -37,7 +37,7 @@ internal static class LeaderRelay
         {
             using StringContent body = new(json, Encoding.UTF8, ApiResponse.Json);
             using HttpResponseMessage answer =
-                await Http.PostAsync(new Uri($"http://{address}{context.Request.Path}"), body, context.RequestAborted).ConfigureAwait(false);
+                await Http.PostAsync(TcpDialer.UrlOf(address, context.Request.Path), body, context.RequestAborted).ConfigureAwait(false);
             context.Response.StatusCode = (int)answer.StatusCode;
             context.Response.ContentType = ApiResponse.Json;
             await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using DEngine.Connection;
 
 namespace DEngine.Server.Http;
 
@@ -14,9 +15,10 @@ internal static class LeaderView
     /// <summary>The leader's <c>members</c> as JSON; null: it does not answer in time, or leads no more.</summary>
     public static async Task<string?> MembersAsync(LeaderInfo leader, CancellationToken cancellationToken)
     {
+        if (!NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;
         try
         {
-            byte[] body = await Http.GetByteArrayAsync(new Uri($"http://{leader.Address}/cluster?view=own"), cancellationToken).ConfigureAwait(false);
+            byte[] body = await Http.GetByteArrayAsync(TcpDialer.UrlOf(address, "/cluster?view=own"), cancellationToken).ConfigureAwait(false);
             using JsonDocument answer = JsonDocument.Parse(body);
             JsonElement root = answer.RootElement;
             bool leads = root.GetProperty("role").ValueEquals("leader"u8) && root.GetProperty("node_id").GetUInt32() == leader.NodeId;

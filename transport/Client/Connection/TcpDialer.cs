@@ -11,6 +11,9 @@ internal static class TcpDialer
 {
     private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>The URL of a path at a node. Kestrel refuses <c>[::]</c> as the host of a request.</summary>
+    public static Uri UrlOf(NodeAddress node, string path) => new($"http://{(node.Host == "::" ? node with { Host = "localhost" } : node)}{path}");
+
     /// <summary>For the <c>ConnectCallback</c> of an HTTP handler.</summary>
     public static async ValueTask<Stream> OpenStreamAsync(DnsEndPoint target, ConnectionOptions options, CancellationToken cancellationToken)
     {

@@ -202,7 +202,7 @@ internal sealed class ClusterClient : IDisposable
         using JsonBody? content = json is null ? null : new JsonBody(json);
         try
         {
-            using HttpRequestMessage request = new(method, $"http://{endpoint}{path}") { Content = content };
+            using HttpRequestMessage request = new(method, TcpDialer.UrlOf(endpoint, path)) { Content = content };
 
             // A node that refuses a long body may hang up in the middle of it, and its certain answer would be lost.
             request.Headers.ExpectContinue = json?.Length > ByteBudget.FreeBytes;
