@@ -19,6 +19,7 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
     private readonly SnapshotId _newer;
     private long _bytesRead;
     private long _unreadableAt = -1;
+    private int _openAtRename;
 
     public SentSnapshotTests()
     {
@@ -31,6 +32,7 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
 
     DiskFault IDiskFaults.Before(in DiskOperation operation)
     {
+        if (operation.Kind == DiskOperationKind.Rename) _openAtRename = _disk.OpenFiles;
         if (operation.Kind != DiskOperationKind.Read) return DiskFault.None;
         _bytesRead += operation.Length;
         return _unreadableAt >= operation.Offset && _unreadableAt < operation.Offset + operation.Length ? new DiskFault(DiskFaultKind.IoError) : DiskFault.None;
@@ -101,6 +103,18 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
         else _files.Remove(_older);
         Assert.Equal(_newer.Bytes, _disk.UsedBytes);
         Assert.Equal(0, Assert.IsType<SnapshotResult.BytesRead>(Read(2, _older, Length, Length)).Bytes.Length);
+    }
+
+    /// <summary>Windows refuses to rename over an open file.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_snapshot_that_was_being_read_is_closed_before_another_takes_its_name(bool isSent)
+    {
+        if (isSent) Read(2, _older, 0, Length);
+        else _files.Scrub(Length);
+        Save(_older.Last.Index);
+        Assert.Equal(1, _openAtRename);
     }
 
     /// <summary>The scrub would look for the file by a name that it no longer has, and the node would stop as if its device had failed.</summary>
