@@ -31,9 +31,7 @@ public sealed partial class EmbeddedEngine
                     continue;
                 }
 
-                OnFatal(new IOException(
-                    $"The data directory {DataDirectory} {fault}: what this node writes would not be found by its next start. Put the directory back where it was and start the "
-                    + $"node again. If it is lost, start the node with an empty one and say 'dengine replace {NodeId}' to the cluster."));
+                OnFatal(DirectoryFault(fault));
                 return;
             }
         }
@@ -43,6 +41,14 @@ public sealed partial class EmbeddedEngine
             if (_storage.FindFault() is null) await EndsForLostFileAsync().ConfigureAwait(false);
         }
     }
+
+    private IOException DirectoryFault(string fault, Exception? cause = null) => new(
+        $"The data directory {DataDirectory} {fault}: what this node writes would not be found by its next start. Put the directory back where it was and start the "
+        + $"node again. If it is lost, start the node with an empty one and say 'dengine replace {NodeId}' to the cluster.", cause);
+
+    /// <summary>The thread of the log or of the snapshots may miss the directory before the watch does.</summary>
+    private Exception NameLostDirectory(Exception error) =>
+        error is DriveNotFoundException or DirectoryNotFoundException or FileNotFoundException && _storage.FindFault() is { } fault ? DirectoryFault(fault, error) : error;
 
     /// <summary>The same program may have done it on every node, so that memory has the last copy: it goes into a snapshot before the node ends.</summary>
     private async Task<bool> EndsForLostFileAsync()

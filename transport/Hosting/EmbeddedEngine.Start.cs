@@ -254,6 +254,7 @@ public sealed partial class EmbeddedEngine
     /// </summary>
     private void OnFatal(Exception error)
     {
+        error = NameLostDirectory(error);
         EngineLog.Fatal(_log, error, NodeId, error.Message);
         if (Interlocked.Exchange(ref _hasFailed, 1) != 0) return;
         _board.Close();
