@@ -195,6 +195,7 @@ public sealed partial class ClientRouter
     {
         _lastHeard = now;
         _dialer.OnHeard();
+        if (foundLeader == true) _home.OnServed();
         if (foundLeader == true) _leaderlessSince = null;
         else if (foundLeader == false) _leaderlessSince ??= now;
     }

@@ -4,7 +4,7 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Protocol.Client;
 
 /// <summary>
-/// The cluster that a client works with, and whether it may go on at a node that has greeted it (Z6). A founder that has lost its directory answers at its old
+/// The cluster that has last served a client, and whether it may go on at a node that has greeted it (Z6). A founder that has lost its directory answers at its old
 /// address as a new, empty cluster, and would acknowledge writes that the real one never sees. Pure.
 /// </summary>
 /// <param name="dialTimeout">How long a member may take to greet.</param>
@@ -14,16 +14,22 @@ internal sealed class HomeCluster(TimeSpan dialTimeout)
     private ulong _root;
     private ulong _formerRoot;
 
-    /// <summary>The first connection that was refused since the client last had a node; null: none was.</summary>
+    /// <summary>The connected node, while it is not known to be of this cluster.</summary>
+    private Visit? _visited;
+
+    /// <summary>The first connection that was refused since a node of this cluster last greeted; null: none was.</summary>
     private long? _firstRefused;
 
     /// <summary>From when on this cluster counts as gone, unless one of its nodes greets before.</summary>
     private TimeSpan? _goneAt;
 
-    /// <summary>The node that the client works with has named the members. One that knows none yet takes none away.</summary>
+    /// <summary>The connected node has named the members. One that knows none yet takes none away.</summary>
     public void Learn(IReadOnlyList<MemberEndpoint> members)
     {
-        if (members.Count > 0) _members = [.. members.Select(member => member.Directory)];
+        if (members.Count == 0) return;
+        NodeIdentity[] directories = [.. members.Select(member => member.Directory)];
+        if (_visited is { } visit) _visited = visit with { Members = directories };
+        else _members = directories;
     }
 
     /// <summary>A node of another cluster is admitted if an operator has made that from a backup, or if every endpoint has been dialled in vain.</summary>
@@ -46,10 +52,25 @@ internal sealed class HomeCluster(TimeSpan dialTimeout)
     /// <summary>The client goes on at a node that was admitted.</summary>
     public void OnConnected(NodeIdentity directory, HistoryId history)
     {
-        if (!IsHome(directory, history)) (_members, _formerRoot, _root) = ([], _root, 0);
-        if (history.IsFormed) _root = history.Root;
-        (_firstRefused, _goneAt) = (null, null);
+        _visited = new Visit(history.Root, Members: []);
+        if (IsHome(directory, history)) Settle();
+    }
+
+    /// <summary>A leader has answered through the connected node. Only that makes another cluster the client's own: a stray node must not lock it out.</summary>
+    public void OnServed()
+    {
+        if (_visited is not { } visit) return;
+        (_members, _formerRoot, _root) = (visit.Members, _root, 0);
+        Settle();
+    }
+
+    private void Settle()
+    {
+        if (_visited is { Root: not 0 and var root }) _root = root;
+        (_visited, _firstRefused, _goneAt) = (null, null, null);
     }
 
     private bool IsHome(NodeIdentity directory, HistoryId history) => _members.Contains(directory) || (history.IsFormed && history.Root == _root);
+
+    private readonly record struct Visit(ulong Root, NodeIdentity[] Members);
 }

@@ -22,6 +22,8 @@ public sealed class HomeClusterTests
         _router.Tick(_now);
         _router.OnGreeted(1, new NodeId(1), new NodeIdentity(1), Home, _now);
         _router.OnMembers(1, Members, _now);
+        _router.Read(1, ReadConsistency.Linearizable, TimeSpan.MaxValue, _now);
+        _router.OnReadResult(1, 1, ReadStatus.Ready, _now);
     }
 
     public static TheoryData<HistoryId> Emptied => [HistoryId.None, Anew];
@@ -43,6 +45,14 @@ public sealed class HomeClusterTests
     {
         Run(1, (11, Restored), (2, Home), null);
         Assert.Contains(11UL, _used);
+    }
+
+    [Fact]
+    public void A_stray_node_without_a_leader_does_not_lock_the_client_out_of_its_cluster()
+    {
+        Run(1, (11, Restored), null, null);
+        Run(5, (11, Restored), (2, Home), (12, Anew));
+        Assert.Equal([2UL, 11UL], _used.Order());
     }
 
     [Fact]
@@ -76,6 +86,7 @@ public sealed class HomeClusterTests
                     && _router.OnGreeted(connection, new NodeId((uint)endpoint + 1), new NodeIdentity(directory), history, _now))
                 {
                     _used.Add(directory);
+                    if (history == Restored) _router.OnMembers(connection, [new(new NodeIdentity(11), "a:1"), new(new NodeIdentity(13), "b:1")], _now);
                 }
 
                 _router.OnClosed(connection, _now);
