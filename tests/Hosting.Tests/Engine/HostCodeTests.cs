@@ -1,0 +1,89 @@
+using System.Diagnostics.Metrics;
+using DEngine.Engine;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Hosting.Tests.Engine;
+
+/// <summary>Code of the application that blocks holds no node up, or is named.</summary>
+public sealed partial class HostCodeTests
+{
+    [Fact]
+    public async Task A_node_is_elected_and_serves_while_its_logger_hangs_and_loses_no_line()
+    {
+        using var goOn = new ManualResetEventSlim();
+        await using var cluster = new EngineCluster(1);
+        cluster.Loggers.OnLine = _ => goOn.Wait(2 * EngineCluster.Patience);
+        try
+        {
+            EmbeddedEngine engine = await cluster.StartNodeAsync(1);
+            await engine.Client.PutAsync("a", "1");
+            Assert.Empty(cluster.Loggers.LinesOf(EngineLog.RolesCategory));
+        }
+        finally
+        {
+            goOn.Set();
+        }
+
+        await cluster.StopNodeAsync(1);
+        await EngineCluster.UntilAsync(() => cluster.Loggers.LinesOf(EngineLog.RolesCategory).Contains("[Node 1] Became leader (term 1)"));
+    }
+
+    [Fact]
+    public async Task Lines_beyond_the_queues_limit_are_dropped_and_counted()
+    {
+        using var goOn = new ManualResetEventSlim();
+        using var recorded = new RecordingLoggers { OnLine = _ => goOn.Wait(EngineCluster.Patience) };
+        using var loggers = new ForgivingLoggers(recorded);
+        ILogger log = loggers.CreateLogger("test");
+        for (int i = 1; i <= 5000; i++) Line(log, i);
+        goOn.Set();
+
+        await EngineCluster.UntilAsync(() => recorded.LinesOf("test").Contains("5000"));
+        int dropped = recorded.LinesOf(EngineLog.EngineCategory).Sum(line => int.Parse(line.Split(' ')[0], provider: null));
+        Assert.InRange(dropped, 1, 1000);
+        Assert.Equal(5000, dropped + recorded.LinesOf("test").Count());
+    }
+
+    [Fact]
+    public async Task Writes_go_on_while_a_meter_listener_hangs()
+    {
+        const uint Node = 4711;
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var goOn = new TaskCompletionSource();
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Tags?.Any(tag => tag.Value is Node) == true) listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<double>((_, _, _, _) =>
+        {
+            reached.TrySetResult();
+            goOn.Task.Wait(2 * EngineCluster.Patience);
+        });
+        listener.Start();
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Cluster.NodeId = options.Cluster.InitialCluster[0].Id = Node);
+        await reached.Task.WaitAsync(EngineCluster.Patience);
+        for (int i = 0; i < 3; i++) await cluster.Any.Client.PutAsync("a", $"{i}");
+        goOn.SetResult();
+        Assert.Equal("2", (await cluster.Any.Client.GetAsync("a"))?.ValueText);
+    }
+
+    [Fact]
+    public async Task An_apply_that_holds_the_loop_up_is_named_with_its_entry_before_and_after_it_returns()
+    {
+        using var goOn = new ManualResetEventSlim();
+        await using var cluster = new EngineCluster(1) { RequestTimeout = EngineCluster.Patience };
+        cluster.StateMachines["bank"] = () => new BlockingMachine(() => goOn.Wait(EngineCluster.Patience));
+        EmbeddedEngine engine = await cluster.StartNodeAsync(1);
+        long entry = await engine.Client.PutAsync("a", "1") + 1;
+
+        Task proposal = engine.StateMachine<BlockingMachine>().ProposeAsync(1).AsTask();
+        await cluster.UntilLoggedAsync($"Apply of the state machine \"bank\" at entry {entry} has not returned");
+        goOn.Set();
+        await proposal;
+        await cluster.UntilLoggedAsync($" ms by Apply of the state machine \"bank\" at entry {entry}.");
+    }
+
+    [LoggerMessage(1, LogLevel.Information, "{Number}")]
+    private static partial void Line(ILogger logger, int number);
+}
