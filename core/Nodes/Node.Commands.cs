@@ -120,6 +120,7 @@ public sealed partial class Node
         if (IsFull(payload.Length)) return CommandStatus.Overloaded;
         if (!_raft.IsLeader) return !_raft.Leader.IsNone && _ports.Network.IsConnected(_raft.Leader) ? null : CommandStatus.NoLeader;
         if (HasNoRoomFor(payload.Length)) return CommandStatus.StorageFull;
+        if (RefusalByMachines(payload) is { } byMachines) return byMachines;
         if (IsBacklogged(payload, waited)) return CommandStatus.Overloaded;
         if (!_timer.CanApply(_applier, payload)) return CommandStatus.Malformed;
         return _raft.TakesProposals && IsConnectedToQuorum ? null : CommandStatus.NoLeader;
@@ -263,6 +264,8 @@ public sealed partial class Node
                 break;
             case ReplyRoute.OwnSession:
                 _ownSession.OnResult(target.Id, status, reply, _now);
+                break;
+            case ReplyRoute.Nobody:
                 break;
             default:
                 Invariant.Broken($"unknown route {target.Route}");

@@ -40,6 +40,8 @@ public sealed partial class Node
                 case OrderRequest m: node._sender.Send(from, node._orderServer.Serve(m, now)); break;
                 case OrderResponse m: node._orderClient.OnResponse(from, m, now); break;
                 case JoinProbe m: node._orderServer.OnProbe(from, m); break;
+                case StateRequest m: node.Machines?.OnStateRequest(from, m, now); break;
+                case StateChunk m: node.Machines?.OnStateChunk(from, m, attachment.Bytes, now); break;
                 default: Invariant.Broken($"nothing handles a {TMessage.Kind}"); break;
             }
         }

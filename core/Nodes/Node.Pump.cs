@@ -42,6 +42,7 @@ public sealed partial class Node
         ReleasePromises();
         ApplyCommitted();
         Gate.AfterApplying(_raft, AppliedIndex, !MayShow, now);
+        TendMachines(now);
         SaveSnapshotIfDue();
         ReleaseAppliedReads();
         FinishConfirmedReads();

@@ -1,6 +1,8 @@
 using DEngine.Core.Output;
+using DEngine.Core.Pacing;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -27,6 +29,9 @@ public sealed partial class Node
     private TimeSpan _nextForRoomAt;
     private bool _isIncomingRefused;
 
+    /// <summary>False for a moment after a state machine has halted, until it has read its last good state.</summary>
+    internal bool CanCapture => Machines?.Set.CanCapture ?? true;
+
     /// <summary>Begins an empty state to build a snapshot's in. Any thread.</summary>
     public SnapshotRestore BeginRestore() => _applier.BeginRestore();
 
@@ -38,13 +43,17 @@ public sealed partial class Node
         {
             case SnapshotResult.Saved saved:
                 _isSaving = false;
+                _ = Machines?.OnSaveEnded();
                 _bytesInSnapshot = _bytesInCapture;
                 if (saved.Snapshot.Last.Index >= _damagedThrough) _damagedThrough = -1;
                 _raft.OnSnapshotSaved(saved.Snapshot, now);
                 break;
             case SnapshotResult.NotSaved:
                 _isSaving = false;
-                _nextSaveAt = now + _snapshotPolicy.RetryInterval;
+                _nextSaveAt = Machines?.OnSaveEnded() == true ? now : now + _snapshotPolicy.RetryInterval;
+                break;
+            case SnapshotResult.ForMachine done:
+                using (_timer.Time(nameof(IStateMachine.Restore), AppliedIndex)) Machines!.OnJobDone(done.Job, now);
                 break;
             case SnapshotResult.BytesRead read:
                 SendSnapshotBytes(read);
@@ -83,14 +92,18 @@ public sealed partial class Node
 
     /// <summary>Holds everything applied still, for a backup; between passes only. To be linearizable, call it after a read that is.</summary>
     /// <remarks>It does not name the members: a cluster that begins with it has members of its own.</remarks>
-    public SnapshotCapture Capture() => _applier.Capture(level: _raft.Membership.Level);
+    public SnapshotCapture Capture()
+    {
+        using MachineTimer.Scope timed = _timer.Time(nameof(IStateMachine.Capture), AppliedIndex);
+        return _applier.Capture(level: _applier.Level);
+    }
 
     /// <summary>
     /// Asks for a snapshot of what has been applied, due or not. False when one is being written, or there is nothing that the last one does not have.
     /// </summary>
     public bool SaveSnapshot()
     {
-        if (_isSaving || AppliedIndex <= _raft.Snapshot.Last.Index || !IsClusterNamed) return false;
+        if (_isSaving || AppliedIndex <= _raft.Snapshot.Last.Index || !IsClusterNamed || !CanCapture) return false;
         Save();
         return true;
     }
@@ -112,8 +125,10 @@ public sealed partial class Node
 
     private void Save()
     {
+        using MachineTimer.Scope timed = _timer.Time(nameof(IStateMachine.Capture), AppliedIndex);
         _isSaving = true;
         _bytesInCapture = _appliedBytes;
+        Machines?.OnSaving();
         _ports.Snapshots.Submit(new SnapshotRequest.Save(_applier.Capture(_raft.MembershipAt(AppliedIndex)), MayUseReserve: IsRoomShort));
     }
 
@@ -137,7 +152,7 @@ public sealed partial class Node
     private void SaveSnapshotIfDue()
     {
         _raft.IsRoomShort = _snapshotPolicy.IsEnabled && IsRoomShort;
-        if (_isSaving || _now < _nextSaveAt || !IsClusterNamed) return;
+        if (_isSaving || _now < _nextSaveAt || !IsClusterNamed || !CanCapture) return;
         if (IsSnapshotOwed)
         {
             Save();
@@ -147,6 +162,7 @@ public sealed partial class Node
         if (!_snapshotPolicy.IsEnabled) return;
         long since = AppliedIndex - _raft.Snapshot.Last.Index;
         if (since >= _snapshotPolicy.EntriesMax || (since > 0 && _raft.Log.Bytes > _raft.LogBytesMax && IsWorthwhile)) SaveSnapshot();
+        else if (since > 0 && Machines is { WantsSnapshot: true }) SaveSnapshot();
         else if (since >= WitnessEntriesMax && _applier.LacksData) SaveSnapshot();
         else if (since > 0 && _raft.IsRoomShort && IsWorthItsRoom) SaveSnapshot();
         else if (IsOutOfRoom && _now >= _nextForRoomAt) MakeRoom();
@@ -229,7 +245,7 @@ public sealed partial class Node
         // What a majority has confirmed was another state; a doubt stays until one confirms this one.
         ConfirmedDigestIndex = 0;
         _bytesInSnapshot = _appliedBytes;
-        _applier.Restore(received.Restore, received.Snapshot.Last);
+        using (_timer.Time(nameof(IStateMachine.Restore), received.Snapshot.Last.Index)) _applier.Restore(received.Restore, received.Snapshot.Last);
         _raft.FollowTime(_applier.Time, now);
     }
 }

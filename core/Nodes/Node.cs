@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Core.Members;
+using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Orders;
 using DEngine.Core.Output;
 using DEngine.Core.Pacing;
@@ -10,6 +11,7 @@ using DEngine.Core.Reads;
 using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
@@ -73,6 +75,8 @@ public sealed partial class Node
         _ownSession = new SessionClient(start.Options.OwnSession, new OwnSessionPort(this), random.NextUInt64()) { IsFenceOpen = LeadsIn };
         _timer = new MachineTimer(_options, ports.Clock, ports.CallWatcher);
         _snapshotPolicy = start.Options.Snapshots;
+        _machineHolder = start.StateMachine as IMachineSetHolder;
+        _machineHolder?.Set.Node = start.Id;
         _applier = new Applier(start.StateMachine, start.Options.Sessions, start.Options.DigestSpacing);
         if (start.Restore is { } restore) _applier.Restore(restore, start.Snapshot.Last);
         _raft = new RaftNode(
@@ -87,6 +91,7 @@ public sealed partial class Node
         _orderServer = new OrderServer(_raft, _addresses, _sender, firstOrderId);
         _orderClient = new OrderClient(_raft, _options.Raft, _addresses, _orderServer, _sender, firstOrderId);
         _promotion = new LearnerPromotion(_raft, _options.Raft);
+        if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
         Gate = new ReadGate(ports.Permit ?? new PlainPermit());
         if (_raft.IsRecovering) _pieces = [.. (start.Pieces ?? []).Select(piece => new LogPiece(piece))];
         _mayBeFilled = start.MayBeFilled;
@@ -145,6 +150,7 @@ public sealed partial class Node
             if (_raft.IsLeader) next = Earlier(next, _nextDigestAt);
             next = Earlier(next, _orderClient.NextDeadline);
             next = Earlier(next, _backlog.NextDeadline);
+            next = Earlier(next, Machines?.NextDeadline);
             if (IsFilling) next = Earlier(next, _nextFillAt);
             if (_waitingForApply.TryPeek(out AppliedRead read)) next = Earlier(next, read.Deadline);
             return Earlier(next, _ownSession.NextDeadline);

@@ -1,6 +1,7 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 
@@ -69,6 +70,18 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         bool canApply = applier.CanApply(payload);
         _checking += End();
         return canApply;
+    }
+
+    /// <summary>Has a replica that catches up take steps for one slice, and at most as many as a pass applies.</summary>
+    public void CatchUp(Replica replica, long appliedIndex)
+    {
+        TimeSpan spent = TimeSpan.Zero;
+        for (int left = options.ApplyEntriesMax; left > 0 && spent <= Slice && replica.HasStepsToTake; left--)
+        {
+            Begin(nameof(IStateMachine.Apply), appliedIndex, replica.Name);
+            replica.CatchUp();
+            spent += End();
+        }
     }
 
     /// <summary>Times a call of all state machines, until the result is disposed of. Calls do not nest.</summary>

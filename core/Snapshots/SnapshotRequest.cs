@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
@@ -16,6 +17,9 @@ public abstract record SnapshotRequest
     /// <param name="Capture">The writer's from here on.</param>
     /// <param name="MayUseReserve">The log has no room left: what was kept free for it serves it best as room for this.</param>
     public sealed record Save(SnapshotCapture Capture, bool MayUseReserve = false) : SnapshotRequest;
+
+    /// <summary>Work on the whole state of one state machine. Answered by <see cref="SnapshotResult.ForMachine"/>.</summary>
+    internal sealed record ForMachine(MachineJob Job) : SnapshotRequest;
 
     /// <summary>The log needs room, and there is nothing new to save: only the newest snapshot is kept. Not answered.</summary>
     public sealed record MakeRoom : SnapshotRequest;

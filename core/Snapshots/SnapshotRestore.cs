@@ -46,6 +46,9 @@ public sealed class SnapshotRestore : IDisposable
     /// <summary>A witness's snapshot is of no use here (W1).</summary>
     internal bool NeedsData { get; set; }
 
+    /// <summary>Only the state's pieces are wanted, and not all of them are kept, so the digests do not apply.</summary>
+    internal bool IsStateOnly { get; init; }
+
     /// <summary>Why the snapshot is of no use here; null: nothing is known against it.</summary>
     public string? Problem { get; private set; }
 
@@ -56,6 +59,7 @@ public sealed class SnapshotRestore : IDisposable
     /// <exception cref="InvalidDataException">The piece is none of a snapshot's: its checksum was right, so another version wrote it.</exception>
     public void Read(SnapshotSection section, ReadOnlySpan<byte> piece)
     {
+        if (IsStateOnly && section != SnapshotSection.State) return;
         switch (section)
         {
             case SnapshotSection.Sessions:

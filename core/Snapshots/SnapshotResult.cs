@@ -2,6 +2,7 @@ using System.ComponentModel;
 using DEngine.Core.Nodes;
 using DEngine.Core.Output;
 using DEngine.Core.Scrub;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Snapshots;
@@ -16,6 +17,9 @@ public abstract record SnapshotResult : NodeEvent
 
     /// <summary>A snapshot of this node's state is durable.</summary>
     public sealed record Saved(SnapshotId Snapshot) : SnapshotResult;
+
+    /// <summary>A state machine's job is done, or has failed.</summary>
+    internal sealed record ForMachine(MachineJob Job) : SnapshotResult;
 
     /// <summary>A snapshot was given up; nothing is left of it.</summary>
     /// <param name="Problem">What the state machine has said; null: there was no room.</param>

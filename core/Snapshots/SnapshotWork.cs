@@ -3,6 +3,7 @@ using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
@@ -27,6 +28,7 @@ public sealed class SnapshotWork(
     private readonly ScrubSchedule _scrub = new(scrub, now);
     private readonly Queue<SnapshotRequest> _requests = new();
     private readonly Queue<SnapshotRequest.Save> _captures = new();
+    private readonly Queue<MachineJob> _jobs = new();
     private readonly ArrayBufferWriter<byte> _piece = new();
 
     /// <summary>Received whole, and the node has not said yet whether it takes them over: its log may go on resting on the one before (K2).</summary>
@@ -42,16 +44,20 @@ public sealed class SnapshotWork(
     private SnapshotId _lastReceived;
     private long _received;
     private bool _isSavesTurn;
+    private bool _isJobsTurn;
 
     /// <summary>A snapshot of the node's own state is being written, or is to be.</summary>
     public bool IsSaving => _saving is not null || _captures.Count > 0;
 
     /// <summary>There is a step to do.</summary>
-    public bool HasWork => IsSaving || _finishing is not null || _requests.Count > 0;
+    public bool HasWork => HasSnapshotWork || _jobs.Count > 0;
+
+    private bool HasSnapshotWork => IsSaving || _finishing is not null || _requests.Count > 0;
 
     public void Add(SnapshotRequest request)
     {
         if (request is SnapshotRequest.Save save) _captures.Enqueue(save);
+        else if (request is SnapshotRequest.ForMachine work) _jobs.Enqueue(work.Job);
         else _requests.Enqueue(request);
     }
 
@@ -59,6 +65,8 @@ public sealed class SnapshotWork(
     /// <exception cref="IOException">The device failed: nothing that depends on it may go on.</exception>
     public SnapshotResult? Step()
     {
+        _isJobsTurn = _jobs.Count > 0 && (!_isJobsTurn || !HasSnapshotWork);
+        if (_isJobsTurn) return StepJob();
         _isSavesTurn = IsSaving && (!_isSavesTurn || (_finishing is null && _requests.Count == 0));
         if (_isSavesTurn) return StepSave();
         if (_finishing is not null) return StepFinish(_finishing);
@@ -108,6 +116,14 @@ public sealed class SnapshotWork(
                 Invariant.Broken($"unknown request {request}");
                 return null;
         }
+    }
+
+    private SnapshotResult.ForMachine? StepJob()
+    {
+        MachineJob job = _jobs.Dequeue();
+        if (!job.Step(storage)) return new SnapshotResult.ForMachine(job);
+        _jobs.Enqueue(job);
+        return null;
     }
 
     private void Remove(SnapshotId snapshot)

@@ -4,6 +4,7 @@ using System.ComponentModel;
 using DEngine.Core.Divergence;
 using DEngine.Core.Members;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
@@ -23,6 +24,7 @@ public sealed class Applier
     internal const ulong MigratedBranch = ulong.MaxValue;
 
     private readonly IStateMachine _stateMachine;
+    private readonly StateMachineSet? _machines;
     private readonly SessionOptions _sessionOptions;
     private SessionTable _sessions;
     private readonly ArrayBufferWriter<byte> _reply = new(256);
@@ -40,6 +42,7 @@ public sealed class Applier
         ArgumentNullException.ThrowIfNull(stateMachine);
         ArgumentNullException.ThrowIfNull(sessionOptions);
         _stateMachine = stateMachine;
+        _machines = (stateMachine as IMachineSetHolder)?.Set;
         _sessionOptions = sessionOptions;
         _sessions = new SessionTable(sessionOptions);
         _digests = new AppliedDigests(digestSpacing);
@@ -50,6 +53,9 @@ public sealed class Applier
 
     /// <summary>The cluster's time as of the newest entry applied: the one clock that the state may depend on. It never goes back (L1).</summary>
     public TimeSpan Time { get; private set; }
+
+    /// <summary>The cluster's feature level as of the newest entry applied.</summary>
+    internal FeatureLevel Level { get; private set; }
 
     /// <summary>Index of the newest entry applied, published or not; 0 before the first.</summary>
     public long AppliedIndex => Applied.Index;
@@ -81,9 +87,10 @@ public sealed class Applier
         Invariant.Holds(entry.Index == AppliedIndex + 1, "entries are applied in order, without gaps, each once (X3)", entry.Index, AppliedIndex);
         Applied = entry.Position;
         if (entry.Stamp.Time > Time) Time = entry.Stamp.Time;
+        if (entry.Stamp.Level > Level) OnLevel(entry.Stamp.Level);
         _reply.ResetWrittenCount();
         ApplyStatus status = Execute(entry, out reply);
-        _digests.Add(IsMigratedEntry ? 0 : Chain(entry, status, reply));
+        _digests.Add(IsMigratedEntry ? 0 : Chain(entry, status, IsComparedApart(entry) ? default : reply));
         return status;
     }
 
@@ -97,7 +104,17 @@ public sealed class Applier
     /// </summary>
     private bool IsMigratedEntry => Time == TimeSpan.Zero && _sessions.Branch == MigratedBranch;
 
-    private ApplyContext Context => new(Applied.Index, Applied.Term, Time);
+    private ApplyContext Context => new(Applied.Index, Applied.Term, Time) { Level = Level };
+
+    /// <summary>From feature level 0.2 on each named state machine has a comparison of its own, so that its fault stops nothing else (U5).</summary>
+    private bool IsComparedApart(in Entry entry) => Level >= FeatureLevel.Second && entry.Kind == EntryKind.Command
+        && entry.Payload.Length > SessionEnvelope.HeaderSize && MachineName.IsIn(entry.Payload.Span[SessionEnvelope.HeaderSize..]);
+
+    private void OnLevel(FeatureLevel level)
+    {
+        Level = level;
+        _machines?.OnLevel(level);
+    }
 
     private ApplyStatus Execute(in Entry entry, out ReadOnlySpan<byte> reply)
     {
@@ -109,9 +126,12 @@ public sealed class Applier
             case EntryKind.Noop:
                 return ApplyStatus.Applied;
             case EntryKind.Membership:
-                if (MembershipFormat.TryRead(entry.Payload.Span) is { } membership) _sessions.OnBranch(membership.History.Branch);
+                if (MembershipFormat.TryRead(entry.Payload.Span) is not { } membership) return ApplyStatus.Applied;
+                _sessions.OnBranch(membership.History.Branch);
+                _machines?.OnMembers(membership);
                 return ApplyStatus.Applied;
             case EntryKind.Command:
+                _machines?.Payload = entry.Payload;
                 return ApplyCommand(entry.Index, entry.Payload.Span, out reply);
             case EntryKind.RegisterSession:
                 reply = WriteNumber(_sessions.Register(entry.Position));
@@ -152,6 +172,8 @@ public sealed class Applier
         SnapshotDigest digest = restore.Digest;
         _sessions = restore.Sessions;
         _stateMachine.Restore(restore.State, last.Index);
+        OnLevel(restore.Membership?.Level ?? restore.BackupLevel);
+        if (restore.Membership is { } membership) _machines?.OnMembers(membership);
         Applied = last;
         LacksData = restore.LacksData;
         Time = digest.Time;

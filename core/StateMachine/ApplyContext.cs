@@ -1,5 +1,6 @@
 using System.Text;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.StateMachine;
 
@@ -12,6 +13,15 @@ namespace DEngine.Core.StateMachine;
 /// </param>
 public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan Time = default)
 {
+    /// <summary>The cluster's feature level when the entry was written.</summary>
+    public FeatureLevel Level { get; init; }
+
+    /// <summary>
+    /// The version of this state machine under which the entry was written; 0: none was declared yet. Code that changes what a command does keeps the old way
+    /// for older versions. See docs/releases.md.
+    /// </summary>
+    public int Version { get; init; }
+
     /// <summary>Null: events go nowhere.</summary>
     internal EventBuffer? Events { get; init; }
 

@@ -11,6 +11,8 @@ public interface IStateCapture : IDisposable
     /// Writes the next piece of the state: about 64 KiB at a time, so that others get their turn on the disk. The same state gives the same pieces on every
     /// node. Returns false, having written nothing, when there is no more.
     /// </summary>
-    /// <exception cref="CaptureFailedException">This snapshot is given up. Any other exception stops the node.</exception>
+    /// <exception cref="CaptureFailedException">
+    /// This snapshot is given up; the third in a row halts the state machine, as any other exception does.
+    /// </exception>
     bool WriteNext(IBufferWriter<byte> output);
 }

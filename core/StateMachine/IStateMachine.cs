@@ -10,7 +10,7 @@ public interface IStateMachine
 {
     /// <summary>
     /// Applies one committed command. Writes the reply for the client into <paramref name="reply"/> (kept in the client's session, so keep it short).
-    /// A command that makes no sense is answered in the reply, never by an exception: it would stop every replica.
+    /// A command that makes no sense is answered in the reply, never by an exception: that halts this state machine on every node.
     /// </summary>
     /// <param name="context">Index, term and time of the entry, and where events go.</param>
     /// <param name="command">Valid during the call only.</param>

@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using DEngine.Core.StateMachine.Json;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
@@ -14,7 +16,7 @@ namespace DEngine.Core.StateMachine;
 /// <typeparam name="TState">Records, immutable collections and plain values, all the way down.</typeparam>
 /// <typeparam name="TCommand">Every later version must be able to read it: it stays in the log.</typeparam>
 /// <typeparam name="TReply">Less than 32 KiB as JSON.</typeparam>
-public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine, IJsonStateMachine
+public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedStateMachine, IJsonStateMachine, IDescribedStateMachine
 {
     /// <summary>Begins the reply to a command that has failed. No JSON does.</summary>
     private const byte Failed = (byte)'!';
@@ -54,6 +56,15 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
 
     /// <summary>0: none is declared.</summary>
     internal int DeclaredVersion { get; }
+
+    int IVersionedStateMachine.Version => DeclaredVersion;
+
+    Vocabulary IDescribedStateMachine.Commands => field ??= new Vocabulary(_commandJson.First);
+
+    /// <remarks>Without a version a state may be written in the order of the machine's culture, and with its time zone.</remarks>
+    uint IDescribedStateMachine.Shape => field != 0 ? field : field = new Vocabulary(_stateJson.First).ShapeWith(DeclaredVersion > 0
+        ? $"{DeclaredVersion}"
+        : $"{_stateJson.Rules.IsOrdinal} {_stateJson.Rules.IsInvariant} {CultureInfo.CurrentCulture.Name} {TimeZoneInfo.Local.Id}");
 
     JsonWarnings IJsonStateMachine.Warnings => _stateJson.Rules.Warnings;
 
@@ -111,10 +122,10 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
         TCommand read = Decode(command);
         try
         {
-            bool isStrict = DeclaredVersion > 0;
+            bool isStrict = context.Version > 0;
             using var culture = new InvariantCultureScope(isWanted: isStrict);
             (TState next, TReply answer) = Apply(_applied.State, read, context);
-            reply.Write(_replyJson.WriteReply(answer, FeatureLevel.First, isStrict));
+            reply.Write(_replyJson.WriteReply(answer, context.Level, isStrict));
             _applied = new Version(next);
         }
         catch (Exception failure) when (IsSameEverywhere(failure))
@@ -152,7 +163,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IStateMachine
     private static bool IsWhole(ReadOnlySpan<byte> command) =>
         command.Length > sizeof(uint) && BinaryPrimitives.ReadUInt32LittleEndian(command[^sizeof(uint)..]) == Crc32C.Compute(command[..^sizeof(uint)]);
 
-    /// <summary>The other failures are of this process or its installation. They stop the node.</summary>
+    /// <summary>The other failures are of this process or its installation. They halt the state machine.</summary>
     private static bool IsSameEverywhere(Exception failure) => failure is not (OutOfMemoryException or InsufficientExecutionStackException
         or FileNotFoundException or FileLoadException or BadImageFormatException or TypeLoadException or TypeInitializationException or MissingMemberException);
 

@@ -16,8 +16,9 @@ public sealed class StateDivergedException : Exception
     /// <summary>A majority of the voters has another digest at the same entry.</summary>
     internal static StateDivergedException FromMajority(NodeId node, long index, ulong own, ulong majority) => new(
         $"Applying the log up to entry {index} has led node {node.Value} to digest {own:x16}, and a majority of the voters to {majority:x16}: its state is wrong. "
-        + "Check this machine's memory. Started again, the node replays its log from its newest snapshot, which may put it right; when it stops here again, remove "
-        + "its data directory and replace the node by a new one.");
+        + "If the application has state machines of its own, look at their code first: an Apply that uses a clock, random numbers or fields, or one that was "
+        + "changed (after `dengine upgrade` that halts only the state machine). Else check this machine's memory. Started again, the node replays its log from "
+        + "its newest snapshot, which may put it right; when it stops here again, remove its data directory and replace the node by a new one.");
 
     /// <summary>The state is not what its own digest says.</summary>
     internal static StateDivergedException InMemory(ulong digest, ulong found) => new(

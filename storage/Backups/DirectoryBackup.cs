@@ -2,6 +2,7 @@ using DEngine.Core.Persistence;
 using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
@@ -56,7 +57,9 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
             ?? new WriteAheadLog(copy, Log with { Owner = owner, IsForReading = true, BootId = bootId, LifeKnown = life });
         using SnapshotFiles snapshots = new(copy);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);
-        using SnapshotCapture capture = ApplyAll(found, machine).Capture(level: found.Level);
+        Applier applier = ApplyAll(found, machine);
+        (machine as IMachineSetHolder)?.Set.PrepareCapture(snapshots, found.Snapshot);
+        using SnapshotCapture capture = applier.Capture(level: found.Level);
         var writer = new BackupWriter(capture);
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
         string missing = found.Storage.Recovery switch

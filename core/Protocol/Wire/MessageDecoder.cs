@@ -64,6 +64,8 @@ public sealed partial class MessageDecoder
             MessageKind.OrderRequest => Read<OrderRequest, THandler>(ref body, ref handler),
             MessageKind.OrderResponse => Read<OrderResponse, THandler>(ref body, ref handler),
             MessageKind.JoinProbe => Read<JoinProbe, THandler>(ref body, ref handler),
+            MessageKind.StateRequest => Read<StateRequest, THandler>(ref body, ref handler),
+            MessageKind.StateChunk => Read<StateChunk, THandler>(ref body, ref handler),
             _ => Refuse(kind),
         };
     }

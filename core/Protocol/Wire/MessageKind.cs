@@ -84,6 +84,12 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.JoinProbe"/>, between peers.</summary>
     JoinProbe = 40,
 
+    /// <summary><see cref="Messages.StateRequest"/>, between peers.</summary>
+    StateRequest = 41,
+
+    /// <summary><see cref="Messages.StateChunk"/> with its bytes, between peers.</summary>
+    StateChunk = 42,
+
     /// <summary><see cref="Messages.ClientCommand"/> with its payload, client to node.</summary>
     ClientCommand = 64,
 

@@ -10,9 +10,14 @@ internal sealed record JsonFormat<T>
 {
     private static readonly Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)> ByReflection = new(() => Resolve(JsonOptions.ByReflection()));
 
-    public JsonFormat(JsonSerializerOptions? options, JsonRules rules)
+    private static readonly Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)> WholeByReflection = new(() => Resolve(JsonOptions.Whole(JsonOptions.ByReflection())));
+
+    /// <param name="options">Null: by reflection.</param>
+    /// <param name="rules">For values that may differ between machines.</param>
+    /// <param name="isWhole">See <see cref="JsonOptions.Whole"/>.</param>
+    public JsonFormat(JsonSerializerOptions? options, JsonRules rules, bool isWhole = false)
     {
-        (First, Exact) = options is null ? ByReflection.Value : Resolve(options);
+        (First, Exact) = options is null ? (isWhole ? WholeByReflection : ByReflection).Value : Resolve(isWhole ? JsonOptions.Whole(options) : options);
         Rules = rules;
     }
 
@@ -107,7 +112,7 @@ internal static class JsonFormat
     /// <exception cref="NotSupportedException">The type or the value is unfit for a state.</exception>
     public static JsonFormat<T> OfState<T>(T initial, JsonSerializerOptions? options, JsonRules rules)
     {
-        var format = new JsonFormat<T>(options, rules);
+        var format = new JsonFormat<T>(options, rules, isWhole: rules.IsStrict);
         StateShape.Check(format.First);
         var seen = new JsonScope(rules);
         using (seen.Enter()) _ = RoundTrip.Write(initial, format.Exact, "state", rules);

@@ -34,6 +34,23 @@ internal static class JsonOptions
         static bool MayHoldNumbers(JsonTypeInfo type) => type.ElementType is { } item && (item.IsValueType || item == typeof(object));
     }
 
+    /// <summary>
+    /// The same options, but a parameter without a default value must be in the document. A newer program would else read zero from an old snapshot, and come to
+    /// another value on a node that has the log.
+    /// </summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
+    public static JsonSerializerOptions Whole(JsonSerializerOptions given) => given.DefaultIgnoreCondition != JsonIgnoreCondition.Never ? given : new(given)
+    {
+        TypeInfoResolver = (given.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(static type =>
+        {
+            foreach (JsonPropertyInfo property in type.Properties)
+            {
+                property.IsRequired |= property is
+                { ShouldSerialize: null, Get: not null, Set: not null, AssociatedParameter: { HasDefaultValue: false, IsMemberInitializer: false } };
+            }
+        }),
+    };
+
     /// <summary>A type and all that can be inside it.</summary>
     public static List<JsonTypeInfo> PartsOf(JsonTypeInfo root)
     {

@@ -5,13 +5,20 @@ internal sealed class EventBuffer(IStateMachineObserver observer)
 {
     private readonly List<StateMachineEvent> _events = [];
 
+    /// <summary>What the last command has thrown; null: nothing.</summary>
+    public Exception? Failure { get; private set; }
+
+    public void OnApplying() => Failure = null;
+
+    public void Drop() => _events.Clear();
+
     public void Add(StateMachineEvent emitted) => _events.Add(emitted);
 
     /// <summary>A command has no effect, so its events are taken back.</summary>
     public void OnFailed(long index, Exception failure)
     {
         _events.RemoveAll(emitted => emitted.Index == index);
-        observer.OnFailed(index, failure);
+        observer.OnFailed(index, Failure = failure);
     }
 
     public void Flush()

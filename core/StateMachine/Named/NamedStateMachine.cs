@@ -1,5 +1,11 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
+using System.Text;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Replicas;
 
 namespace DEngine.Core.StateMachine.Named;
 
@@ -16,38 +22,155 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>Longest reply, in bytes. Every node keeps a session's replies in memory and in its snapshots.</summary>
     public const int ReplyBytesMax = 32 << 10;
 
+    /// <summary>An initial state up to this size is announced, and so stands in the log.</summary>
+    private const int AnnouncedBytesMax = 16 << 10;
+
+    private const int InitialBytesMax = 1 << 20;
+    private const int FailureLengthMax = 1000;
+
+    // The first byte of a reply that a session keeps.
     private const byte Whole = 1;
+    private const byte Deferred = 2;
+    private const byte WithFailure = 3;
 
     private readonly EventBuffer? _events = observer is null ? null : new EventBuffer(observer);
     private ArrayBufferWriter<byte> _reply = new();
+    private List<byte[]>? _initial;
     private bool _isUsed;
+
+    internal string Name => name;
 
     internal byte[] Prefix { get; } = MachineName.ToPrefix(name);
 
     internal IStateMachine Machine => machine;
+
+    /// <summary>0: none is declared.</summary>
+    internal int Version { get; } = (machine as IVersionedStateMachine)?.Version ?? 0;
+
+    /// <summary>
+    /// See <see cref="CheckResult.Shape"/>. An own state machine without a version has none: one that was released may write equal states as different pieces.
+    /// </summary>
+    internal uint Shape => (machine as IDescribedStateMachine)?.Shape ?? (uint)Version;
+
+    internal Vocabulary? Commands => (machine as IDescribedStateMachine)?.Commands;
+
+    /// <summary>The state before the first command; no pieces: what an empty restore gives.</summary>
+    internal IReadOnlyList<byte[]> InitialPieces => _initial ?? [];
 
     /// <summary>The published state holds the effect of a command.</summary>
     internal bool IsInSnapshots { get; private set; }
 
     internal ulong StateDigest => _isUsed ? machine.StateDigest : 0;
 
-    /// <summary>Takes the machine's own reply out of the one that a session gives; false: the command was applied, and its reply was too long.</summary>
+    /// <summary>Takes the machine's own reply out of the one that a session gives; false: there is none, or it was too long.</summary>
     public static bool TryReadReply(ReadOnlyMemory<byte> kept, out ReadOnlyMemory<byte> reply)
     {
-        reply = kept.IsEmpty ? default : kept[1..];
-        return kept.Span is [Whole, ..];
+        reply = kept.Span is [WithFailure, _, _, ..] ? kept[(3 + LengthOfFailure(kept.Span))..] : kept.IsEmpty ? default : kept[1..];
+        return kept.Span is [Whole, ..] or [WithFailure, _, _, ..];
+    }
+
+    /// <summary>The message of the exception that a command has thrown; null: it is not known.</summary>
+    /// <param name="reply">As <see cref="TryReadReply"/> gave it of a whole array: the message stands before it there.</param>
+    internal static string? FailureBefore(ReadOnlyMemory<byte> reply) =>
+        MemoryMarshal.TryGetArray(reply, out ArraySegment<byte> part) && part.Array is [WithFailure, _, _, ..] kept && part.Offset == 3 + LengthOfFailure(kept)
+            ? Encoding.UTF8.GetString(kept, 3, part.Offset - 3)
+            : null;
+
+    /// <summary>Why a committed command has no reply yet; null: it has been applied.</summary>
+    internal static string? DeferralOf(ReadOnlySpan<byte> kept) => kept is [Deferred, ..] ? Encoding.UTF8.GetString(kept[1..]) : null;
+
+    internal static void WriteDeferred(IBufferWriter<byte> kept, long index, string outage) =>
+        kept.Write([Deferred, .. Encoding.UTF8.GetBytes($"The command is entry {index} of the log, and takes effect unless it is skipped. {outage}")]);
+
+    /// <summary>What this program announces of it. Call it before the first command or restore.</summary>
+    internal MachineCode Describe()
+    {
+        if (Version > 0) KeepInitial();
+        List<byte[]> initial = InitialPieces.Sum(piece => piece.Length) <= AnnouncedBytesMax ? [.. InitialPieces] : [];
+        return new MachineCode(Version, [.. (Commands?.Words ?? []).Select(Vocabulary.HashOf).Distinct().Order()], initial);
+    }
+
+    /// <summary>Notes the state before anything changes it, for a replica that has to begin again before its first snapshot.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "A state that cannot be saved halts the state machine at its first snapshot.")]
+    internal void KeepInitial()
+    {
+        if (_initial is not null || _isUsed) return;
+        _initial = [];
+        try
+        {
+            List<byte[]> pieces = [];
+            var piece = new ArrayBufferWriter<byte>();
+            using IStateCapture capture = machine.Capture();
+            for (long bytes = 0; capture.WriteNext(piece); piece.ResetWrittenCount())
+            {
+                if ((bytes += piece.WrittenCount + 1) > InitialBytesMax) return;
+                pieces.Add(piece.WrittenSpan.ToArray());
+            }
+
+            _initial = pieces;
+        }
+        catch (Exception)
+        {
+            // An empty restore stands in for it.
+        }
+    }
+
+    /// <summary>Whether a failure to save would come again. An own state machine may give a snapshot up for a passing reason.</summary>
+    internal bool IsLasting(Exception failure) => failure is not OutOfMemoryException && (failure is not CaptureFailedException || machine is IDescribedStateMachine);
+
+    /// <summary>A command that the code cannot even judge is refused.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
+    internal bool CanApply(ReadOnlySpan<byte> command, out int version)
+    {
+        version = 0;
+        try
+        {
+            if (!machine.CanApply(command)) return false;
+            version = (machine as IVersionedStateMachine)?.VersionOf(command) ?? 0;
+            return true;
+        }
+        catch (Exception)
+        {
+            return false;
+        }
     }
 
     internal ulong ComputeDigest() => _isUsed ? machine.ComputeDigest() : 0;
 
-    internal void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    /// <param name="context">Of the entry.</param>
+    /// <param name="command">Without the prefix.</param>
+    /// <param name="isReplay">No events are wanted.</param>
+    /// <returns>The state machine's reply, valid until <see cref="WriteReply"/>.</returns>
+    internal ReadOnlySpan<byte> Apply(in ApplyContext context, ReadOnlySpan<byte> command, bool isReplay)
     {
         _isUsed = true;
         _reply.ResetWrittenCount();
-        _reply.Write([Whole]);
-        machine.Apply(context with { Events = _events }, command[Prefix.Length..], _reply);
-        if (_reply.WrittenCount <= 1 + ReplyBytesMax) reply.Write(_reply.WrittenSpan);
-        else _reply = new ArrayBufferWriter<byte>();
+        _events?.OnApplying();
+        machine.Apply(context with { Events = isReplay ? null : _events }, command, _reply);
+        return _reply.WrittenSpan;
+    }
+
+    /// <summary>Writes the last reply as a session keeps it. The message of a failure is not compared between nodes, so it stands beside the reply.</summary>
+    internal void WriteReply(IBufferWriter<byte>? kept, bool withFailure)
+    {
+        if (_reply.WrittenCount > ReplyBytesMax)
+        {
+            _reply = new ArrayBufferWriter<byte>();
+            return;
+        }
+
+        if (kept is null) return;
+        if (withFailure && _events?.Failure?.Message is { } message)
+        {
+            byte[] text = Encoding.UTF8.GetBytes(message[..Math.Min(message.Length, FailureLengthMax)]);
+            kept.Write([WithFailure, (byte)text.Length, (byte)(text.Length >> 8), .. text]);
+        }
+        else
+        {
+            kept.Write([Whole]);
+        }
+
+        kept.Write(_reply.WrittenSpan);
     }
 
     internal void Publish(long appliedIndex)
@@ -58,6 +181,24 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     internal void FlushEvents() => _events?.Flush();
 
+    /// <summary>Begins with the initial state that the log names, if that is not this program's.</summary>
+    internal void Begin(List<byte[]> pieces, long appliedIndex)
+    {
+        if (pieces.Count == InitialPieces.Count && pieces.Zip(InitialPieces).All(pair => pair.First.AsSpan().SequenceEqual(pair.Second))) return;
+        IStateRestore restore = machine.BeginRestore();
+        try
+        {
+            foreach (byte[] piece in pieces) restore.Read(piece);
+        }
+        catch
+        {
+            Quietly.Dispose(restore);
+            throw;
+        }
+
+        Restore(restore, appliedIndex);
+    }
+
     /// <param name="restore">Null: the snapshot holds nothing of this machine.</param>
     /// <param name="appliedIndex">Where the snapshot ends.</param>
     internal void Restore(IStateRestore? restore, long appliedIndex)
@@ -65,6 +206,31 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         if (restore is null && !_isUsed) machine.Publish(appliedIndex);
         else machine.Restore(restore ?? machine.BeginRestore(), appliedIndex);
         IsInSnapshots = _isUsed = restore is not null;
+    }
+
+    /// <returns>What the code has thrown; null: the state is in place.</returns>
+    [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
+    internal Exception? TryRestore(IStateRestore? restore, long appliedIndex)
+    {
+        try
+        {
+            Restore(restore, appliedIndex);
+            return null;
+        }
+        catch (Exception failure)
+        {
+            return failure;
+        }
+    }
+
+    /// <summary>The state has been replaced, so the events of the commands in it do not come.</summary>
+    internal void OnReplaced()
+    {
+        _events?.Drop();
         observer?.OnRestored();
     }
+
+    internal void OnOutage(string? reason) => (observer as IOutageObserver)?.OnOutage(reason);
+
+    private static int LengthOfFailure(ReadOnlySpan<byte> kept) => Math.Min(BinaryPrimitives.ReadUInt16LittleEndian(kept[1..]), kept.Length - 3);
 }

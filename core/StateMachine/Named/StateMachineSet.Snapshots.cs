@@ -1,13 +1,37 @@
 using System.Buffers;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Log;
 
 namespace DEngine.Core.StateMachine.Named;
 
-/// <content>Snapshots: the store's pieces as they are, then for each machine in use its name alone, and its pieces behind its name.</content>
+/// <content>Snapshots: the store's pieces as they are, from feature level 0.2 on the registry, then the part of each machine in use.</content>
 public sealed partial class StateMachineSet
 {
+    /// <summary>The next capture is for the node's own snapshot, whose failure halts the state machine that has caused it.</summary>
+    internal bool IsSavingOwn { get; set; }
+
+    /// <summary>False while a halted state machine reads its last good state.</summary>
+    internal bool CanCapture => Array.TrueForAll(_replicas, replica => replica.CanCapture);
+
     /// <inheritdoc/>
-    public IStateCapture Capture() =>
-        new SetCapture(_store?.Capture(), [.. _named.Where(named => named.IsInSnapshots).Select(named => (named.Prefix, named.Machine.Capture()))]);
+    public IStateCapture Capture()
+    {
+        List<IStateCapture> parts = _store is null ? [] : [_store.Capture()];
+        if (!IsIsolating)
+        {
+            parts.AddRange(_named.Where(named => named.IsInSnapshots).Select(named => new FirstLevelCapture(named.Prefix, named.Machine.Capture())));
+        }
+        else if (!Registry.IsBlank)
+        {
+            parts.Add(new ListCapture([Fields.Write(SetPieces.Registry, Registry.Write)]));
+            parts.AddRange(_replicas.Where(replica => replica.Record.IsUsed).Select(replica => replica.Capture(IsSavingOwn)));
+        }
+
+        IsSavingOwn = false;
+        return new SetCapture(parts);
+    }
 
     /// <inheritdoc/>
     public IStateRestore BeginRestore() => new SetRestore(this);
@@ -16,53 +40,102 @@ public sealed partial class StateMachineSet
     public void Restore(IStateRestore restore, long appliedIndex)
     {
         var built = (SetRestore)restore;
+        built.EndPart();
         _store?.Restore(built.Store!, appliedIndex);
-        for (int i = 0; i < _named.Length; i++) _named[i].Restore(built.Named[i], appliedIndex);
+        (Registry, IsIsolating, PublishedIndex, HasNews) = (built.Registry ?? new MachineRegistry(), built.Registry is not null, appliedIndex, true);
+        _level = default;
+        Changes++;
+        if (IsIsolating) KeepInitialStates();
+        foreach (string name in built.Parts.Keys) Registry.RecordOf(name).IsUsed = true;
+        foreach (string name in Registry.Records.Keys) _ = ReplicaOf(name);
+        foreach (Replica replica in _replicas)
+        {
+            replica.Record = Registry.RecordOf(replica.Name);
+            replica.Restore(built.Parts.GetValueOrDefault(replica.Name), appliedIndex);
+        }
     }
 
-    private sealed class SetCapture(IStateCapture? store, (byte[] Prefix, IStateCapture Capture)[] named) : IStateCapture
+    /// <summary>For a tool without a loop: halts the state machines that cannot be saved, and has all halted ones read their last good states.</summary>
+    internal void PrepareCapture(ISnapshotStorage storage, SnapshotId snapshot)
     {
-        private readonly ArrayBufferWriter<byte> _piece = new();
-        private int _current = -1;
+        foreach (Replica replica in _replicas.Where(replica => IsIsolating && replica is { IsRunning: true, Record.IsUsed: true })) replica.TrySave(storage);
+        foreach (Replica replica in _replicas.Where(replica => !replica.CanCapture))
+        {
+            using MachineJob? job = replica.BeginJob(snapshot);
+            job?.Finish(storage);
+            if (job is not null) replica.OnJobDone(job);
+        }
+    }
+
+    private sealed class SetCapture(List<IStateCapture> parts) : IStateCapture
+    {
+        private int _current;
 
         public bool WriteNext(IBufferWriter<byte> output)
         {
-            if (_current < 0 && store is not null && store.WriteNext(output)) return true;
-            _piece.ResetWrittenCount();
-            bool goesOn = _current >= 0 && _current < named.Length && named[_current].Capture.WriteNext(_piece);
-            if (!goesOn && ++_current >= named.Length) return false;
-            output.Write(named[_current].Prefix);
-            output.Write(_piece.WrittenSpan);
-            return true;
+            while (_current < parts.Count && !parts[_current].WriteNext(output)) _current++;
+            return _current < parts.Count;
         }
 
-        public void Dispose()
-        {
-            store?.Dispose();
-            foreach ((_, IStateCapture capture) in named) capture.Dispose();
-        }
+        public void Dispose() => parts.ForEach(part => part.Dispose());
     }
 
+    /// <summary>A machine's part below feature level 0.2: its name alone, then its pieces behind its name.</summary>
+    private sealed class FirstLevelCapture(byte[] prefix, IStateCapture state) : IStateCapture
+    {
+        private readonly ArrayBufferWriter<byte> _piece = new();
+        private bool _hasBegun;
+
+        public bool WriteNext(IBufferWriter<byte> output)
+        {
+            _piece.ResetWrittenCount();
+            if (_hasBegun && !state.WriteNext(_piece)) return false;
+            output.Write(prefix);
+            output.Write(_piece.WrittenSpan);
+            return _hasBegun = true;
+        }
+
+        public void Dispose() => state.Dispose();
+    }
+
+    /// <summary>Runs beside the loop, so it looks only at what the set was made with.</summary>
     private sealed class SetRestore(StateMachineSet set) : IStateRestore
     {
+        private PartRestore? _current;
+
         public IStateRestore? Store { get; } = set._store?.BeginRestore();
 
-        public IStateRestore?[] Named { get; } = new IStateRestore?[set._named.Length];
+        public MachineRegistry? Registry { get; private set; }
 
-        public ulong StateDigest => Named.Aggregate(Store?.StateDigest ?? 0, (sum, restore) => sum + (restore?.StateDigest ?? 0));
+        public SortedDictionary<string, PartRestore> Parts { get; } = new(StringComparer.Ordinal);
+
+        public ulong StateDigest => Registry is not null ? Store?.StateDigest ?? 0
+            : Parts.Values.Aggregate(Store?.StateDigest ?? 0, (sum, part) => sum + (part.State?.StateDigest ?? 0));
 
         public void Read(ReadOnlySpan<byte> piece)
         {
-            if (Store is not null && !MachineName.IsIn(piece)) Store.Read(piece);
-            else if (set.IndexOf(piece) is not (>= 0 and var found)) throw Missing("A snapshot holds", piece);
-            else if (Named[found] is { } begun) begun.Read(piece[set._named[found].Prefix.Length..]);
-            else Named[found] = set._named[found].Machine.BeginRestore();
+            if (MachineName.Of(piece) is not { } name) (Store ?? throw Missing("A snapshot holds", piece)).Read(piece);
+            else if (piece.StartsWith(SetPieces.Registry)) Registry = Fields.Read(piece[SetPieces.Registry.Length..], MachineRegistry.Read);
+            else if (Parts.TryGetValue(name, out PartRestore? part)) part.Read(piece[MachineName.PrefixLengthOf(name)..]);
+            else if (Registry is null || !piece.StartsWith(SetPieces.Steps)) BeginPart(name, piece);
         }
+
+        public void EndPart() => _current?.End();
 
         public void Dispose()
         {
             Store?.Dispose();
-            foreach (IStateRestore? restore in Named) restore?.Dispose();
+            foreach (PartRestore part in Parts.Values) part.Dispose();
+        }
+
+        private void BeginPart(string name, ReadOnlySpan<byte> piece)
+        {
+            EndPart();
+            IStateMachine? machine = Array.Find(set._named, named => named.Name == name)?.Machine;
+            if (Registry is null ? machine is null : !MachineName.IsValid(name)) throw Missing("A snapshot holds", piece);
+            (ImageHeader header, bool hasSteps) = Registry is null ? default : SetPieces.ReadHeader(piece[MachineName.PrefixLengthOf(name)..]);
+            Parts[name] = _current = new PartRestore(machine, header, hasSteps, isIsolated: Registry is not null);
+            _current.Begin();
         }
     }
 }

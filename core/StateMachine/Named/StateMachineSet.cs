@@ -1,55 +1,132 @@
 using System.Buffers;
 using System.ComponentModel;
+using DEngine.Core.Members;
+using DEngine.Core.Output;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Json;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Named;
 
-/// <summary>
-/// The key-value store and any number of named state machines over one log. A command goes to the machine that it names. A node that lacks that machine stops:
-/// if it skipped the command, it would lose an acknowledged write (U1).
-/// </summary>
-/// <param name="store">Gets the commands without a name; null: it is left out.</param>
-/// <param name="machines">With different names, in any order. The set disposes of them, and of the store.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class StateMachineSet(IStateMachine? store, params IEnumerable<NamedStateMachine> machines) : IStateMachine, IDisposable
+/// <summary>A state machine that is a <see cref="StateMachineSet"/>, or wraps one.</summary>
+internal interface IMachineSetHolder
 {
-    private readonly IStateMachine? _store = store;
-    private readonly NamedStateMachine[] _named = [.. machines.OrderBy(named => MachineName.Of(named.Prefix), StringComparer.Ordinal)];
+    StateMachineSet Set { get; }
+
+    /// <summary>What the set gets of a command.</summary>
+    ReadOnlySpan<byte> PartOf(ReadOnlySpan<byte> command) => command;
+}
+
+/// <summary>
+/// The key-value store and any number of named state machines over one log. A command goes to the machine that it names, and is never left out (U1): from
+/// feature level 0.2 on a machine that cannot apply it halts alone, and before that level the node stops.
+/// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, IDisposable
+{
+    private readonly IStateMachine? _store;
+    private readonly NamedStateMachine[] _named;
+    private readonly List<MachineStep> _steps = [];
+    private readonly List<NodeEvent> _events = [];
+    private Replica[] _replicas;
+    private FeatureLevel _level;
+
+    /// <param name="store">Gets the commands without a name; null: it is left out.</param>
+    /// <param name="machines">With different names, in any order. The set disposes of them, and of the store.</param>
+    public StateMachineSet(IStateMachine? store, params IEnumerable<NamedStateMachine> machines)
+    {
+        _store = store;
+        _named = [.. machines.OrderBy(named => named.Name, StringComparer.Ordinal)];
+        _replicas = [.. _named.Select(named => new Replica(named.Name, named, this))];
+        foreach (NamedStateMachine named in _named) Program[named.Name] = named.Describe();
+    }
 
     /// <inheritdoc/>
+    /// <remarks>From feature level 0.2 on it is the store's alone, for each named state machine has a comparison of its own.</remarks>
     public ulong StateDigest
     {
         get
         {
             ulong sum = _store?.StateDigest ?? 0;
+            if (IsIsolating) return sum;
             foreach (NamedStateMachine named in _named) sum += named.StateDigest;
             return sum;
         }
     }
 
-    /// <inheritdoc/>
-    public bool CanApply(ReadOnlySpan<byte> command) => MachineName.IsIn(command)
-        ? IndexOf(command) is >= 0 and var found && _named[found].Machine.CanApply(command[_named[found].Prefix.Length..])
-        : _store is not null;
+    StateMachineSet IMachineSetHolder.Set => this;
+
+    /// <summary>The log has reached feature level 0.2, so a state machine's faults stay its own.</summary>
+    internal bool IsIsolating { get; private set; }
+
+    /// <summary>The node that it runs on; none: a tool works on it.</summary>
+    internal NodeId Node { get; set; }
+
+    internal MachineRegistry Registry { get; private set; } = new();
+
+    /// <summary>What this program has, by name.</summary>
+    internal SortedDictionary<string, MachineCode> Program { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Of this program's state machines and of all others that the log names, in order of name.</summary>
+    internal ReadOnlySpan<Replica> Replicas => _replicas;
+
+    internal long PublishedIndex { get; private set; }
+
+    /// <summary>Something has happened that the node may have to act on.</summary>
+    internal bool HasNews { get; set; }
+
+    /// <summary>Counts the changes of what members have announced and of the cluster's versions.</summary>
+    internal int Changes { get; private set; }
+
+    /// <summary>The payload of the entry that is being applied, so that a journal can keep a command without a copy.</summary>
+    internal ReadOnlyMemory<byte> Payload { get; set; }
 
     /// <inheritdoc/>
-    /// <exception cref="InvalidDataException">The command is for a state machine that is not here.</exception>
+    public bool CanApply(ReadOnlySpan<byte> command)
+    {
+        if (!MachineName.IsIn(command)) return _store is not null;
+        if (MachineControl.IsIn(command)) return IsIsolating && MachineControl.TryRead(command) is not null;
+        return Find(command)?.Code is { } code && code.CanApply(command[code.Prefix.Length..], out _);
+    }
+
+    /// <inheritdoc/>
+    /// <exception cref="InvalidDataException">Below feature level 0.2: the command is for a state machine that is not here.</exception>
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
-        if (_store is not null && !MachineName.IsIn(command)) _store.Apply(context, command, reply);
-        else if (IndexOf(command) is >= 0 and var found) _named[found].Apply(context, command, reply);
-        else throw Missing($"Entry {context.Index} is a command for", command);
+        if (_store is not null && !MachineName.IsIn(command))
+        {
+            _store.Apply(context, command, reply);
+            return;
+        }
+
+        OnLevel(context.Level);
+        if (Find(command) is { } replica) ApplyCommand(replica, context, command, reply);
+        else if (!IsIsolating || MachineName.Of(command) is not { } name) throw Missing($"Entry {context.Index} is a command for", command);
+        else if (MachineName.IsValid(name)) ApplyCommand(ReplicaOf(name), context, command, reply);
+        else if (MachineControl.TryRead(command) is { } control) ApplyControl(control, context, reply);
     }
 
     /// <inheritdoc/>
     public void Publish(long appliedIndex)
     {
+        PublishedIndex = appliedIndex;
         _store?.Publish(appliedIndex);
-        foreach (NamedStateMachine named in _named) named.Publish(appliedIndex);
-        foreach (NamedStateMachine named in _named) named.FlushEvents();
+        foreach (Replica replica in _replicas) replica.Publish(appliedIndex);
+        foreach (Replica replica in _replicas)
+        {
+            if (replica.IsRunning) replica.Code?.FlushEvents();
+        }
     }
 
     /// <inheritdoc/>
-    public ulong ComputeDigest() => _named.Aggregate(_store?.ComputeDigest() ?? 0, (sum, named) => sum + named.ComputeDigest());
+    public ulong ComputeDigest()
+    {
+        var registry = default(StateHash);
+        if (IsIsolating && !Registry.IsBlank) registry.Add(Fields.Write([], Registry.Write));
+        return _named.Aggregate((_store?.ComputeDigest() ?? 0) + registry.Value(), (sum, named) => sum + named.ComputeDigest());
+    }
 
     public void Dispose()
     {
@@ -59,11 +136,86 @@ public sealed partial class StateMachineSet(IStateMachine? store, params IEnumer
         }
     }
 
-    private int IndexOf(ReadOnlySpan<byte> bytes)
+    internal void OnLevel(FeatureLevel level)
     {
-        int found = _named.Length - 1;
-        while (found >= 0 && !bytes.StartsWith(_named[found].Prefix)) found--;
-        return found;
+        if (level <= _level) return;
+        _level = level;
+        foreach (NamedStateMachine named in _named) (named.Machine as IJsonStateMachine)?.Level = level;
+        if (level < FeatureLevel.Second) return;
+        IsIsolating = HasNews = true;
+        KeepInitialStates();
+    }
+
+    internal void OnMembers(Membership membership)
+    {
+        OnLevel(membership.Level);
+        Registry.OnMembers(membership);
+        Changes++;
+    }
+
+    /// <summary>The replica that a command or a piece names; null: there is none.</summary>
+    internal Replica? Find(ReadOnlySpan<byte> bytes)
+    {
+        foreach (Replica replica in _replicas)
+        {
+            if (bytes.StartsWith(replica.Prefix)) return replica;
+        }
+
+        return null;
+    }
+
+    internal Replica? Find(string name) => Array.Find(_replicas, replica => replica.Name == name);
+
+    internal void Tell(NodeEvent happened) => _events.Add(happened);
+
+    internal void TellEvents(Action<NodeEvent> observer)
+    {
+        _events.ForEach(observer);
+        _events.Clear();
+    }
+
+    /// <summary>An empty restore of a JSON state machine gives its initial state anyway.</summary>
+    private void KeepInitialStates()
+    {
+        foreach (NamedStateMachine named in _named.Where(named => named.Commands is null)) named.KeepInitial();
+    }
+
+    private Replica ReplicaOf(string name)
+    {
+        if (Find(name) is { } known) return known;
+        var lacking = new Replica(name, code: null, this);
+        _replicas = [.. _replicas.Append(lacking).OrderBy(replica => replica.Name, StringComparer.Ordinal)];
+        return lacking;
+    }
+
+    private void ApplyCommand(Replica replica, in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    {
+        if (!replica.Record.IsUsed)
+        {
+            Changes++;
+            if (Registry.OnFirstCommand(replica.Name, context) is { } first) replica.Take(first);
+        }
+
+        command = command[replica.Prefix.Length..];
+        ReadOnlyMemory<byte> kept = Payload.Span.Overlaps(command, out int offset) ? Payload.Slice(offset, command.Length) : command.ToArray();
+        replica.Take(MachineRegistry.OnCommand(replica.Record, context, kept), reply);
+    }
+
+    private void ApplyControl(MachineControl control, in ApplyContext context, IBufferWriter<byte> reply)
+    {
+        HasNews = true;
+        if (control is MachineControl.Announce or MachineControl.Raise or MachineControl.Report) Changes++;
+        if (control is MachineControl.Announce announce) Registry.OnAnnounce(announce);
+        if (control is not MachineControl.OfMachine ofMachine) return;
+
+        Replica replica = ReplicaOf(ofMachine.Name);
+        bool wasDisputed = replica.Record.Comparison.DisputedIndex > 0;
+        _steps.Clear();
+        reply.Write(Registry.Apply(ofMachine, context, _steps).ToBytes());
+        foreach (MachineStep step in _steps) replica.Take(step);
+        if (wasDisputed == replica.Record.Comparison.DisputedIndex > 0 || !replica.IsRunning) return;
+        Tell(wasDisputed ? new MachineResumed(replica.Name, context.Index) : new MachineHalted(replica.Name, replica.Outage!, null));
+        replica.TellOutage();
     }
 
     private static InvalidDataException Missing(string what, ReadOnlySpan<byte> bytes) => new(MachineName.Of(bytes) is { } name

@@ -53,6 +53,8 @@ public sealed class GoldenFramesTests
         Sample.Of(new OrderRequest(0xFEDCBA9876543210, 9, MemberOrder.Change([new NodeId(4), new NodeId(5)], [new NodeId(1)]))),
         Sample.Of(new OrderResponse(0xFEDCBA9876543210, 10, new OrderAnswer(OrderStatus.NumberTaken, new NodeId(2), "two:9081"))),
         Sample.Of(new JoinProbe(11, "four:9081", IsReadOnly: false, IsPromotable: true)),
+        Sample.Of(new StateRequest("till", 30, 40, 2, 512)),
+        Sample.Of(new StateChunk("till", new LogPosition(3, 40), 0xFEDCBA9876543210, 7, 5, 2, 512, EndsPiece: true), [1, 2, 3]),
         Sample.Of(new ReadIndexRequest(0xFEDCBA9876543210, ReadConsistency.Lease)),
         Sample.Of(new ReadIndexResponse(0xFEDCBA9876543210, -1)),
         Sample.Of(new ForwardedCommand(77, EntryKind.Command, 5), [1, 2, 3]),

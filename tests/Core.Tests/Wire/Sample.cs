@@ -183,6 +183,14 @@ internal static class SampleGenerators
             from id in Id
             from address in Gen.Elements<string?>(null, "four:9081")
             select Sample.Of(new JoinProbe(id, address, id % 2 == 0, id % 3 == 0)),
+        [MessageKind.StateRequest] =
+            from index in Number
+            from piece in Gen.Choose(0, int.MaxValue - 1)
+            select Sample.Of(new StateRequest("till", index, index, piece, piece / 2)),
+        [MessageKind.StateChunk] =
+            from id in Id
+            from piece in Gen.Choose(0, int.MaxValue - 1)
+            select Sample.Of(new StateChunk("till", new LogPosition(3, 40), id, ~id, piece + 1, piece, piece / 2, id % 2 == 0), [1, 2, 3]),
         [MessageKind.ReadIndexRequest] =
             from id in Id
             from consistency in Gen.Elements(ReadConsistency.Linearizable, ReadConsistency.Lease)

@@ -1,0 +1,254 @@
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Nodes.Machines;
+
+/// <summary>
+/// Looks after the application's state machines on one node. It tells the cluster through the log whatever the log does not say of this node yet, so a lost
+/// command is simply said again. As leader it has the replicas compared.
+/// </summary>
+/// <param name="set">The node's state machines.</param>
+/// <param name="raft">The node's protocol state.</param>
+/// <param name="sender">For the transfer of states.</param>
+/// <param name="ports">The world outside.</param>
+/// <param name="options">Limits and times.</param>
+/// <param name="submit">Makes one attempt at a command, and waits for no answer.</param>
+internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageSender sender, NodePorts ports, NodeOptions options, Action<byte[]> submit)
+{
+    /// <summary>Hashing a state takes at most this part of the snapshots' thread's time.</summary>
+    private const int StateCheckShare = 10;
+
+    private readonly Dictionary<Replica, Care> _cares = [];
+    private readonly Action<NodeEvent> _observer = ports.Observer.OnEvent;
+    private readonly Announcement _program = new(raft.Incarnation.Starts, set.Program);
+    private Announcement? _announced;
+    private TimeSpan _announceAt;
+    private int _announcements;
+    private TimeSpan _nextTickAt;
+    private TimeSpan _handOverAt = TimeSpan.MaxValue;
+
+    public StateMachineSet Set => set;
+
+    /// <summary>Null: there is nothing to look after.</summary>
+    public TimeSpan? NextDeadline => !IsActive ? null : set.HasNews || NextToCatchUp is not null ? TimeSpan.Zero : _nextTickAt;
+
+    /// <summary>A replica with steps to take; null: there is none.</summary>
+    public Replica? NextToCatchUp
+    {
+        get
+        {
+            foreach (Replica replica in set.Replicas)
+            {
+                if (replica.HasStepsToTake) return replica;
+            }
+
+            return null;
+        }
+    }
+
+    public int HaltedCount
+    {
+        get
+        {
+            int count = 0;
+            foreach (Replica replica in set.Replicas) count += replica.Fault is not null || replica.Record.Comparison.DisputedIndex > 0 ? 1 : 0;
+            return count;
+        }
+    }
+
+    /// <summary>A replica asks for a snapshot.</summary>
+    public bool WantsSnapshot
+    {
+        get
+        {
+            foreach (Replica replica in set.Replicas)
+            {
+                if (replica.WantsSnapshot) return true;
+            }
+
+            return false;
+        }
+    }
+
+    /// <summary>A cluster whose programs have no state machines writes nothing about them.</summary>
+    private bool IsActive => set.IsIsolating && !raft.LacksData && !raft.Membership.IsWitness(raft.Id)
+        && (set.Replicas.Length > 0 || set.Registry.Programs.Count > 0);
+
+    private TimeSpan Patience => options.Raft.ElectionTimeoutMax;
+
+    /// <summary>Why the leader would not take a command; null: it would, as far as this node knows.</summary>
+    public MachineRefusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now) =>
+        set.IsIsolating && set.Find(command) is { } replica ? CareOf(replica).Gate.RefusalOf(command[replica.Prefix.Length..], now) : null;
+
+    /// <summary>Whether a replica that serves no reads may do so again without an operator.</summary>
+    public bool MayRecover(Replica replica, TimeSpan now) =>
+        replica.IsRunning ? replica.Outage is null || CareOf(replica).Gate.MayBeDecided : replica.IsRecovering || CareOf(replica).Transfer.IsPromising(now);
+
+    /// <summary>At the end of a pass, when everything applied is published.</summary>
+    public void Tick(LogPosition applied, TimeSpan now)
+    {
+        if (raft.Snapshot.Last.Index <= applied.Index)
+        {
+            foreach (Replica replica in set.Replicas) replica.OnSnapshot(raft.Snapshot.Last.Index);
+        }
+
+        if (!IsActive || (now < _nextTickAt && !set.HasNews)) return;
+        (_nextTickAt, set.HasNews) = (now + options.Raft.HeartbeatInterval, false);
+
+        // A node that replays its log would answer what the cluster has long left behind.
+        bool maySpeak = !raft.Leader.IsNone && raft.IsMember && raft.CommitIndex - applied.Index < options.ApplyEntriesMax;
+        if (maySpeak) Announce(now);
+        foreach (Replica replica in set.Replicas)
+        {
+            Care care = CareOf(replica);
+            care.Transfer.Tick(applied.Index, now);
+            BeginJob(replica, care, applied, now);
+            if (maySpeak && NextWord(replica, care, now) is { } word && (word != care.Said || now >= care.SayAgainAt))
+            {
+                (care.Said, care.SayAgainAt) = (word, now + Patience);
+                submit(word.ToBytes());
+            }
+        }
+
+        HandOverIfHalted(now);
+        set.TellEvents(_observer);
+    }
+
+    public void OnJobDone(MachineJob job, TimeSpan now)
+    {
+        using (job)
+        {
+            foreach (Replica replica in set.Replicas)
+            {
+                if (!replica.OnJobDone(job)) continue;
+                Care care = CareOf(replica);
+                if (job is MachineJob.Read) care.StateCheckAt = now + ((now - care.JobBegunAt) * StateCheckShare);
+                if (job is MachineJob.Recall { Failure: not null }) care.RecallAt = now + options.Snapshots.RetryInterval;
+            }
+        }
+
+        set.HasNews = true;
+    }
+
+    /// <summary>The node is about to capture its own snapshot.</summary>
+    public void OnSaving()
+    {
+        set.IsSavingOwn = true;
+        foreach (Replica replica in set.Replicas) replica.WantsSnapshot = false;
+    }
+
+    /// <summary>The node's own snapshot has been written, or given up.</summary>
+    /// <returns>A state machine has halted for that, so another attempt is worth it at once.</returns>
+    public bool OnSaveEnded()
+    {
+        bool hasHalted = false;
+        foreach (Replica replica in set.Replicas) hasHalted |= replica.OnSaveEnded();
+        return hasHalted;
+    }
+
+    public void OnStateRequest(NodeId from, in StateRequest request, TimeSpan now)
+    {
+        if (!IsActive || set.Find(request.Name) is not { } replica) return;
+        CareOf(replica).Transfer.OnRequest(from, request, set.PublishedIndex, now);
+        set.HasNews |= replica.IsOfferWanted;
+    }
+
+    public void OnStateChunk(NodeId from, in StateChunk chunk, ReadOnlySpan<byte> bytes, TimeSpan now)
+    {
+        if (!IsActive || set.Find(chunk.Name) is not { } replica) return;
+        CareOf(replica).Transfer.OnChunk(from, chunk, bytes, now);
+        set.HasNews |= replica.IsRecovering;
+    }
+
+    private Care CareOf(Replica replica) => _cares.TryGetValue(replica, out Care? care) ? care : _cares[replica] = new Care(
+        new MachineGate(set, replica, raft, ports.Network, options), new StateTransfer(replica, raft, sender, ports.Network, options));
+
+    private void Announce(TimeSpan now)
+    {
+        Announcement? logged = set.Registry.Programs.GetValueOrDefault(raft.Id.Value);
+        if (logged is not null && (ReferenceEquals(logged, _announced) || logged.IsSameAs(_program)))
+        {
+            (_announced, _announcements) = (logged, 0);
+        }
+        else if (now >= _announceAt)
+        {
+            // A node that is far behind sees its announcement late.
+            _announceAt = now + (options.Raft.HeartbeatInterval * (2 << Math.Min(_announcements++, 6)));
+            submit(new MachineControl.Announce(raft.Id, _program).ToBytes());
+        }
+    }
+
+    private void BeginJob(Replica replica, Care care, LogPosition applied, TimeSpan now)
+    {
+        if (replica.BeginJob(now >= care.RecallAt ? raft.Snapshot : default) is not { } job) return;
+        if (job is MachineJob.Read { KeepsPieces: true }) care.Transfer.OnOffering(applied);
+        care.JobBegunAt = now;
+        ports.Snapshots.Submit(new SnapshotRequest.ForMachine(job));
+    }
+
+    /// <summary>The most urgent thing that the log lacks about a state machine.</summary>
+    private MachineControl? NextWord(Replica replica, Care care, TimeSpan now)
+    {
+        Comparison comparison = replica.Record.Comparison;
+        MachineFault? reported = replica.Record.Halts.GetValueOrDefault(raft.Id.Value)?.Fault;
+        if (replica.Fault != reported && (replica.IsRunning || replica.Fault is not null)) return new MachineControl.Report(replica.Name, raft.Id, replica.Fault);
+        if (replica.Answer is { } answer && comparison.Awaits(raft.Id) && set.Registry.Voters.Contains(raft.Id))
+            return new MachineControl.Result(replica.Name, raft.Id, comparison.CheckIndex, answer);
+
+        if (comparison.CheckIndex != care.CheckIndex) (care.CheckIndex, care.CheckSeenAt) = (comparison.CheckIndex, now);
+        if (!raft.IsLeader || !replica.IsRunning || replica.IsBusy) return null;
+
+        // A new check voids the answers to the last one, which slower nodes may still be hashing.
+        TimeSpan checkAt = care.CheckIndex == 0 ? now : care.CheckSeenAt + options.DigestInterval;
+        if (!comparison.IsSettled) checkAt = Later(checkAt + (2 * options.DigestInterval), care.StateCheckAt);
+        bool withState = replica.HasShape && comparison.IsStateUnchecked && now >= care.StateCheckAt;
+        return now >= checkAt && (withState || comparison.AreRepliesUnchecked) ? new MachineControl.Check(replica.Name, withState) : null;
+
+        static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
+    }
+
+    /// <summary>The leader answers all commands, so one with a halted replica gives way to a voter on which all run.</summary>
+    private void HandOverIfHalted(TimeSpan now)
+    {
+        Replica[] replicas = set.Replicas.ToArray();
+        if (!raft.IsLeader || !Array.Exists(replicas, replica => replica.Fault is not null))
+        {
+            _handOverAt = TimeSpan.MaxValue;
+            return;
+        }
+
+        // If all replicas have halted on one command, their reports are in by then.
+        if (_handOverAt == TimeSpan.MaxValue) _handOverAt = now + Patience;
+        if (now < _handOverAt) return;
+        NodeId successor = raft.FindSuccessor(peer => now - raft.ProgressOf(peer)?.HeardAt < Patience && set.Registry.Programs.ContainsKey(peer.Value)
+            && !Array.Exists(replicas, replica => replica.Record.Halts.ContainsKey(peer.Value)));
+        if (!successor.IsNone && raft.TransferLeadership(successor, now)) _handOverAt = now + (10 * Patience);
+    }
+
+    private sealed class Care(MachineGate gate, StateTransfer transfer)
+    {
+        public MachineGate Gate => gate;
+
+        public StateTransfer Transfer => transfer;
+
+        public MachineControl? Said { get; set; }
+
+        public TimeSpan SayAgainAt { get; set; }
+
+        public TimeSpan JobBegunAt { get; set; }
+
+        public TimeSpan RecallAt { get; set; }
+
+        public long CheckIndex { get; set; }
+
+        public TimeSpan CheckSeenAt { get; set; }
+
+        public TimeSpan StateCheckAt { get; set; }
+    }
+}

@@ -1,0 +1,128 @@
+using System.Buffers;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Nodes.Machines;
+
+/// <summary>Brings one state machine's state from a peer on which it runs to this node, where it has halted; and gives it to a peer that asks.</summary>
+internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSender sender, INetwork network, NodeOptions options)
+{
+    private const int PausesDoubledMax = 6;
+
+    private readonly TimeSpan _patience = options.Raft.ElectionTimeoutMax;
+    private Fetch? _fetch;
+    private NodeId _lastAsked;
+    private TimeSpan _nextFetchAt;
+    private int _fetches;
+    private LogPosition _offered;
+    private TimeSpan _offerEndsAt;
+
+    /// <summary>A peer that runs is giving its state, or can be asked for it soon.</summary>
+    public bool IsPromising(TimeSpan now) => replica.WantsPeerState && (_fetch is not null || (_nextFetchAt <= now + _patience && !NextSource().IsNone));
+
+    public void Tick(long appliedIndex, TimeSpan now)
+    {
+        if (now >= _offerEndsAt) replica.DropOffer();
+        if (!replica.WantsPeerState || now - _fetch?.HeardAt > 3 * _patience) _fetch = null;
+
+        // Code that halts again and again must not keep a peer busy writing its state out.
+        if (replica.IsRunning && now - _nextFetchAt > _patience * (1 << PausesDoubledMax)) _fetches = 0;
+        if (_fetch is null && replica.WantsPeerState && now >= _nextFetchAt && NextSource() is { IsNone: false } source)
+        {
+            _fetch = new Fetch(_lastAsked = source, appliedIndex) { HeardAt = now };
+            _nextFetchAt = now + (_patience / 4 * (1 << Math.Min(_fetches++, PausesDoubledMax)));
+        }
+
+        if (_fetch is { } fetch && now >= fetch.AskAgainAt) Ask(fetch, now);
+    }
+
+    /// <summary>A running replica is about to be written out as of this entry.</summary>
+    public void OnOffering(LogPosition applied) => _offered = applied;
+
+    public void OnRequest(NodeId from, in StateRequest request, long appliedIndex, TimeSpan now)
+    {
+        if (!replica.MayOffer || !raft.Membership.IsMember(from)) return;
+        _offerEndsAt = now + (10 * _patience);
+        if (replica.Offer is not { } offer || offer.Index < request.MinIndex)
+        {
+            if (!replica.IsOfferWanted && appliedIndex >= request.MinIndex) replica.RenewOffer();
+            sender.Send(from, new StateChunk(replica.Name, LogPosition.Origin, 0, 0, 0, 0, 0, EndsPiece: false));
+            return;
+        }
+
+        (int piece, int offset) = request.Index == offer.Index ? (request.Piece, request.Offset) : (0, 0);
+        ReadOnlySpan<byte> rest = piece < offer.Pieces.Count && offset <= offer.Pieces[piece].Length ? offer.Pieces[piece].AsSpan(offset) : [];
+        ReadOnlySpan<byte> bytes = rest[..Math.Min(rest.Length, options.Snapshots.ChunkBytes)];
+        var chunk = new StateChunk(
+            replica.Name, _offered, offer.Header.Replies, offer.Header.StateDigest ?? 0, offer.Pieces.Count, piece, offset, bytes.Length == rest.Length);
+        sender.Send(from, chunk, new(bytes));
+    }
+
+    public void OnChunk(NodeId from, in StateChunk chunk, ReadOnlySpan<byte> bytes, TimeSpan now)
+    {
+        if (_fetch is not { } fetch || from != fetch.Source) return;
+        fetch.HeardAt = now;
+        if (chunk.Last.Index < fetch.MinIndex || chunk.Last.Index < fetch.Image?.Index) return;
+
+        // A state of entries that this log does not have, as after an accepted loss.
+        if (chunk.Last.Index <= raft.CommitIndex && raft.Log.TryTermAt(chunk.Last.Index, out long term) && term != chunk.Last.Term) return;
+        if (chunk.Last.Index != fetch.Image?.Index)
+        {
+            fetch.Image = new MachineImage(new ImageHeader(chunk.Last.Index, chunk.Replies, chunk.StateDigest), []);
+            fetch.Piece.ResetWrittenCount();
+        }
+
+        List<byte[]> pieces = fetch.Image.Pieces;
+        if (chunk.Piece != pieces.Count || chunk.Offset != fetch.Piece.WrittenCount || chunk.Offset > SnapshotFormat.ChunkBytesMax) return;
+        fetch.Piece.Write(bytes);
+        if (chunk.EndsPiece && pieces.Count < chunk.Pieces)
+        {
+            pieces.Add(fetch.Piece.WrittenSpan.ToArray());
+            fetch.Piece.ResetWrittenCount();
+        }
+
+        if (pieces.Count < chunk.Pieces)
+        {
+            Ask(fetch, now);
+            return;
+        }
+
+        replica.OnFetched(fetch.Image);
+        _fetch = null;
+    }
+
+    private void Ask(Fetch fetch, TimeSpan now)
+    {
+        fetch.AskAgainAt = now + options.Raft.HeartbeatInterval;
+        sender.Send(fetch.Source, new StateRequest(replica.Name, fetch.MinIndex, fetch.Image?.Index ?? 0, fetch.Image?.Pieces.Count ?? 0, fetch.Piece.WrittenCount));
+    }
+
+    /// <summary>The peers that have not said that they are halted take turns.</summary>
+    private NodeId NextSource()
+    {
+        if (replica.Record.Comparison.DisputedIndex > 0) return NodeId.None;
+        NodeId[] sources = [.. raft.Membership.Members.ToArray()
+            .Where(member => member.Id != raft.Id && !member.IsWitness && !replica.Record.Halts.ContainsKey(member.Id.Value) && network.IsConnected(member.Id))
+            .Select(member => member.Id)];
+        return sources.FirstOrDefault(source => source.Value > _lastAsked.Value, sources.FirstOrDefault());
+    }
+
+    private sealed class Fetch(NodeId source, long minIndex)
+    {
+        public NodeId Source => source;
+
+        public long MinIndex => minIndex;
+
+        public MachineImage? Image { get; set; }
+
+        public ArrayBufferWriter<byte> Piece { get; } = new();
+
+        public TimeSpan HeardAt { get; set; }
+
+        public TimeSpan AskAgainAt { get; set; }
+    }
+}

@@ -1,0 +1,36 @@
+using DEngine.Core.Nodes.Machines;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Core.Nodes;
+
+/// <summary>The application's state machines: see <see cref="MachineKeeper"/>.</summary>
+public sealed partial class Node
+{
+    private readonly IMachineSetHolder? _machineHolder;
+
+    /// <summary>Null: the node's state machine is no <see cref="StateMachineSet"/>.</summary>
+    internal MachineKeeper? Machines { get; }
+
+    private CommandStatus? RefusalByMachines(ReadOnlySpan<byte> payload)
+    {
+        if (Machines is null || !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return null;
+        if (Machines.RefusalOf(_machineHolder!.PartOf(envelope.Command), _now) is not { } refusal) return null;
+        return refusal.MayPass ? CommandStatus.NoLeader : CommandStatus.Malformed;
+    }
+
+    /// <summary>Without a session: a control command that is applied twice changes nothing the second time.</summary>
+    private void SubmitControl(byte[] command)
+    {
+        if (!_stopping && !IsInDoubt) Execute(ReplyTarget.Nobody, EntryKind.Command, CommandBuffer.Copy(command).Fill(0, 0, 0), _now);
+    }
+
+    private void TendMachines(TimeSpan now)
+    {
+        if (Machines is null) return;
+        if (Machines.NextToCatchUp is { } replica) _timer.CatchUp(replica, AppliedIndex);
+        Machines.Tick(_applier.Applied, now);
+    }
+}

@@ -1,0 +1,194 @@
+using DEngine.Core.Members;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine.Control;
+
+/// <summary>
+/// The replicated knowledge about the application's state machines: which code each member runs, the cluster's versions, and what the replicas have come to.
+/// It turns entries into the steps of replicas, and runs no code of the application.
+/// </summary>
+internal sealed class MachineRegistry
+{
+    private NodeId[] _members = [];
+
+    /// <summary>By id, of the members with data that have announced their programs.</summary>
+    public SortedDictionary<uint, Announcement> Programs { get; } = [];
+
+    public SortedDictionary<string, MachineRecord> Records { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The voters with data: a majority of them decides a comparison.</summary>
+    public NodeId[] Voters { get; private set; } = [];
+
+    public bool IsBlank => Programs.Count == 0 && Records.Values.All(record => record.IsBlank);
+
+    public static MachineRegistry Read(BinaryReader reader)
+    {
+        var read = new MachineRegistry();
+        foreach ((uint node, Announcement program) in reader.ReadList(() => (reader.ReadUInt32(), Announcement.Read(reader)))) read.Programs[node] = program;
+        foreach ((string name, MachineRecord record) in reader.ReadList(() => (reader.ReadName(), MachineRecord.Read(reader)))) read.Records[name] = record;
+        return read;
+    }
+
+    public void Write(BinaryWriter writer)
+    {
+        writer.WriteList(Programs, program =>
+        {
+            writer.Write(program.Key);
+            program.Value.Write(writer);
+        });
+        writer.WriteList([.. Records.Where(record => !record.Value.IsBlank)], (KeyValuePair<string, MachineRecord> record) =>
+        {
+            writer.Write(record.Key);
+            record.Value.Write(writer);
+        });
+    }
+
+    public MachineRecord RecordOf(string name) => Records.TryGetValue(name, out MachineRecord? record) ? record : Records[name] = new MachineRecord();
+
+    /// <summary>What a member has announced of a state machine; null: nothing, or that it lacks it.</summary>
+    public MachineCode? CodeOf(NodeId member, string name) => Programs.GetValueOrDefault(member.Value)?.Machines.GetValueOrDefault(name);
+
+    /// <summary>The code with which a state machine's first command is applied: the oldest that a member has.</summary>
+    public MachineCode OldestOf(string name) =>
+        _members.Select(member => CodeOf(member, name)).OfType<MachineCode>().MinBy(code => code.Version) is { Version: > 0 } oldest ? oldest : MachineCode.None;
+
+    public void OnMembers(Membership membership)
+    {
+        Member[] withData = Array.FindAll(membership.Members.ToArray(), member => !member.IsWitness);
+        _members = [.. withData.Select(member => member.Id)];
+        Voters = [.. withData.Where(member => member.IsVoter).Select(member => member.Id)];
+        foreach (uint gone in Programs.Keys.Where(IsGone).ToArray()) Programs.Remove(gone);
+        foreach (MachineRecord record in Records.Values)
+        {
+            foreach (uint gone in record.Halts.Keys.Where(IsGone).ToArray()) record.Halts.Remove(gone);
+        }
+
+        bool IsGone(uint node) => !_members.Contains(new NodeId(node));
+    }
+
+    /// <summary>The first command of a state machine fixes its version and its initial state, so that a later change of either cannot rewrite the past.</summary>
+    /// <returns>The step that precedes the command; null: there is none.</returns>
+    public MachineStep? OnFirstCommand(string name, in ApplyContext context)
+    {
+        MachineRecord record = RecordOf(name);
+        MachineCode oldest = OldestOf(name);
+        (record.IsUsed, record.Code) = (true, oldest with { Initial = [] });
+        if (oldest.Initial.Count == 0) return null;
+        byte[] pieces = Fields.Write([], writer => writer.WriteList(oldest.Initial, piece => writer.WriteBlock(piece)));
+        return new MachineStep(StepKind.Begin, context with { Version = oldest.Version }, pieces);
+    }
+
+    public static MachineStep OnCommand(MachineRecord record, in ApplyContext context, ReadOnlyMemory<byte> command)
+    {
+        // Nodes have counted nothing before this level, and began to count at different snapshots.
+        if (context.Level >= FeatureLevel.Second)
+        {
+            record.Bytes += command.Length + MachineStep.OverheadBytes;
+            record.Comparison.OnChanged();
+        }
+
+        return new MachineStep(StepKind.Command, context with { Version = record.Code.Version }, command);
+    }
+
+    public void OnAnnounce(MachineControl.Announce announce)
+    {
+        if (!_members.Contains(announce.Node)) return;
+        Programs[announce.Node.Value] = announce.Program;
+        foreach (MachineRecord record in Records.Values.Where(record => record.IsUsed)) record.Comparison.OnChanged();
+    }
+
+    /// <summary>Applies a command about one state machine, and adds what its replica has to do to <paramref name="steps"/>.</summary>
+    public ControlReply Apply(MachineControl.OfMachine control, in ApplyContext context, List<MachineStep> steps)
+    {
+        MachineRecord record = RecordOf(control.Name);
+        string refusal = "";
+        switch (control)
+        {
+            case MachineControl.Report report:
+                OnReport(record, report);
+                break;
+            case MachineControl.Check check when record.IsUsed:
+                record.Comparison.OnCheck(context.Index, check.WithState);
+                steps.Add(new MachineStep(StepKind.Check, context, Subject: check.WithState ? 1 : 0));
+                break;
+            case MachineControl.Result result when result.CheckIndex == record.Comparison.CheckIndex && result.CheckIndex > 0 && Voters.Contains(result.Node):
+                (bool replies, bool state) = record.Comparison.OnResult(result.Node, result.Digests, Voters);
+                if (replies) steps.Add(new MachineStep(StepKind.RepliesAgreed, context, Subject: result.CheckIndex, Digest: result.Digests.Replies));
+                if (state) steps.Add(new MachineStep(StepKind.StateAgreed, context, default, result.CheckIndex, result.Digests.State, result.Digests.Shape));
+                break;
+            case MachineControl.Raise:
+                return Raise(control.Name, record, context, steps);
+            case MachineControl.Skip skip when !record.Skipped.Contains(skip.Index):
+                refusal = RefusalOf(skip, record, context.Index);
+                if (refusal.Length > 0) break;
+                record.Skipped.RemoveWhere(index => index < record.Comparison.AgreedIndex);
+                record.Skipped.Add(skip.Index);
+                Overrule(record, new MachineStep(StepKind.Skip, context, Subject: skip.Index), steps);
+                break;
+            case MachineControl.Adopt adopt:
+                refusal = RefusalOf(adopt, record);
+                if (refusal.Length == 0) Overrule(record, new MachineStep(StepKind.Adopt, context, Subject: adopt.Node.Value), steps);
+                break;
+        }
+
+        return new ControlReply(record.Code.Version, refusal);
+    }
+
+    private static void Overrule(MachineRecord record, in MachineStep step, List<MachineStep> steps)
+    {
+        record.Comparison.Restart();
+        steps.Add(step);
+    }
+
+    private void OnReport(MachineRecord record, MachineControl.Report report)
+    {
+        if (!_members.Contains(report.Node)) return;
+        uint node = report.Node.Value;
+        if (report.Fault is { } fault) record.Halts[node] = new MachineRecord.Halt(fault, record.Halts.GetValueOrDefault(node)?.SinceBytes ?? record.Bytes);
+        else if (record.Halts.Remove(node) && record.IsUsed) record.Comparison.OnChanged();
+    }
+
+    private ControlReply Raise(string name, MachineRecord record, in ApplyContext context, List<MachineStep> steps)
+    {
+        if (Array.Find(_members, member => CodeOf(member, name) is null) is { IsNone: false } lacking)
+        {
+            return new ControlReply(record.Code.Version,
+                $"Node {lacking.Value} has not announced the state machine \"{name}\". Start it with the new version of the application, or remove it from the cluster.");
+        }
+
+        MachineCode oldest = OldestOf(name);
+        int version = record.IsUsed ? record.Code.Version : oldest.Version;
+        if (oldest.Version > version)
+        {
+            record.Code = oldest with { Initial = [] };
+            steps.Add(new MachineStep(StepKind.Version, context with { Version = oldest.Version }));
+            return new ControlReply(oldest.Version, "");
+        }
+
+        if (!Array.Exists(_members, member => CodeOf(member, name)!.Version > version)) return new ControlReply(version, "");
+        NodeId behind = _members.MinBy(member => CodeOf(member, name)!.Version);
+        return new ControlReply(version, $"Node {behind.Value} has version {oldest.Version} of the state machine \"{name}\". Update it, then ask again.");
+    }
+
+    private static string RefusalOf(MachineControl.Skip skip, MachineRecord record, long index)
+    {
+        if (!record.IsUsed || record.Halts.Count == 0) return $"The state machine \"{skip.Name}\" is not halted, so no command is skipped.";
+        if (skip.Index < record.Comparison.AgreedIndex) return $"A majority has got past entry {skip.Index}, so it is not skipped.";
+
+        // Any command may have made a state that cannot be saved.
+        bool isGuilty = record.Halts.Values.Any(halt => halt.Fault.Kind == HaltKind.Save ? skip.Index <= halt.Fault.Index
+            : halt.Fault.Kind == HaltKind.Command && skip.Index == halt.Fault.Index);
+        return isGuilty && skip.Index > 0 && skip.Index < index ? ""
+            : $"The state machine \"{skip.Name}\" has not failed on entry {skip.Index}, so it is not skipped: {record.Halts.Values.First().Fault.Cause}.";
+    }
+
+    private string RefusalOf(MachineControl.Adopt adopt, MachineRecord record)
+    {
+        if (!record.IsUsed || (record.Halts.Count == 0 && record.Comparison.DisputedIndex == 0))
+            return $"The state machine \"{adopt.Name}\" is not halted, so no state is adopted.";
+        if (CodeOf(adopt.Node, adopt.Name) is not { } code || code.Version < record.Code.Version)
+            return $"Node {adopt.Node.Value} is no member that runs the state machine \"{adopt.Name}\" in the cluster's version.";
+        return "";
+    }
+}

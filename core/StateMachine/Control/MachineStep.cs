@@ -1,0 +1,64 @@
+using DEngine.Protocol.Identity;
+
+namespace DEngine.Core.StateMachine.Control;
+
+/// <summary>The numbers are in snapshots: never renumber.</summary>
+internal enum StepKind : byte
+{
+    /// <summary>Apply the bytes.</summary>
+    Command = 1,
+
+    /// <summary>Begin with the state whose pieces are in the bytes.</summary>
+    Begin = 2,
+
+    /// <summary>The cluster's version is the context's from here on.</summary>
+    Version = 3,
+
+    /// <summary>Note the replies so far; with subject 1, the state too.</summary>
+    Check = 4,
+
+    /// <summary>A majority had the digest of replies at the check whose index is the subject.</summary>
+    RepliesAgreed = 5,
+
+    /// <summary>A majority had the digest of state, in the shape, at the check whose index is the subject.</summary>
+    StateAgreed = 6,
+
+    /// <summary>The command whose index is the subject is left out.</summary>
+    Skip = 7,
+
+    /// <summary>The state of the node whose id is the subject is the right one.</summary>
+    Adopt = 8,
+}
+
+/// <summary>What an entry asks of a state machine's replica. A halted replica keeps its steps, and takes them when it runs again.</summary>
+internal readonly record struct MachineStep(
+    StepKind Kind, ApplyContext Context, ReadOnlyMemory<byte> Bytes = default, long Subject = 0, ulong Digest = 0, uint Shape = 0)
+{
+    /// <summary>About what a step takes in memory beside its bytes.</summary>
+    public const int OverheadBytes = 96;
+
+    public long Index => Context.Index;
+
+    public static MachineStep Read(BinaryReader reader) => new(
+        reader.ReadEnum<StepKind>(),
+        new ApplyContext(reader.ReadInt64(), reader.ReadInt64(), new TimeSpan(reader.ReadInt64()))
+        {
+            Level = FeatureLevel.From(reader.ReadUInt16()),
+            Version = reader.ReadInt32(),
+        },
+        reader.ReadBlock(), reader.ReadInt64(), reader.ReadUInt64(), reader.ReadUInt32());
+
+    public void Write(BinaryWriter writer)
+    {
+        writer.Write((byte)Kind);
+        writer.Write(Context.Index);
+        writer.Write(Context.Term);
+        writer.Write(Context.Time.Ticks);
+        writer.Write(Context.Level.Value);
+        writer.Write(Context.Version);
+        writer.WriteBlock(Bytes.Span);
+        writer.Write(Subject);
+        writer.Write(Digest);
+        writer.Write(Shape);
+    }
+}

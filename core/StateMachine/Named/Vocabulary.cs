@@ -1,0 +1,114 @@
+using System.IO.Hashing;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace DEngine.Core.StateMachine.Named;
+
+/// <summary>A state machine that can describe its commands and its state.</summary>
+internal interface IDescribedStateMachine
+{
+    Vocabulary Commands { get; }
+
+    /// <summary>Equal for two programs only if they write equal states as equal snapshots; never 0.</summary>
+    uint Shape { get; }
+}
+
+/// <summary>
+/// The words that the JSON of a type may use: "add.Count" for a property, "command=add" for a derived type or a value of an enum. Members announce theirs, so a
+/// leader sees that another member could not read a command.
+/// </summary>
+internal sealed class Vocabulary
+{
+    private const string Root = "command";
+
+    private readonly List<string> _inOrder = [];
+    private readonly HashSet<string> _words = new(StringComparer.Ordinal);
+    private readonly HashSet<(Type, string)> _seen = [];
+    private StateHash _types;
+
+    public Vocabulary(JsonTypeInfo type) => Add(type.Type, Root, type.Options);
+
+    public IReadOnlyList<string> Words => _inOrder;
+
+    public static uint HashOf(string word) => XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(word));
+
+    /// <summary>A hash of the words in their order, of the types of the values, and of whatever else decides how they are written.</summary>
+    public uint ShapeWith(string circumstances)
+    {
+        StateHash hash = _types;
+        foreach (string word in _inOrder.Append(circumstances)) hash.Add(Encoding.UTF8.GetBytes(word));
+        return (uint)hash.Value() | 1;
+    }
+
+    /// <summary>The first of some words that a command uses; null: it uses none, or is no JSON.</summary>
+    public string? FindIn(ReadOnlySpan<byte> command, Predicate<string> isSought)
+    {
+        try
+        {
+            var reader = new Utf8JsonReader(command, new JsonReaderOptions { MaxDepth = 1024 });
+            using JsonDocument document = JsonDocument.ParseValue(ref reader);
+            return Find(document.RootElement, Root, isSought);
+        }
+        catch (Exception unreadable) when (unreadable is JsonException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
+    private static string WordOf(string owner, JsonElement value) => $"{owner}={value.GetRawText().Trim('"')}";
+
+    private string? Find(JsonElement value, string owner, Predicate<string> isSought)
+    {
+        if (value.ValueKind == JsonValueKind.Array)
+            return value.EnumerateArray().Select(item => Find(item, owner, isSought)).FirstOrDefault(found => found is not null);
+        if (value.ValueKind != JsonValueKind.Object) return WordOf(owner, value) is var word && isSought(word) ? word : null;
+
+        bool isFirst = true;
+        foreach (JsonProperty property in value.EnumerateObject())
+        {
+            // What is no property is the key of a dictionary, or the name of the derived type, which comes first.
+            string word = $"{owner}.{property.Name}";
+            bool isProperty = _words.Contains(word);
+            if (isProperty && isSought(word)) return word;
+            if (Find(property.Value, isProperty ? property.Name : owner, isSought) is { } found) return found;
+            if (isFirst && !isProperty && _words.Contains(WordOf(owner, property.Value))) owner = property.Value.GetRawText().Trim('"');
+            isFirst = false;
+        }
+
+        return null;
+    }
+
+    private void Add(string word)
+    {
+        if (_words.Add(word)) _inOrder.Add(word);
+    }
+
+    private void Add(Type type, string owner, JsonSerializerOptions options)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        if (!_seen.Add((type, owner)) || !options.TryGetTypeInfo(type, out JsonTypeInfo? json)) return;
+        if (json.ElementType is { } element) Add(element, owner, options);
+        else if (type.IsEnum) AddValues(json, owner);
+        else if (json.Kind == JsonTypeInfoKind.None) _types.Add(Encoding.UTF8.GetBytes(type.Name));
+
+        foreach (JsonPropertyInfo property in json.Kind == JsonTypeInfoKind.Object ? json.Properties : [])
+        {
+            Add($"{owner}.{property.Name}");
+            if (property.CustomConverter is null && (property.Get is not null || property.Set is not null)) Add(property.PropertyType, property.Name, options);
+        }
+
+        foreach (JsonDerivedType derived in json.PolymorphismOptions?.DerivedTypes ?? [])
+        {
+            string? name = derived.TypeDiscriminator is { } given ? JsonEncodedText.Encode($"{given}", options.Encoder).Value : null;
+            if (name is not null) Add($"{owner}={name}");
+            Add(derived.DerivedType, name ?? owner, options);
+        }
+    }
+
+    private void AddValues(JsonTypeInfo json, string owner)
+    {
+        foreach (object number in Enum.GetValuesAsUnderlyingType(json.Type))
+            Add(WordOf(owner, JsonSerializer.SerializeToElement(Enum.ToObject(json.Type, number), json)));
+    }
+}

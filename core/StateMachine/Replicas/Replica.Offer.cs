@@ -1,0 +1,48 @@
+using DEngine.Core.StateMachine.Control;
+
+namespace DEngine.Core.StateMachine.Replicas;
+
+/// <content>Its state as bytes, for a peer that has halted.</content>
+internal sealed partial class Replica
+{
+    private bool _isOfferWanted;
+
+    /// <summary>Null: none has been asked for, or it is not ready.</summary>
+    public MachineImage? Offer { get; private set; }
+
+    /// <summary>Only a state that nothing speaks against is passed on.</summary>
+    public bool MayOffer => IsRunning && code is not null && Record is { IsUsed: true, Comparison.DisputedIndex: 0 };
+
+    /// <summary>Asks for an <see cref="Offer"/> of the newest state.</summary>
+    public void RenewOffer() => (Offer, _isOfferWanted) = (null, true);
+
+    public void DropOffer()
+    {
+        (Offer, _isOfferWanted) = (null, false);
+        if (_job is MachineJob.Read { KeepsPieces: true }) _job = null;
+    }
+
+    public bool IsOfferWanted => _isOfferWanted;
+
+    private MachineJob.Read? BeginOffer() =>
+        _isOfferWanted && MayOffer && TryCapture(out ImageHeader header) is { } capture ? new MachineJob.Read(capture, header, keepsPieces: true) : null;
+
+    private void OnOfferRead(MachineJob.Read job) => (Offer, _isOfferWanted) = (job.Failure is null ? job.Image : null, false);
+
+    /// <returns>Null: the code has failed, and the replica has halted.</returns>
+    private IStateCapture? TryCapture(out ImageHeader header)
+    {
+        header = default;
+        long index = set.PublishedIndex;
+        try
+        {
+            header = new ImageHeader(index, _replies, code!.StateDigest);
+            return code.Machine.Capture();
+        }
+        catch (Exception failure) when (set.IsIsolating)
+        {
+            Halt(HaltKind.Save, index, $"the application's code cannot capture the state at entry {index} ({MachineFault.Quote(failure)})", failure);
+            return null;
+        }
+    }
+}

@@ -1,0 +1,151 @@
+using DEngine.Core.StateMachine.Control;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Core.StateMachine.Replicas;
+
+/// <content>The way back from a halt: a state is built from an image, its own or a peer's, and takes the steps since.</content>
+internal sealed partial class Replica
+{
+    /// <summary>The commands that the state under way has left out.</summary>
+    private readonly HashSet<long> _skipped = [];
+
+    /// <summary>Its last good state, while it does not run; null: not read from the snapshot yet.</summary>
+    private MachineImage? _image;
+    private MachineImage? _fetched;
+    private MachineJob? _job;
+    private bool _wantsRebuild;
+    private int _next;
+
+    /// <summary>What was agreed before this entry no longer binds this replica: an operator has chosen its state.</summary>
+    private long _adoptedAt;
+
+    /// <summary>A job of its own is with the snapshots' thread.</summary>
+    public bool IsBusy => _job is not null;
+
+    /// <summary>It can run the code, and has no state of its own to try.</summary>
+    public bool WantsPeerState => _phase == Phase.Halted && CanRun && !_wantsRebuild && _fetched is null && _job is not MachineJob.Build;
+
+    /// <summary>It is building a state, or is about to.</summary>
+    public bool IsRecovering => !IsRunning && CanRun && !WantsPeerState;
+
+    public bool HasStepsToTake => _phase == Phase.CatchingUp && (_next < _journal.Count || IsVerified);
+
+    private bool CanRun => code is not null && code.Version >= Record.Code.Version;
+
+    /// <summary>The next work for the snapshots' thread; null: there is none, or one is under way.</summary>
+    /// <param name="snapshot">The node's newest; none: it has none, or must not read it now.</param>
+    public MachineJob? BeginJob(SnapshotId snapshot)
+    {
+        if (_job is not null) return null;
+        if (_phase != Phase.Halted) return _job = BeginHash() ?? BeginOffer();
+        if (_image is null && (!Record.IsUsed || _journalAfter == 0)) _image = MachineImage.Initial(_journalAfter);
+        if (_fetched is { } fetched && fetched.Index <= set.PublishedIndex)
+        {
+            _fetched = null;
+            return _job = new MachineJob.Build(code!, fetched);
+        }
+
+        if (_image is null) return snapshot.Last.Index == _journalAfter ? _job = new MachineJob.Recall(Prefix, snapshot) : null;
+        if (!_wantsRebuild || !CanRun) return null;
+        _wantsRebuild = false;
+        return _job = new MachineJob.Build(code!, _image);
+    }
+
+    /// <returns>False: the job was another replica's, or is void.</returns>
+    public bool OnJobDone(MachineJob job)
+    {
+        if (job != _job) return false;
+        _job = null;
+        switch (job)
+        {
+            case MachineJob.Read { KeepsPieces: true } offer:
+                OnOfferRead(offer);
+                break;
+            case MachineJob.Read hash:
+                OnHashed(hash);
+                break;
+            case MachineJob.Recall { Failure: null } recall when _image is null && recall.SnapshotIndex == _journalAfter:
+                _journal.InsertRange(0, recall.Steps);
+                (_image, _journalAfter) = (recall.Image, recall.Image.Index);
+                break;
+            case MachineJob.Build build when build.Image.Index >= _journalAfter:
+                OnBuilt(build);
+                break;
+        }
+
+        return true;
+    }
+
+    public void OnFetched(MachineImage image)
+    {
+        if (WantsPeerState) _fetched = image;
+    }
+
+    /// <summary>Takes one step of the journal, or runs again when none is left. Call it between runs, while <see cref="HasStepsToTake"/>.</summary>
+    public void CatchUp()
+    {
+        if (_next < _journal.Count)
+        {
+            Execute(_journal[_next++], reply: null);
+            return;
+        }
+
+        (_phase, _image) = (Phase.Running, null);
+        _skipped.Clear();
+        Publish(set.PublishedIndex);
+        if (!IsRunning) return;
+        WantsSnapshot = true;
+        code!.OnReplaced();
+        OnRunning(set.PublishedIndex);
+    }
+
+    private void OnRunning(long index)
+    {
+        if (Fault is not null) set.Tell(new MachineResumed(name, index));
+        (Fault, _saveFailures) = (null, 0);
+        set.HasNews = true;
+        TellOutage();
+    }
+
+    private void OnBuilt(MachineJob.Build build)
+    {
+        if ((build.Failure ?? code!.TryRestore(build.Take(), build.Image.Index)) is { } failure)
+        {
+            // A peer's state that is of no use here does not change why this one has halted.
+            if (build.Image == _image || Fault is null) HaltUnreadable(build.Image.Index, failure);
+            return;
+        }
+
+        (_phase, _image, _replies, _wantsRebuild, _fetched) = (Phase.CatchingUp, build.Image, build.Image.Header.Replies, false, null);
+        _next = CountUpTo(_image.Index);
+        _skipped.Clear();
+        _adoptedAt = 0;
+        foreach (MachineStep step in _journal.Skip(_next))
+        {
+            if (step.Kind == StepKind.Skip && step.Subject > _image.Index) _skipped.Add(step.Subject);
+            if (IsOwnAdoption(step)) _adoptedAt = step.Index;
+        }
+    }
+
+    private void HaltUnreadable(long index, Exception failure) =>
+        Halt(HaltKind.Restore, index, $"the application's code cannot read the state as of entry {index} ({MachineFault.Quote(failure)})", failure);
+
+    /// <summary>Begins again from the last good state, for an operator has changed what the journal means.</summary>
+    private void Rebuild()
+    {
+        _wantsRebuild = true;
+        if (_phase == Phase.CatchingUp) Stop();
+    }
+
+    private void OnOverruled(in MachineStep step)
+    {
+        DropChecks();
+        DropOffer();
+        if (step.Index < _adoptedAt || (step.Kind == StepKind.Skip && _skipped.Contains(step.Subject))) return;
+        if (IsOwnAdoption(step)) WantsSnapshot = true;
+        else if (step.Kind == StepKind.Skip) Halt(HaltKind.Overruled, step.Index, $"it has applied entry {step.Subject}, which an operator has skipped");
+        else Halt(HaltKind.Overruled, step.Index, $"an operator has chosen the state of node {step.Subject} at entry {step.Index}");
+    }
+
+    private int CountUpTo(long index) => _journal.FindIndex(step => step.Index > index) is >= 0 and var count ? count : _journal.Count;
+}

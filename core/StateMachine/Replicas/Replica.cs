@@ -1,0 +1,177 @@
+using System.Buffers;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine.Replicas;
+
+/// <summary>
+/// This node's copy of one state machine. A fault of the application's code halts it, and nothing else (U5). It always has a way back: its part of the node's
+/// newest snapshot, and a journal of the steps since. Loop thread only.
+/// </summary>
+/// <param name="name">Of the state machine.</param>
+/// <param name="code">Null: this program lacks it.</param>
+/// <param name="set">The set that it belongs to.</param>
+internal sealed partial class Replica(string name, NamedStateMachine? code, StateMachineSet set)
+{
+    private readonly List<MachineStep> _journal = [];
+
+    /// <summary>The journal has every step after this index.</summary>
+    private long _journalAfter;
+    private ulong _replies;
+    private Phase _phase;
+    private bool _isToldHalted;
+
+    private enum Phase
+    {
+        Running,
+        Halted,
+
+        /// <summary>It has been built anew, and takes the steps of the journal.</summary>
+        CatchingUp,
+    }
+
+    public string Name => name;
+
+    public byte[] Prefix { get; } = MachineName.ToPrefix(name);
+
+    public NamedStateMachine? Code => code;
+
+    public MachineRecord Record { get; set; } = set.Registry.RecordOf(name);
+
+    /// <summary>Its state is that of the last entry applied.</summary>
+    public bool IsRunning => _phase == Phase.Running;
+
+    /// <summary>Why it has halted, until it runs again. Null also while it only builds a state that came as an image and steps.</summary>
+    public MachineFault? Fault { get; private set; }
+
+    /// <summary>The node should write a snapshot, so that no restart takes the old steps again.</summary>
+    public bool WantsSnapshot { get; set; }
+
+    /// <summary>Why it serves no reads; null: it does.</summary>
+    public string? Outage => !IsRunning ? Fault?.Describe(name, set.Node) ?? $"The state machine \"{name}\" is catching up on node {set.Node.Value}."
+        : Record.Comparison.DisputedIndex == 0 ? null
+        : $"The state machine \"{name}\" has halted: its replicas differ at entry {Record.Comparison.DisputedIndex}, and no majority agrees. {MachineFault.WhereToLook} "
+            + $"Start all nodes with mended code, or choose the node whose state is right: `dengine machine adopt {name} NODE` (AdoptStateAsync).";
+
+    /// <summary>Takes the next step, or keeps it for later.</summary>
+    /// <param name="step">Its bytes stay as they are.</param>
+    /// <param name="reply">For the proposer of a command.</param>
+    public void Take(in MachineStep step, IBufferWriter<byte>? reply = null)
+    {
+        // The bytes are part of a frame of many entries, which a long journal must not keep alive.
+        _journal.Add(IsRunning ? step : step with { Bytes = step.Bytes.ToArray() });
+        if (IsRunning) Execute(step, reply);
+        if (IsRunning) return;
+        if (reply is not null) NamedStateMachine.WriteDeferred(reply, step.Index, Outage!);
+        if (step.Kind == StepKind.Skip || IsOwnAdoption(step)) Rebuild();
+    }
+
+    public void Publish(long appliedIndex)
+    {
+        if (!IsRunning) return;
+        try
+        {
+            code?.Publish(appliedIndex);
+        }
+        catch (Exception failure) when (set.IsIsolating)
+        {
+            Halt(HaltKind.Save, appliedIndex, $"its Publish has failed at entry {appliedIndex} ({MachineFault.Quote(failure)})", failure);
+        }
+    }
+
+    /// <summary>Tells the host whether reads may be served, if that has changed.</summary>
+    public void TellOutage()
+    {
+        string? outage = Outage;
+        if (outage is not null || _isToldHalted) code?.OnOutage(outage);
+        _isToldHalted = outage is not null;
+    }
+
+    private bool IsOwnAdoption(in MachineStep step) => step.Kind == StepKind.Adopt && step.Subject == set.Node.Value;
+
+    private void Execute(in MachineStep step, IBufferWriter<byte>? reply)
+    {
+        if (HaltsAsOutdated(step.Context.Version, step.Index)) return;
+        try
+        {
+            switch (step.Kind)
+            {
+                case StepKind.Command:
+                    if (!_skipped.Contains(step.Index)) Apply(step, reply);
+                    break;
+                case StepKind.Begin:
+                    code!.Begin(Fields.Read(step.Bytes.Span, reader => reader.ReadList(reader.ReadBlock)), step.Index - 1);
+                    break;
+                case StepKind.Version:
+                    WantsSnapshot = true;
+                    break;
+                case StepKind.Check:
+                    BeginCheck(step);
+                    break;
+                case StepKind.RepliesAgreed or StepKind.StateAgreed:
+                    if (step.Index > _adoptedAt) OnAgreed(step);
+                    break;
+                case StepKind.Skip or StepKind.Adopt:
+                    OnOverruled(step);
+                    break;
+                default:
+                    Invariant.Broken($"unknown step {step.Kind}");
+                    break;
+            }
+        }
+        catch (Exception failure) when (set.IsIsolating)
+        {
+            (HaltKind kind, string what) = step.Kind switch
+            {
+                StepKind.Command => (HaltKind.Command, "the application's code has failed on the command"),
+                StepKind.Begin => (HaltKind.Restore, "the application's code cannot read the initial state"),
+                _ => (HaltKind.Save, "the application's code cannot capture the state"),
+            };
+            Halt(kind, step.Index, $"{what} at entry {step.Index} ({MachineFault.Quote(failure)})", failure);
+        }
+    }
+
+    private void Apply(in MachineStep step, IBufferWriter<byte>? reply)
+    {
+        ReadOnlySpan<byte> answer = code!.Apply(step.Context, step.Bytes.Span, isReplay: !IsRunning);
+        if (step.Context.Level >= FeatureLevel.Second)
+        {
+            var chain = default(StateHash);
+            chain.Add(_replies);
+            chain.Add((ulong)step.Index);
+            chain.Add(answer);
+            chain.Add(code.StateDigest);
+            _replies = chain.Value();
+        }
+
+        code.WriteReply(reply, withFailure: set.IsIsolating);
+    }
+
+    private bool HaltsAsOutdated(int version, long index)
+    {
+        if (code is null) Halt(HaltKind.Outdated, index, $"this program does not have it, and entry {index} needs it");
+        else if (code.Version < version) Halt(HaltKind.Outdated, index, $"entry {index} needs version {version}, and this program has version {code.Version}");
+        else return false;
+        return true;
+    }
+
+    private void Halt(HaltKind kind, long index, string cause, Exception? failure = null)
+    {
+        var fault = new MachineFault(kind, index, cause);
+        bool isNews = fault != Fault;
+        Fault = fault;
+        Stop();
+        if (isNews) set.Tell(new MachineHalted(name, Outage!, failure));
+    }
+
+    private void Stop()
+    {
+        _phase = Phase.Halted;
+        DropChecks();
+        DropOffer();
+        set.HasNews = true;
+        TellOutage();
+    }
+}
