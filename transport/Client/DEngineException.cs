@@ -35,6 +35,11 @@ public sealed class UnknownOutcomeException(string message, Exception? inner = n
 /// </summary>
 public sealed class NotReadyException(string message) : DEngineException(ErrorCodes.NotReady, message);
 
+/// <summary>
+/// A state machine of the application serves nothing, and the message says why and what to do. Nothing has happened. The store and other state machines go on.
+/// </summary>
+public sealed class StateMachineHaltedException(string message) : DEngineException(ErrorCodes.Halted, message);
+
 /// <summary>The leader's disk has no room. Nothing has happened; reads go on. Make room, then try again.</summary>
 public sealed class StorageFullException(string message) : DEngineException(ErrorCodes.StorageFull, message)
 {

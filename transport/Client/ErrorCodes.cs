@@ -23,4 +23,10 @@ public static class ErrorCodes
 
     /// <summary>The leader's disk has no room; nothing has happened.</summary>
     public const string StorageFull = "storage_full";
+
+    /// <summary>A state machine of the application has halted; nothing has happened.</summary>
+    public const string Halted = "halted";
+
+    /// <summary>The cluster has not reached the feature level that the request needs: see <c>dengine upgrade</c>.</summary>
+    public const string UpgradeRequired = "upgrade_required";
 }

@@ -15,6 +15,8 @@ public sealed partial class EmbeddedEngine
     /// <summary>Each holds on to every value that is overwritten while it lasts (S3).</summary>
     private const int BackupsMax = 2;
 
+    private static readonly TimeSpan BackupPatience = TimeSpan.FromSeconds(30);
+
     private int _backups;
 
     /// <summary>
@@ -49,8 +51,7 @@ public sealed partial class EmbeddedEngine
     {
         await _client.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
 
-        // Not cancelled: a capture that no caller takes would keep old values for good.
-        using SnapshotCapture capture = await AskLoopAsync(static (node, _) => node.Capture(), CancellationToken.None).ConfigureAwait(false);
+        using SnapshotCapture capture = await CaptureAsync(cancellationToken).ConfigureAwait(false);
         if (capture.Last.Index == 0)
         {
             throw new NotReadyException(
@@ -59,9 +60,31 @@ public sealed partial class EmbeddedEngine
         }
 
         var writer = new BackupWriter(capture);
-        while (NextOf(writer) is { IsEmpty: false } bytes) await destination.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            while (NextOf(writer) is { IsEmpty: false } bytes) await destination.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
+        }
+        catch (CaptureFailedException)
+        {
+            // The node's own snapshot fails likewise, and halts that state machine. The next backup then does without its code.
+            _ = await AskLoopAsync(static (node, _) => node.SaveSnapshot(), CancellationToken.None).ConfigureAwait(false);
+            throw;
+        }
+
         await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
         return capture.Last.Index;
+    }
+
+    private async Task<SnapshotCapture> CaptureAsync(CancellationToken cancellationToken)
+    {
+        for (TimeSpan began = _clock.Now; _clock.Now - began < BackupPatience; await Task.Delay(MachinePause, cancellationToken).ConfigureAwait(false))
+        {
+            // Not cancelled: a capture that no caller takes would keep old values for good.
+            if (await AskLoopAsync(static (node, _) => node.CanCapture ? node.Capture() : null, CancellationToken.None).ConfigureAwait(false) is { } capture)
+                return capture;
+        }
+
+        throw new NotReadyException("A state machine has halted, and this node has not read its last good state from the disk yet. Ask again, or another node.");
     }
 
     /// <summary>Makes the data directory of one node of a new cluster from a backup. Do it for each node but witnesses, before they start.</summary>

@@ -85,7 +85,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <summary>The same for a service that may write only while this node leads in <paramref name="term"/>; 0: no fence.</summary>
     internal IReplicated<TMachine> StateMachineFencedBy<TMachine>(string? name, long term)
         where TMachine : class, IStateMachine =>
-        new Replicated<TMachine>(_storage.Machines.Find<TMachine>(name), ClientFencedBy(term), _options.Limits.MaxValueBytes);
+        new Replicated<TMachine>(this, _storage.Machines.Find<TMachine>(name), ClientFencedBy(term), _options.Limits.MaxValueBytes);
 
     /// <summary>The node and its cluster as it sees them now.</summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>

@@ -125,6 +125,9 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>The entry at which this node and another differ while no majority has decided which is right; 0: there is none.</summary>
     public long DoubtIndex => Of(NodeNumber.DoubtIndex);
 
+    /// <summary>How many of the application's state machines have halted on this node: see <see cref="EmbeddedEngine.GetStateMachinesAsync"/>.</summary>
+    public long HaltedStateMachines => Of(NodeNumber.HaltedStateMachines);
+
     /// <summary>How often this node and another were found to differ, since the start.</summary>
     public long StateDifferences => Interlocked.Read(ref _stateDifferences);
 

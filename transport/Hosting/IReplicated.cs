@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Messages;
 
 namespace DEngine;
@@ -14,7 +15,8 @@ public interface IReplicated<out TMachine>
     /// <param name="command">Copied. At most <c>raft.limits.max_value_bytes</c>.</param>
     /// <param name="cancellationToken">Stops the waiting; the outcome is unknown then.</param>
     /// <returns>The reply; the caller's.</returns>
-    /// <exception cref="InvalidRequestException">It is too long, or the leader's application could not apply it. Nothing has happened.</exception>
+    /// <exception cref="InvalidRequestException">It is too long, or some member's application could not apply it. Nothing has happened.</exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing has happened.</exception>
     /// <exception cref="UnknownOutcomeException">It may have been applied, or may still be. Also if it has been, and its reply was above 32 KiB.</exception>
     ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default);
 
@@ -22,6 +24,7 @@ public interface IReplicated<out TMachine>
     /// <param name="consistency">Null: the configured default.</param>
     /// <param name="query">Runs beside the loop thread, so it reads only what the state machine has published.</param>
     /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted on this node.</exception>
     ValueTask<TResult> ReadAsync<TResult>(ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -42,12 +45,25 @@ public static class ReplicatedExtensions
         ArgumentNullException.ThrowIfNull(replicated);
         ReadOnlyMemory<byte> bytes = await replicated.ProposeBytesAsync(replicated.Local.Encode(command), cancellationToken).ConfigureAwait(false);
         TReply? reply = replicated.Local.DecodeReply(bytes.Span, out string? failure);
-        return failure is null ? reply! : throw new ApplyFailedException($"The command has thrown {failure}, and changed nothing. The log of each node has the exception.");
+        if (failure is null) return reply!;
+        string? message = NamedStateMachine.FailureBefore(bytes);
+        throw new ApplyFailedException($"The command has thrown {failure}, and changed nothing{(message is null ? ". The log of each node has the exception." : $": {message}")}")
+        {
+            ExceptionType = failure,
+            ExceptionMessage = message,
+        };
     }
 }
 
 /// <summary>A state machine has thrown on a command, which has changed nothing.</summary>
-public sealed class ApplyFailedException(string message) : Exception(message);
+public sealed class ApplyFailedException(string message) : Exception(message)
+{
+    /// <summary>The name of what it has thrown, such as "InvalidOperationException".</summary>
+    public string? ExceptionType { get; init; }
+
+    /// <summary>The message of that exception, cut to 1,000 characters; null below feature level 0.2.</summary>
+    public string? ExceptionMessage { get; init; }
+}
 
 /// <summary>A watcher has missed events. Watch again, then read the state.</summary>
 public sealed class EventsLostException(string message) : Exception(message);

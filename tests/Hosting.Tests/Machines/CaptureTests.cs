@@ -14,23 +14,26 @@ public sealed class CaptureTests
         await using var cluster = new EngineCluster(1) { StateMachines = { ["own"] = () => machine } };
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
         await engine.StateMachine<CancellingMachine>().ProposeBytesAsync(new byte[1]);
+        machine.IsArmed = true;
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => engine.WriteSnapshotAsync(Stream.Null, cancellationToken: caller.Token));
         Assert.True(machine.IsReleased);
     }
 
     private sealed class CancellingMachine(CancellationTokenSource caller) : IStateMachine, IStateCapture
     {
+        public bool IsArmed { get; set; }
+
         public bool IsReleased { get; private set; }
 
         public IStateCapture Capture()
         {
-            caller.Cancel();
+            if (IsArmed) caller.Cancel();
             return this;
         }
 
         public bool WriteNext(IBufferWriter<byte> output) => false;
 
-        public void Dispose() => IsReleased = true;
+        public void Dispose() => IsReleased = IsArmed;
 
         public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => reply.Write(command);
 

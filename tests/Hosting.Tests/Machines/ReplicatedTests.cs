@@ -51,7 +51,7 @@ public sealed class ReplicatedTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_backup_begins_a_new_cluster_only_with_its_state_machines(bool isOfRunningNode)
+    public async Task A_backup_begins_a_new_cluster_with_its_state_machines(bool isOfRunningNode)
     {
         await using var old = new EngineCluster(1, options => options.Storage.StateMachine = StateMachineKind.None);
         await using var next = new EngineCluster(1);
@@ -70,23 +70,23 @@ public sealed class ReplicatedTests
         Task<long> RestoreAsync(byte[] bytes, EngineServices? with) =>
             EmbeddedEngine.RestoreSnapshotAsync(new MemoryStream(bytes), next.OptionsOf(1).Cluster.DbRootDir, 1, with);
         await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(backup.ToArray()[..^1], services));
-        await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(backup.ToArray(), null));
-        await RestoreAsync(backup.ToArray(), services);
+        await RestoreAsync(backup.ToArray(), null);
         await Assert.ThrowsAsync<IOException>(() => RestoreAsync(backup.ToArray(), services));
         Assert.Equal(1, await CountAsync(await next.StartNodeAsync(1), "mail"));
 
         old.StateMachines.Clear();
-        await Assert.ThrowsAsync<InvalidDataException>(() => old.StartNodeAsync(1));
+        await old.StartNodeAsync(1);
+        await old.UntilLoggedAsync("\"mail\" has halted on node 1: this program does not have it");
     }
 
     [Fact]
-    public async Task A_state_that_cannot_be_a_snapshot_is_kept_in_the_log_and_the_node_goes_on()
+    public async Task A_string_that_is_cut_inside_an_emoji_survives_a_snapshot()
     {
         await using var cluster = new EngineCluster(1, options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 5);
         cluster.StateMachines["cut"] = () => new FirstChar();
         IReplicated<FirstChar> machine = (await cluster.StartNodeAsync(1)).StateMachine<FirstChar>();
         for (int i = 0; i < 10; i++) await machine.ProposeAsync("😀");
-        await cluster.UntilLoggedAsync("No snapshot was written");
+        await EngineCluster.UntilAsync(() => cluster.Any.Metrics.SnapshotIndex > 5);
         await cluster.StopNodeAsync(1);
         Assert.Equal("😀"[..1], await (await cluster.StartNodeAsync(1)).StateMachine<FirstChar>().ReadAsync(null, local => local.State));
         Assert.Empty(cluster.Fatal);

@@ -50,6 +50,8 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
         ErrorCodes.Overloaded => new ApiError(StatusCodes.Status429TooManyRequests, e.Code, e.Message),
         ErrorCodes.NoLeader => new ApiError(StatusCodes.Status503ServiceUnavailable, e.Code, e.Message, (e as NoLeaderException)?.Leader),
         ErrorCodes.NotReady => NotReady(e.Message),
+        ErrorCodes.Halted => new ApiError(StatusCodes.Status503ServiceUnavailable, e.Code, e.Message),
+        ErrorCodes.UpgradeRequired => new ApiError(StatusCodes.Status409Conflict, e.Code, e.Message),
         ErrorCodes.StorageFull => new ApiError(StatusCodes.Status507InsufficientStorage, e.Code, e.Message),
         ErrorCodes.UnknownOutcome => new ApiError(StatusCodes.Status504GatewayTimeout, e.Code, e.Message),
 

@@ -18,6 +18,8 @@ internal enum RequestFields
     GiveUp = 128,
     NodeIds = 256,
     Remove = 512,
+    Name = 1024,
+    Index = 2048,
 }
 
 /// <summary>What a body said. Only the fields that were <see cref="Given"/> mean anything.</summary>
@@ -35,6 +37,10 @@ internal sealed class RequestBody
     public uint NodeId { get; set; }
 
     public string? Address { get; set; }
+
+    public string Name { get; set; } = "";
+
+    public long Index { get; set; }
 
     public IReadOnlyList<uint> NodeIds { get; set; } = [];
 

@@ -23,6 +23,8 @@ internal static class RequestReader
         (RequestFields.GiveUp, "give_up"),
         (RequestFields.NodeIds, "node_ids"),
         (RequestFields.Remove, "remove"),
+        (RequestFields.Name, "name"),
+        (RequestFields.Index, "index"),
     ];
 
     /// <exception cref="ApiException">The body is not what the request needs; nothing was done.</exception>
@@ -154,6 +156,14 @@ internal static class RequestReader
             case RequestFields.Address:
                 body.Address = System.Text.Encoding.UTF8.GetString(Text(ref reader, field));
                 if (!NodeAddress.TryParse(body.Address, out _)) throw Invalid("address must be HOST:PORT, such as 10.0.0.4:9081");
+                break;
+            case RequestFields.Name:
+                body.Name = System.Text.Encoding.UTF8.GetString(Text(ref reader, field));
+                break;
+            case RequestFields.Index:
+                body.Index = reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out long index) && index > 0
+                    ? index
+                    : throw Invalid("index must be the number of an entry, from 1");
                 break;
             case RequestFields.NodeIds:
                 body.NodeIds = NodeNumbers(ref reader, field);

@@ -11,6 +11,7 @@ internal static class Routes
     {
         KeyValueApi keys = new(node, limits, reads);
         ClusterApi cluster = new(node, limits);
+        MachinesApi machines = new(node, limits);
         bool IsCrowded() => node.Engine?.Metrics is { } numbers && numbers.ClientConnections >= numbers.ClientConnectionsMax / 2;
         Dictionary<string, HttpRoute> routes = Monitoring(node, cluster, IsCrowded);
         routes.Add("/put", Post(keys.PutAsync));
@@ -27,6 +28,10 @@ internal static class Routes
         routes.Add("/join", Order(cluster.JoinAsync));
         routes.Add("/promote", Order(cluster.PromoteAsync));
         routes.Add("/remove", Order(cluster.RemoveAsync));
+        routes.Add("/machines", Get(machines.ListAsync));
+        routes.Add("/machines/raise", Order(machines.RaiseAsync));
+        routes.Add("/machines/skip", Order(machines.SkipAsync));
+        routes.Add("/machines/adopt", Order(machines.AdoptAsync));
         routes.Add("/watch", Later("watching keys is not in this version; read them again with /get or /scan"));
         routes.Add("/txn", Later("transactions are not in this version; /cas changes one key on a condition"));
         routes.Add("/lease", Later("leases and keys that expire are not in this version; delete the key yourself"));
@@ -66,7 +71,7 @@ internal static class Routes
         {
             await handler(context).ConfigureAwait(false);
         }
-        catch (InvalidRequestException refused)
+        catch (InvalidRequestException refused) when (refused.Code != ErrorCodes.UpgradeRequired)
         {
             throw new ApiException(ApiError.Conflict(refused.Message));
         }

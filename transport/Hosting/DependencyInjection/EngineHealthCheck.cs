@@ -23,6 +23,13 @@ internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
             return new HealthCheckResult(context.Registration.FailureStatus, reason, null, data);
         }
 
+        if (readiness.IsReady && engine.Metrics.HaltedStateMachines > 0)
+        {
+            // Not unhealthy: the store goes on, and an orchestrator would restart every node in vain.
+            IReadOnlyList<StateMachineStatus> machines = await engine.GetStateMachinesAsync(cancellationToken).ConfigureAwait(false);
+            return HealthCheckResult.Degraded(string.Join(' ', machines.Select(machine => machine.Problem).OfType<string>()), data: data);
+        }
+
         return readiness.IsReady
             ? HealthCheckResult.Healthy($"node {readiness.Leader.NodeId} leads in term {readiness.Leader.Term}", data)
             : new HealthCheckResult(context.Registration.FailureStatus, readiness.Reason, null, data);

@@ -10,6 +10,7 @@ using DEngine.Network;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Greeting;
+using DEngine.StateMachines;
 using DEngine.Threads;
 using Microsoft.Extensions.Logging;
 
@@ -37,6 +38,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     {
         metrics.OnEvent(happened);
         members.OnEvent(happened);
+        MachinesLog.OnEvent(_engine, node, happened);
         if (_engine.IsEnabled(LogLevel.Debug) && DebugText.Of(happened) is { } explanation) EngineLog.Explained(_engine, node, explanation);
         switch (happened)
         {

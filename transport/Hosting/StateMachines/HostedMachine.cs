@@ -1,27 +1,39 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Replicas;
 using Microsoft.Extensions.Logging;
 
 namespace DEngine.StateMachines;
 
 /// <summary>One of the application's state machines, and the watchers of its events.</summary>
-internal sealed partial class HostedMachine(string name, Func<IStateMachine> create, ILogger log) : IStateMachineObserver
+internal sealed partial class HostedMachine(string name, Func<IStateMachine> create, ILogger log) : IStateMachineObserver, IOutageObserver
 {
     private const int EventsWaitingMax = 16_384;
 
     private readonly Lock _gate = new();
     private readonly List<Channel<StateMachineEvent>> _watchers = [];
     private volatile bool _hasEnded;
+    private volatile Standing _standing = new(null);
 
     public string Name { get; } = name;
 
     public byte[] Prefix { get; } = MachineName.ToPrefix(name);
 
-    public IStateMachine Machine { get; } = create();
+    public IStateMachine Machine { get; } = Warning(create(), name, log);
 
     public bool HasEnded => _hasEnded;
+
+    /// <summary>Another object after each change, so that a reader sees whether the state machine has served throughout its query.</summary>
+    public Standing Now => _standing;
+
+    public void OnOutage(string? reason)
+    {
+        _standing = new Standing(reason);
+        if (reason is not null) EndWatchers("The state machine has halted on this node");
+    }
 
     public IAsyncEnumerable<StateMachineEvent> Watch(CancellationToken cancellationToken)
     {
@@ -81,7 +93,19 @@ internal sealed partial class HostedMachine(string name, Func<IStateMachine> cre
         }
     }
 
+    private static IStateMachine Warning(IStateMachine machine, string name, ILogger log)
+    {
+        (machine as IJsonStateMachine)?.Warnings.Listen(warning => Unportable(log, name, warning));
+        return machine;
+    }
+
     private static EventsLostException Lost(string why) => new($"{why}. Watch again, then read the state.");
+
+    /// <param name="Outage">Why the state machine serves no reads; null: it does.</param>
+    internal sealed record Standing(string? Outage);
+
+    [LoggerMessage(250, LogLevel.Warning, "The state machine {Name} may differ between nodes: {Warning}")]
+    private static partial void Unportable(ILogger logger, string name, string warning);
 
     [LoggerMessage(87, LogLevel.Warning, "The state machine {Name} has thrown at entry {Index}; that command has changed nothing")]
     private static partial void Failed(ILogger logger, Exception failure, string name, long index);

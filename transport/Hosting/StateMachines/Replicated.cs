@@ -6,7 +6,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.StateMachines;
 
-internal sealed class Replicated<TMachine>(HostedMachine hosted, EngineClient client, int commandBytesMax) : IReplicated<TMachine>
+internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine hosted, EngineClient client, int commandBytesMax) : IReplicated<TMachine>
     where TMachine : class, IStateMachine
 {
     public TMachine Local => (TMachine)hosted.Machine;
@@ -18,9 +18,22 @@ internal sealed class Replicated<TMachine>(HostedMachine hosted, EngineClient cl
         var buffer = new CommandBuffer(hosted.Prefix.Length + command.Length);
         hosted.Prefix.CopyTo(buffer.Span);
         command.Span.CopyTo(buffer.Span[hosted.Prefix.Length..]);
-        byte[] kept = await client.ProposeAsync(hosted.Name, buffer, cancellationToken).ConfigureAwait(false);
-        return NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> reply) ? reply : throw new UnknownOutcomeException(
-            $"The command has been applied, and its reply is lost: it was longer than {NamedStateMachine.ReplyBytesMax} bytes. Reply with less, and read the rest.");
+        byte[] kept;
+        try
+        {
+            kept = await client.ProposeAsync(hosted.Name, buffer, cancellationToken).ConfigureAwait(false);
+        }
+        catch (DEngineException refused) when (refused is InvalidRequestException or NoLeaderException)
+        {
+            bool isByLeader = refused is InvalidRequestException;
+            if (await engine.ExplainRefusalAsync(buffer.Span.ToArray(), isByLeader, cancellationToken).ConfigureAwait(false) is not { } why) throw;
+            if (why.IsHalt) throw new StateMachineHaltedException(why.Reason);
+            if (isByLeader) throw new InvalidRequestException(why.Reason);
+            throw;
+        }
+
+        return NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> reply) ? reply : throw new UnknownOutcomeException(NamedStateMachine.DeferralOf(kept)
+            ?? $"The command has been applied, and its reply is lost: it was longer than {NamedStateMachine.ReplyBytesMax} bytes. Reply with less, and read the rest.");
     }
 
     public async ValueTask<TResult> ReadAsync<TResult>(
@@ -28,7 +41,19 @@ internal sealed class Replicated<TMachine>(HostedMachine hosted, EngineClient cl
     {
         ArgumentNullException.ThrowIfNull(query);
         await client.ConfirmAsync(client.ConsistencyOf(consistency), cancellationToken).ConfigureAwait(false);
-        return hosted.HasEnded ? throw new NotReadyException(NodeCondition.Stopped) : query(Local);
+        while (true)
+        {
+            if (hosted.HasEnded) throw new NotReadyException(NodeCondition.Stopped);
+            HostedMachine.Standing before = hosted.Now;
+            if (before.Outage is null)
+            {
+                // A state machine that halts meanwhile may go back to its last good state.
+                TResult result = query(Local);
+                if (ReferenceEquals(before, hosted.Now)) return result;
+            }
+
+            await engine.WaitOutOutageAsync(hosted, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     public IAsyncEnumerable<StateMachineEvent> WatchAsync(CancellationToken cancellationToken = default) => hosted.Watch(cancellationToken);

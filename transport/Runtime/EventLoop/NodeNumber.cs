@@ -45,6 +45,10 @@ public sealed class NodeNumber
     public static readonly NodeNumber DoubtIndex = new(
         "doubt_index", "Entry at which this node and another differ, undecided; 0: none", static node => node.DoubtIndex, metric: "state_doubt_index");
 
+    /// <summary>The application's state machines that serve nothing on this node.</summary>
+    public static readonly NodeNumber HaltedStateMachines = new(
+        "halted_state_machines", "State machines of the application that have halted on this node", static node => node.Machines?.HaltedCount ?? 0);
+
     /// <summary>1 at a witness, else 0.</summary>
     public static readonly NodeNumber Witness = new("witness", "1 if this node is a witness", static node => node.Raft.IsWitness ? 1 : 0);
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.KeyValue;
+using DEngine.Server.CommandLine.Machines;
 
 namespace DEngine.Server.CommandLine;
 
@@ -30,6 +31,9 @@ internal sealed record AcceptLossRequest(uint[] GiveUp);
 [JsonSerializable(typeof(TransferAnswer))]
 [JsonSerializable(typeof(AcceptLossAnswer))]
 [JsonSerializable(typeof(UpgradeAnswer))]
+[JsonSerializable(typeof(MachinesAnswer))]
+[JsonSerializable(typeof(MachineOrder))]
+[JsonSerializable(typeof(MachineOrderAnswer))]
 [JsonSerializable(typeof(ErrorAnswer))]
 [JsonSerializable(typeof(WriteRequest))]
 [JsonSerializable(typeof(KeyRequest))]

@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Directories;
 using DEngine.Server.CommandLine.KeyValue;
+using DEngine.Server.CommandLine.Machines;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Server.CommandLine.Snapshots;
 
@@ -78,6 +79,7 @@ internal static class DEngineCommandLine
             new RemoveCommand(terminal).Build(),
             new TransferCommand(terminal).Build(),
             new UpgradeCommand(terminal).Build(),
+            MachineCommand.Build(terminal),
             new AcceptLossCommand(terminal).Build(),
             new ReplaceCommand(terminal).Build(),
             new ResetCommand(terminal).Build(),

@@ -1,0 +1,137 @@
+using DEngine.Core.StateMachine;
+using DEngine.Engine;
+using DEngine.Hosting.Tests.Engine;
+using DEngine.Protocol.Messages;
+using DEngine.Tests.Releases;
+
+namespace DEngine.Hosting.Tests.Machines;
+
+/// <summary>An application changes its code while its cluster runs.</summary>
+public sealed class ReleaseTests
+{
+    [Fact]
+    public async Task A_canary_its_rollback_and_a_full_release_lose_nothing_under_writes()
+    {
+        await using EngineCluster cluster = await StartAsync(3, () => new FirstTill());
+        await Assert.ThrowsAsync<ApplyFailedException>(async () => await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(100)));
+        await using DEngineClient client = DEngineClient.Connect([.. Enumerable.Range(1, 3).Select(cluster.EndpointOf)]);
+        using var stop = new CancellationTokenSource();
+        Task<int> writes = Task.Run(async () =>
+        {
+            int count = 0;
+            while (!stop.IsCancellationRequested) await client.PutAsync("count", $"{++count}");
+            return count;
+        });
+        await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(1, "damaged"));
+
+        // The canary leads. Its new command is refused, and its mend does not apply yet.
+        EmbeddedEngine canary = await InstallAsync(cluster, 3, () => new Till());
+        await canary.TransferLeadershipAsync(3);
+        var tooNew = await Assert.ThrowsAsync<InvalidRequestException>(async () => await canary.StateMachine<Till>().ProposeAsync(new SetLimit(5)));
+        Assert.Contains("command=limit", tooNew.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<ApplyFailedException>(async () => await canary.StateMachine<Till>().ProposeAsync(new Refund(100)));
+        Assert.Equal(2, await canary.StateMachine<Till>().ProposeAsync(new Refund(1, "late")));
+        var tooEarly = await Assert.ThrowsAsync<InvalidRequestException>(() => canary.RaiseVersionAsync("till"));
+        Assert.Contains("has version 1", tooEarly.Message, StringComparison.Ordinal);
+
+        EmbeddedEngine back = await InstallAsync(cluster, 3, () => new FirstTill());
+        Assert.Equal(3, await back.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(1, "lost")));
+
+        // A rollback is possible until the version is raised, so until then the new command is refused.
+        for (int node = 1; node <= 3; node++) await InstallAsync(cluster, node, () => new Till());
+        await Assert.ThrowsAsync<InvalidRequestException>(async () => await cluster.Any.StateMachine<Till>().ProposeAsync(new SetLimit(5)));
+        await EngineCluster.UntilAsync(async () => (await cluster.Any.GetStateMachinesAsync()).Single().Members.All(member => member.Version == 2));
+        Assert.Equal(2, await cluster.Any.RaiseVersionAsync("till"));
+        await cluster.Any.StateMachine<Till>().ProposeAsync(new SetLimit(500));
+        Assert.Equal(103, await cluster.Any.StateMachine<Till>().ProposeAsync(new Refund(100)));
+
+        await stop.CancelAsync();
+        Assert.Equal($"{await writes}", (await client.GetAsync("count"))?.ValueText);
+        foreach (EmbeddedEngine engine in cluster.Running) Assert.Equal(new Books(103, 500), await ReadAsync(engine));
+        Assert.Empty(cluster.Fatal);
+        Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("has halted", StringComparison.Ordinal));
+
+        // Too late to go back: that replica halts, and the others go on.
+        EmbeddedEngine late = await InstallAsync(cluster, 3, () => new FirstTill());
+        var outdated = await Assert.ThrowsAsync<StateMachineHaltedException>(async () => await late.StateMachine<FirstTill>().ReadAsync(ReadConsistency.Linearizable, till => till.State));
+        Assert.Contains("needs version 2", outdated.Message, StringComparison.Ordinal);
+        Assert.Equal(104, await cluster.Any.StateMachine<Till>().ProposeAsync(new Refund(1)));
+    }
+
+    [Fact]
+    public async Task Without_versions_a_command_that_a_member_cannot_read_is_refused()
+    {
+        await using EngineCluster cluster = await StartAsync(3, () => new FirstTill(version: 0));
+        await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(1, "damaged"));
+        EmbeddedEngine canary = await InstallAsync(cluster, 3, () => new Till(version: 0));
+        await canary.TransferLeadershipAsync(3);
+        var tooNew = await Assert.ThrowsAsync<InvalidRequestException>(async () => await canary.StateMachine<Till>().ProposeAsync(new SetLimit(5)));
+        Assert.Contains("on node 1 cannot read", tooNew.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_changed_Apply_does_not_reinterpret_old_entries()
+    {
+        await using EngineCluster cluster = await StartAsync(1, () => new FirstTill(version: 0));
+        await Assert.ThrowsAsync<ApplyFailedException>(async () => await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(100)));
+        await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(100, "damaged"));
+        await EngineCluster.UntilAsync(async () => (await cluster.Any.GetStateMachinesAsync()).Single().ComparedIndex > 0);
+
+        EmbeddedEngine careless = await InstallAsync(cluster, 1, () => new Till(version: 0, keepsOldWay: false));
+        await Assert.ThrowsAsync<StateMachineHaltedException>(() => ReadAsync(careless));
+        Assert.Equal(100, (await ReadAsync(await InstallAsync(cluster, 1, () => new Till()))).Refunded);
+    }
+
+    [Fact]
+    public async Task The_initial_state_is_the_one_with_which_the_cluster_began()
+    {
+        await using EngineCluster cluster = await StartAsync(1, () => new Sum(initial: 1));
+        await cluster.Any.StateMachine<Sum>().ProposeAsync(10);
+        EmbeddedEngine changed = await InstallAsync(cluster, 1, () => new Sum(initial: 5));
+        Assert.Equal(11, await changed.StateMachine<Sum>().ReadAsync(ReadConsistency.Linearizable, sum => sum.State));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(100_000)]
+    public async Task A_new_member_of_the_state_without_a_default_is_refused_by_name(int snapshotEntries)
+    {
+        await using EngineCluster cluster = await StartAsync(1, () => new FirstTill(), snapshotEntries);
+        await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(1, "damaged"));
+        await EngineCluster.UntilAsync(() => snapshotEntries > 2 || cluster.Any.Metrics.SnapshotIndex >= cluster.Any.Metrics.AppliedIndex - 1);
+        EmbeddedEngine changed = await InstallAsync(cluster, 1, () => new StrictTill());
+        var refused = await Assert.ThrowsAsync<StateMachineHaltedException>(async () => await changed.StateMachine<StrictTill>().ReadAsync(ReadConsistency.Linearizable, till => till.State));
+        Assert.Contains("Limit", refused.Message, StringComparison.Ordinal);
+        Assert.Equal(new Books(1), await ReadAsync(await InstallAsync(cluster, 1, () => new Till())));
+    }
+
+    private static async Task<EngineCluster> StartAsync(int nodes, Func<IStateMachine> code, int snapshotEntries = 100_000)
+    {
+        var cluster = new EngineCluster(nodes, options => options.Snapshot.MaxLogEntriesBeforeSnapshot = snapshotEntries) { StateMachines = { ["till"] = code } };
+        for (int node = 1; node <= nodes; node++) await cluster.StartNodeAsync(node);
+        return cluster;
+    }
+
+    private static async Task<EmbeddedEngine> InstallAsync(EngineCluster cluster, int node, Func<IStateMachine> code)
+    {
+        await cluster.StopNodeAsync(node);
+        cluster.StateMachines["till"] = code;
+        EmbeddedEngine engine = await cluster.StartNodeAsync(node);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        return engine;
+    }
+
+    private static async Task<Books> ReadAsync(EmbeddedEngine engine) => await engine.StateMachine<Till>().ReadAsync(ReadConsistency.Linearizable, till => till.State);
+
+    private sealed class Sum(int initial) : JsonStateMachine<int, int, int>(initial, version: 1)
+    {
+        protected override (int, int) Apply(int sum, int number, ApplyContext context) => (sum + number, 0);
+    }
+
+    private sealed record StrictBooks(int Refunded, int Limit);
+
+    private sealed class StrictTill() : JsonStateMachine<StrictBooks, FirstCommand, int>(new(0, Limit: 100), version: 2)
+    {
+        protected override (StrictBooks, int) Apply(StrictBooks books, FirstCommand command, ApplyContext context) => (books with { Refunded = books.Refunded + 1 }, books.Refunded + 1);
+    }
+}

@@ -1,0 +1,127 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Nodes.Machines;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Engine.Texts;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Primitives;
+using DEngine.StateMachines;
+
+namespace DEngine;
+
+/// <content>What an operator can see of the application's state machines, and do about them: see docs/releases.md.</content>
+public sealed partial class EmbeddedEngine
+{
+    private static readonly TimeSpan MachinePause = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The application's state machines in order of name: their versions, and where they have halted. As far as this node has applied the log.</summary>
+    /// <exception cref="NotReadyException">The node has stopped.</exception>
+    public Task<IReadOnlyList<StateMachineStatus>> GetStateMachinesAsync(CancellationToken cancellationToken = default) =>
+        AskLoopAsync<IReadOnlyList<StateMachineStatus>>(
+            static (node, _) => new PrintableList<StateMachineStatus>(node.Machines!.Set.Replicas.ToArray().Select(replica => StatusOf(replica, node))),
+            cancellationToken);
+
+    /// <summary>
+    /// Ends a release: raises a state machine's version in the log to the one that all members run. Until then every node can go back to the code before;
+    /// afterwards older code halts. At any node; may be repeated.
+    /// </summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <returns>The cluster's version.</returns>
+    /// <exception cref="InvalidRequestException">A member runs older code; the message names it. Nothing has happened.</exception>
+    public Task<int> RaiseVersionAsync(string name, CancellationToken cancellationToken = default) =>
+        OrderMachineAsync(new MachineControl.Raise(name), cancellationToken);
+
+    /// <summary>Has every node leave out the command on which a state machine has halted, and go on with those after it. At any node.</summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="index">The entry that its message names: <see cref="StateMachineMember.HaltedAt"/>.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <exception cref="InvalidRequestException">It has not halted on that entry, or a majority has applied it. Nothing has happened.</exception>
+    public Task SkipCommandAsync(string name, long index, CancellationToken cancellationToken = default) =>
+        OrderMachineAsync(new MachineControl.Skip(name, index), cancellationToken);
+
+    /// <summary>
+    /// Declares one member's state of a halted state machine the right one, whatever was agreed before. The others take it from there, and theirs is lost. At any
+    /// node.
+    /// </summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="nodeId">The member.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <exception cref="InvalidRequestException">It has not halted, or that member does not run it. Nothing has happened.</exception>
+    public Task AdoptStateAsync(string name, uint nodeId, CancellationToken cancellationToken = default) =>
+        OrderMachineAsync(new MachineControl.Adopt(name, new NodeId(nodeId)), cancellationToken);
+
+    /// <summary>Why a command was not taken, by what this node knows; null: its state machine is not the reason.</summary>
+    internal async Task<MachineRefusal?> ExplainRefusalAsync(byte[] command, bool isLeaderKnown, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // The leader may have applied more than this node.
+            if (isLeaderKnown) await _client.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+            return await AskLoopAsync((node, now) => node.Machines!.RefusalOf(command, now), cancellationToken).ConfigureAwait(false);
+        }
+        catch (DEngineException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Waits until a state machine serves again, while that can happen without an operator and the request has time.</summary>
+    /// <exception cref="StateMachineHaltedException">It does not.</exception>
+    internal async Task WaitOutOutageAsync(HostedMachine machine, CancellationToken cancellationToken)
+    {
+        for (TimeSpan began = _clock.Now; machine.Now.Outage is { } outage; await Task.Delay(MachinePause, cancellationToken).ConfigureAwait(false))
+        {
+            bool mayRecover = await AskLoopAsync(
+                (node, now) => node.Machines!.MayRecover(node.Machines.Set.Find(machine.Name)!, now), cancellationToken).ConfigureAwait(false);
+            bool isLate = _services.RequestTimeout != Timeout.InfiniteTimeSpan && _clock.Now - began > _services.RequestTimeout;
+            if (!mayRecover || isLate) throw new StateMachineHaltedException(outage);
+        }
+    }
+
+    private async Task<int> OrderMachineAsync(MachineControl.OfMachine order, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(order.Name, "name");
+        await _client.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        (bool isIsolating, string[] names) = await AskLoopAsync(
+            static (node, _) => (node.Machines!.Set.IsIsolating, node.Machines.Set.Replicas.ToArray().Select(replica => replica.Name).ToArray()),
+            cancellationToken).ConfigureAwait(false);
+        if (!isIsolating)
+            throw new InvalidRequestException("This needs feature level 0.2. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
+        if (!names.Contains(order.Name))
+            throw new InvalidRequestException($"This node has no state machine of that name. It has: [{string.Join(", ", names)}].");
+        ControlReply reply = ControlReply.Read(await _client.ProposeAsync(order.Name, CommandBuffer.Copy(order.ToBytes()), cancellationToken).ConfigureAwait(false));
+        if (reply.Refusal.Length > 0) throw new InvalidRequestException(reply.Refusal);
+
+        // So that the caller's next request at this node meets the effect.
+        await _client.CatchUpAsync(cancellationToken).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reply.Version;
+    }
+
+    private static StateMachineStatus StatusOf(Replica replica, Node node)
+    {
+        MachineRegistry registry = node.Machines!.Set.Registry;
+        MachineRecord record = replica.Record;
+        return new StateMachineStatus
+        {
+            Name = replica.Name,
+            Version = (record.IsUsed ? record.Code : registry.OldestOf(replica.Name)).Version,
+            Problem = replica.Outage,
+            ComparedIndex = record.Comparison.AgreedIndex,
+            Members = new PrintableList<StateMachineMember>(
+                node.Raft.Membership.Members.ToArray().Where(member => !member.IsWitness).Select(member => MemberOf(member.Id))),
+        };
+
+        StateMachineMember MemberOf(NodeId id)
+        {
+            MachineFault? fault = id == node.Id ? replica.Fault : record.Halts.GetValueOrDefault(id.Value)?.Fault;
+            return new StateMachineMember
+            {
+                NodeId = id.Value,
+                Version = id == node.Id ? replica.Code?.Version : registry.CodeOf(id, replica.Name)?.Version,
+                HaltedAt = fault?.Index,
+                Problem = fault?.Describe(replica.Name, id),
+            };
+        }
+    }
+}

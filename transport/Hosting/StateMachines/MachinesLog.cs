@@ -1,0 +1,21 @@
+using DEngine.Core.Output;
+using DEngine.Core.StateMachine.Replicas;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.StateMachines;
+
+/// <summary>Logs that a state machine halts or runs again.</summary>
+internal static partial class MachinesLog
+{
+    public static void OnEvent(ILogger logger, uint node, NodeEvent happened)
+    {
+        if (happened is MachineHalted halted) Halted(logger, halted.Failure, halted.Reason);
+        else if (happened is MachineResumed resumed) Resumed(logger, resumed.Name, node, resumed.Index);
+    }
+
+    [LoggerMessage(300, LogLevel.Error, "{Reason} The store and other state machines go on")]
+    private static partial void Halted(ILogger logger, Exception? failure, string reason);
+
+    [LoggerMessage(301, LogLevel.Information, "The state machine \"{Name}\" runs again on node {Node}, as of entry {Index}")]
+    private static partial void Resumed(ILogger logger, string name, uint node, long index);
+}
