@@ -104,4 +104,19 @@ internal enum Quantity : byte
 
     /// <summary>Messages that were refused because the program of the sender or the receiver is too old.</summary>
     OutdatedMessages,
+
+    /// <summary>Times that a node's own state machine has halted.</summary>
+    HaltedMachines,
+
+    /// <summary>Times that one has run again in the same process.</summary>
+    ResumedMachines,
+
+    /// <summary>Orders to leave out a command that fails everywhere.</summary>
+    SkippedCommands,
+
+    /// <summary>Orders to go on with one node's state.</summary>
+    AdoptedStates,
+
+    /// <summary>Runs in which commands were written under a second version of the own state machine.</summary>
+    RaisedVersions,
 }

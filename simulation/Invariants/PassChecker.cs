@@ -34,7 +34,7 @@ internal sealed class PassChecker(RunPlan plan)
     {
         ref State state = ref _states[position];
         state.Passes++;
-        bool isIdle = !state.HasInput && !state.HasEffect && node.AppliedIndex == appliedBefore;
+        bool isIdle = !state.HasInput && !state.HasEffect && node.AppliedIndex == appliedBefore && node.Machines?.NextToCatchUp is null;
         state.IdleInARow = isIdle && node.NextDeadline <= now ? state.IdleInARow + 1 : 0;
         state.HasInput = state.HasEffect = false;
         if (state.IdleInARow > 1)

@@ -5,6 +5,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Scenarios.Language;
 
 namespace DEngine.Simulation.Machines;
 
@@ -18,16 +19,25 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
 
     private readonly Dictionary<LogPosition, (ApplyContext Context, byte[] Command)> _commands = [];
     private readonly Dictionary<CommittedStates, Replica> _replicas = [];
+    private readonly HashSet<long> _poisoned = [];
 
     public int JsonCommands => own == Warehouse.Own ? _commands.Count : 0;
 
-    public IStateMachine Create() => own.Create();
+    public OwnMachine Own => own;
 
-    /// <summary>Before a node applies a command.</summary>
+    /// <summary>The highest version under which a command has been written.</summary>
+    public int Version { get; private set; }
+
+    /// <summary>Whether the command at an index fails on every node.</summary>
+    public bool IsPoison(long index) => _poisoned.Contains(index);
+
+    /// <summary>A node has come to a command, whether its replica runs or not.</summary>
     public void OnApplying(ApplyContext context, byte[] command)
     {
         Replica replica = ReplicaOf(branches.Of(PositionOf(context)));
         _commands.TryAdd(PositionOf(context), (context, command));
+        Version = Math.Max(Version, context.Version);
+        if (own.MayFail && Meter.IsPoison(context, command)) _poisoned.Add(context.Index);
         if (replica.LastIndex < context.Index) replica.Apply(context, command);
     }
 
@@ -44,6 +54,8 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
     /// <summary>A node has published its state, or restored it. Which branch that is on, its store shows.</summary>
     public void OnPublished(NodeId node, long index, IStateMachine machine)
     {
+        if (machine is Meter { IsTainted: true }) return;
+        if (machine is Meter meter) machine = meter.Copy();
         if (branches.All.All(branch => ReplicaOf(branch).LastUpTo(index) is { } last && last.Digest != DigestOf(machine)))
             throw new ViolationException($"OWN the state of {node} at entry {index} differs from that of a replica that was never restored");
     }
@@ -69,7 +81,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
         return replica;
     }
 
-    private static string Show(ReadOnlySpan<byte> bytes) => OwnMachine.Escape(bytes[..Math.Min(bytes.Length, ShownMax)].ToArray());
+    private static string Show(ReadOnlySpan<byte> bytes) => ProposalText.Show(bytes) is var text && text.Length > ShownMax ? text[..ShownMax] : text;
 
     private static ulong DigestOf(IStateMachine machine)
     {
@@ -97,6 +109,8 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
 
         public void Apply(ApplyContext context, byte[] command)
         {
+            // No node gets past it until it is skipped.
+            if (reference is Meter && Meter.IsPoison(context, command)) return;
             var reply = new ArrayBufferWriter<byte>();
             try
             {

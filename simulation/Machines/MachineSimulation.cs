@@ -51,6 +51,17 @@ public sealed class MachineSimulation
             return applied => judge?.Invoke(new(applied.Context, applied.Command, applied.Reply, (TMachine)applied.State));
         }));
 
+    /// <summary>
+    /// The same simulation as a release. Nodes begin with the code before, and each restart may update one or put it back; an operator raises the version when all
+    /// have the new code. Both must give the same replies and snapshots until then. Commands that some member could not apply are refused. See docs/releases.md.
+    /// </summary>
+    /// <param name="createOld">Makes an empty state machine of the release before.</param>
+    public MachineSimulation UpdatedFrom(Func<IStateMachine> createOld)
+    {
+        ArgumentNullException.ThrowIfNull(createOld);
+        return new MachineSimulation(_own with { CreateOld = createOld }) { ShrinkEffort = ShrinkEffort };
+    }
+
     /// <summary>Runs seeds one after the other, on the calling thread.</summary>
     /// <param name="seeds">How many; 1 and up.</param>
     /// <param name="first">The first of them.</param>

@@ -10,6 +10,12 @@ internal sealed record OwnMachine(Func<IStateMachine> Create, Func<Dice, byte[]>
 {
     public const string Name = "own";
 
+    /// <summary>Makes an empty one of the release before; null: all nodes run one release.</summary>
+    public Func<IStateMachine>? CreateOld { get; init; }
+
+    /// <summary>Its code has faults, so replicas may halt.</summary>
+    public bool MayFail { get; init; }
+
     /// <summary>A command as one word of a scenario. JSON stays readable.</summary>
     public static string Escape(byte[] command) =>
         command.Length == 0 ? "%" : string.Concat(command.Select((sign, i) => IsPlain((char)sign, i == command.Length - 1) ? $"{(char)sign}" : $"%{sign:X2}"));

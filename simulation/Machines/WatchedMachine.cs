@@ -1,6 +1,7 @@
 using System.Buffers;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Workload;
@@ -11,7 +12,7 @@ namespace DEngine.Simulation.Machines;
 /// A node's store and its own state machine, in the set that production has. A proposal travels behind the name of an addition to a counter, so the checkers of
 /// counters prove that it is applied exactly once.
 /// </summary>
-internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
+internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMachineSetHolder
 {
     /// <summary>Between the name of the addition and the command.</summary>
     public const byte Separator = 0;
@@ -20,8 +21,9 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
 
     private readonly NodeId _node;
     private readonly MachineBooks? _books;
+    private readonly IStateMachine _store;
     private readonly IStateMachine _own;
-    private readonly IStateMachine _set;
+    private readonly StateMachineSet _set;
     private readonly bool _isWitness;
     private long _published;
     private long _lastEvent;
@@ -30,14 +32,14 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
     /// <summary>The swarm's machines emit one event for each command that does not fail.</summary>
     private int _eventsOwed;
     private long _failedIndex;
-    private int _restoresOwed;
+    private int _restores;
 
-    public WatchedMachine(NodeId node, IStateMachine store, MachineBooks books, bool isWitness)
-        : this(node, store, books.Create()) => (_books, _isWitness) = (books, isWitness);
+    public WatchedMachine(NodeId node, IStateMachine store, MachineBooks books, bool isWitness, IStateMachine? own = null)
+        : this(node, store, own ?? books.Own.Create()) => (_books, _isWitness) = (books, isWitness);
 
     private WatchedMachine(NodeId node, IStateMachine store, IStateMachine own)
     {
-        (_node, _own) = (node, own);
+        (_node, _store, _own) = (node, store, own);
 
         // Every other node has one more, which is never used (U2).
         NamedStateMachine[] unused = node.Value % 2 == 0 ? [new NamedStateMachine("unused", new Ledger())] : [];
@@ -46,21 +48,31 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
 
     public ulong StateDigest => _set.StateDigest;
 
+    public StateMachineSet Set => _set;
+
+    private Replica Replica => _set.Find(Prefix)!;
+
+    public ReadOnlySpan<byte> PartOf(ReadOnlySpan<byte> command) => ProposalIn(command) is { } proposed ? (byte[])[.. Prefix, .. proposed] : command;
+
+    /// <summary>Without releases the workload also has commands that are cut short, and they are to reach the log.</summary>
+    public bool CanApply(ReadOnlySpan<byte> command) => _books?.Own.CreateOld is null || _set.CanApply(PartOf(command));
+
     /// <summary>The same without books, for a tool that works on entries which need not be committed.</summary>
     public static IStateMachine Unwatched(IStateMachine store, OwnMachine? own) => own is null ? store : new WatchedMachine(new NodeId(1), store, own.Create());
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         _set.Apply(context, command, reply);
-        if (!WorkloadCommand.TryRead(command, out WorkloadCommand read) || read.Text.IndexOf(Separator) is not (>= 0 and var at)) return;
-        byte[] proposed = read.Text[(at + 1)..].ToArray();
+        if (ProposalIn(command) is not { } proposed) return;
         var kept = new ArrayBufferWriter<byte>();
-        _books?.OnApplying(context, proposed);
         _set.Apply(context, [.. Prefix, .. proposed], kept);
-        _books?.OnApplied(_node, context, kept.WrittenMemory);
+        ApplyContext versioned = context with { Version = Replica.Record.Code.Version };
+        _books?.OnApplying(versioned, proposed);
+        if (!Replica.IsRunning) return;
+        if (_own is not Meter { IsTainted: true }) _books?.OnApplied(_node, versioned, kept.WrittenMemory);
         _hasChanged = true;
         if (_own is not (Ledger or Warehouse)) return;
-        bool hasFailed = _own is Warehouse && kept.WrittenSpan[1] == '!';
+        bool hasFailed = _own is Warehouse && NamedStateMachine.TryReadReply(kept.WrittenMemory, out ReadOnlyMemory<byte> answer) && answer.Span[0] == '!';
         if (!hasFailed) _eventsOwed++;
         if ((_failedIndex == context.Index) != (hasFailed && _set.CanApply([.. Prefix, .. proposed])))
             throw new ViolationException($"OWN {_node} answers entry {context.Index} otherwise than it tells its observer");
@@ -70,7 +82,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
     {
         _set.Publish(_published = appliedIndex);
         if (_own is Ledger or Warehouse && _eventsOwed != 0) throw new ViolationException($"OWN {_node} has published, and owes {_eventsOwed} events");
-        if (_hasChanged) _books?.OnPublished(_node, appliedIndex, _own);
+        if (_hasChanged && Replica.IsRunning) _books?.OnPublished(_node, appliedIndex, _own);
         _hasChanged = false;
     }
 
@@ -80,13 +92,14 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
 
     public void Restore(IStateRestore restore, long appliedIndex)
     {
-        _restoresOwed++;
-        _set.Restore(restore, appliedIndex);
-        if (_restoresOwed != 0) throw new ViolationException($"OWN {_node} does not tell its observer once that its state is replaced");
-        if (!_isWitness) _books?.OnPublished(_node, appliedIndex, _own);
+        int restores = _restores;
+        _set.Restore(restore, _published = appliedIndex);
+        if (Replica.IsRunning && _restores != restores + 1)
+            throw new ViolationException($"OWN {_node} does not tell its observer once that its state is replaced");
     }
 
-    public ulong ComputeDigest() => _set.ComputeDigest();
+    /// <summary>A replica that may halt is judged by the books alone.</summary>
+    public ulong ComputeDigest() => _books?.Own.CreateOld is null ? _set.ComputeDigest() : _store.ComputeDigest();
 
     public void OnEvent(StateMachineEvent emitted)
     {
@@ -97,7 +110,15 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver
         _books?.OnPublished(_node, _published, _own);
     }
 
-    public void OnRestored() => _restoresOwed--;
+    /// <summary>By a snapshot, or at the end of a halt.</summary>
+    public void OnRestored()
+    {
+        _restores++;
+        if (!_isWitness) _books?.OnPublished(_node, _published, _own);
+    }
 
     public void OnFailed(long index, Exception failure) => _failedIndex = index;
+
+    private static byte[]? ProposalIn(ReadOnlySpan<byte> command) =>
+        WorkloadCommand.TryRead(command, out WorkloadCommand read) && read.Text.IndexOf(Separator) is >= 0 and var at ? read.Text[(at + 1)..].ToArray() : null;
 }

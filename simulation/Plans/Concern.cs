@@ -179,4 +179,7 @@ internal enum Concern
 
     /// <summary>In which runs programs are mixed; and, by purpose and ordinal, what an operator does about them.</summary>
     Programs = 2300,
+
+    /// <summary>In which runs an application is released; and, by node and life, which code a node runs and what goes wrong in it.</summary>
+    Releases = 2400,
 }

@@ -7,6 +7,7 @@ using DEngine.Simulation.Checking;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Workload;
 using DEngine.Simulation.World;
@@ -73,6 +74,9 @@ internal static class Phases
         // disks for hanging, each election begins a transfer anew, and brings an entry that may call for the next snapshot (seed 1444).
         TimeSpan quiet = ((plan.Node.Raft.ElectionTimeoutMax * 20) + BacklogTime(world, plan) + TransferTime(world, plan))
             * (ExcuseBook.DisksMayHang(plan) ? 4 : 1);
+
+        // States are compared at a pace that suits the disk, and a replica that has halted asks its peers with growing pauses.
+        if (plan.Machine is { } own) quiet += (plan.Node.DigestInterval * 8) + (plan.Disk.LatencyMax * 1000) + (plan.Node.Raft.ElectionTimeoutMax * (own.CreateOld is null ? 0 : 150));
         if (plan.HasAddresses && OrderJudge.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
             return $"LIVE not at rest within {quiet.TotalSeconds:F3} s of quiet: {Describe(world)}";
@@ -237,7 +241,7 @@ internal static class Phases
             if (node.Node is not { } running) return false;
             if (last < 0) last = running.Raft.LastIndexOfLog();
             if (running.AppliedIndex != last || running.Raft.LastIndexOfLog() != last) return false;
-            if (running.PendingWrites != 0 || running.PendingReads != 0) return false;
+            if (running.PendingWrites != 0 || running.PendingReads != 0 || !MachineOperator.IsAtRest(node)) return false;
         }
 
         return true;
@@ -246,6 +250,7 @@ internal static class Phases
     /// <summary>Nodes that have applied as far are in the same state.</summary>
     private static void CompareDigests(SimulatedWorld world)
     {
+        MachineOperator.CompareReplicas(world);
         var digests = new Dictionary<LogPosition, (NodeId Node, ulong Digest)>();
         foreach (SimulatedNode node in world.Nodes)
         {
@@ -296,6 +301,7 @@ internal static class Phases
                 : $"{node.Id} down");
             if (node.Node is { Raft: { IsRecovering: true } lossy }) parts[^1] += $" recovering ({lossy.Recovery}{(lossy.Counts ? ", loss accepted" : "")})";
             if (node.Node is { Raft.IsAbandoned: true }) parts[^1] += " abandoned";
+            if (!MachineOperator.IsAtRest(node)) parts[^1] += MachineOperator.Describe(node.OwnReplica!);
             if (node.IsWitness) parts[^1] += " witness";
             if (node.Node is { Raft.IsRoomShort: true } full) parts[^1] += $" short of room (log from {full.Raft.Log.FirstIndex}, {DescribeFiles(node)})";
             if (node.Node is { Raft: { IsLeader: true } raft }) parts[^1] += DescribePeers(raft);

@@ -379,6 +379,7 @@ internal sealed class SimulatedClient : ISessionPort
             case OperationOutcome.NoLeader:
             case OperationOutcome.Overloaded:
             case OperationOutcome.StorageFull:
+            case OperationOutcome.Malformed when _plan.Machine?.CreateOld is not null:
                 MoveOn();
                 Finish(_book.Refused(operation, now), succeeded: false);
                 break;

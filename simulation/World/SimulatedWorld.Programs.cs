@@ -35,7 +35,7 @@ internal sealed partial class SimulatedWorld
         foreach (SimulatedNode node in _nodes)
         {
             if (node.NeedsNewerProgram || node.Installed.Level < needed) node.Installed = node.Installed with { Level = FeatureLevel.Newest };
-            if (node.Node is not null && node.Program.Level < needed) node.Crash(Unsynced.Stays);
+            if (node.Node is not null && (node.Program.Level < needed || (node.RunsOldCode && node.MayRunNewCode))) node.Crash(Unsynced.Stays);
         }
     }
 }

@@ -62,6 +62,7 @@ internal sealed partial class SimulatedWorld
         Histories = new BranchHistories(History, Branches);
         Commands = new CommandBooks(Branches);
         Machine = plan.Machine is { } own ? new MachineBooks(own, Branches) : null;
+        MachineOperator = plan.Machine?.CreateOld is null ? null : new MachineOperator(this, plan, Machine!);
         (Backups, Restores) = (new BackupShelf(this, plan), new RestoreJudge(this, plan));
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
         Member[] members =
@@ -131,6 +132,9 @@ internal sealed partial class SimulatedWorld
     public RecoveryChecker Recoveries { get; }
 
     public MachineBooks? Machine { get; }
+
+    /// <summary>Null: the run has no releases.</summary>
+    public MachineOperator? MachineOperator { get; }
 
     public TenureChecker Tenures { get; } = new();
 

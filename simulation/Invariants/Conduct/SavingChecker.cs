@@ -21,6 +21,8 @@ internal sealed class SavingChecker(NodeId node, SnapshotPolicy policy)
     public void OnResult(SnapshotResult result, TimeSpan now)
     {
         _isSaving &= result is not (SnapshotResult.Saved or SnapshotResult.NotSaved);
-        if (result is SnapshotResult.NotSaved) _failedAt = now;
+
+        // A state machine that has spoilt one halts, and is not asked for the next.
+        if (result is SnapshotResult.NotSaved { Problem: null }) _failedAt = now;
     }
 }

@@ -13,6 +13,8 @@ internal static class DeploymentDraw
 
         DeterministicRandom kind = new Draws(plan.Seed).Of(Concern.Deployment, 1);
         if (plan.Machine is not null && kind.Chance(0.5)) plan = plan with { Machine = Warehouse.Own };
+        DeterministicRandom releases = new Draws(plan.Seed).Of(Concern.Releases, -1);
+        if (plan.Machine is not null && releases.Chance(0.5)) plan = plan with { Machine = releases.Chance(0.6) ? Meter.Faults : Meter.Releases };
 
         // A witness cannot say which of two states is right. One that joins needs a file that says what it is.
         bool mayHave = plan.NodeCount >= 3 && plan.Faults.WeightOf(FaultKind.WrongEffect) == 0 && (plan.Spares == 0 || plan.HasAddresses);

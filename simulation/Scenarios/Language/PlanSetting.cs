@@ -36,8 +36,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("old-nodes", p => p.OldNodes, (p, n) => p with { OldNodes = n }, 0, 9),
         new("forming", p => p.IsForming ? "yes" : "no", (p, w) => p with { IsForming = YesNo(w) }),
         new("addresses", p => p.HasAddresses ? "yes" : "no", (p, w) => p with { HasAddresses = YesNo(w) }),
-        new("own-machine", p => p.Machine is null ? "no" : p.Machine == Warehouse.Own ? "json" : p.Machine == Ledger.Own ? "yes" : "application",
-            (p, w) => p with { Machine = w.Skip("json") ? Warehouse.Own : w.Skip("application") ? p.Machine ?? ApplicationMachine.Missing : YesNo(w) ? p.Machine ?? Ledger.Own : null }),
+        new("own-machine", p => WordOf(p.Machine), (p, w) => p with { Machine = ReadMachine(p.Machine, w) }),
         Period("stale-learner", p => p.Node.Raft.StaleLearnerTimeout, (p, t) => WithRaft(p, p.Node.Raft with { StaleLearnerTimeout = t })),
         Count("learner-lag", p => (int)p.Node.Raft.LearnerLagMax, (p, n) => WithRaft(p, p.Node.Raft with { LearnerLagMax = n }), 0),
         new("clients", p => $"{p.Workload.ClientCount}", (p, w) => WithLoad(p, p.Workload with { ClientCount = (int)w.Number("number of clients", 0, 64) })),
@@ -197,6 +196,12 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         int nodes = (int)words.Number("number of nodes", 1, 9);
         return plan with { NodeCount = nodes, Aftermath = new Aftermath[nodes] };
     }
+
+    private static string WordOf(OwnMachine? own) => own is null ? "no" : own == Warehouse.Own ? "json" : own == Ledger.Own ? "yes"
+        : own == Meter.Releases ? "releases" : own == Meter.Faults ? "faults" : "application";
+
+    private static OwnMachine? ReadMachine(OwnMachine? given, Words words) => words.Skip("json") ? Warehouse.Own : words.Skip("releases") ? Meter.Releases
+        : words.Skip("faults") ? Meter.Faults : words.Skip("application") ? given ?? ApplicationMachine.Missing : YesNo(words) ? given ?? Ledger.Own : null;
 
     private static bool YesNo(Words words) => words.Skip("yes") || (words.Skip("no") ? false : throw words.Wrong($"'{words.Peek}' is neither yes nor no"));
 

@@ -57,6 +57,7 @@ internal sealed partial class SimulatedNode : IPassPort
             AskForRead(ReadConsistency.Linearizable);
         }
 
+        OperateMachine();
         long applied = Running.AppliedIndex;
         TimeSpan now = Now;
         TimeSpan began = _world.Queue.Now;

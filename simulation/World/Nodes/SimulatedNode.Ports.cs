@@ -9,6 +9,7 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Core.Witnesses;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
@@ -406,6 +407,12 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case OutdatedProgram outdated when !IsEstranged:
                 _world.Levels.OnOutdated(Id, outdated);
                 _world.Contents.Add(Quantity.OutdatedMessages);
+                break;
+            case MachineHalted halted:
+                OnHalted(halted);
+                break;
+            case MachineResumed:
+                _world.Contents.Add(Quantity.ResumedMachines);
                 break;
             case RefusedWord refused:
                 _world.OnRefused(this, refused);

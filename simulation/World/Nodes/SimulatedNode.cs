@@ -16,7 +16,6 @@ using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Administration;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Invariants.Conduct;
-using DEngine.Simulation.Machines;
 using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
@@ -362,8 +361,6 @@ internal sealed partial class SimulatedNode
         Home.Checker.Check(Position, Running);
         return Home.States.Contains(entry);
     }
-
-    private IStateMachine MachineOver(OnceOnlyStore store) => Home.Machine is { } books ? new WatchedMachine(Id, store, books, IsWitness) : store;
 
     private WriteAheadLogOptions LogOptions() => new()
     {

@@ -1,0 +1,75 @@
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Machines;
+
+/// <summary>
+/// Does what docs/releases.md tells an operator: raises the version, skips a command that fails everywhere, and adopts a state. It adopts one only where no
+/// member could help, so a replica that fails to recover by itself is noticed.
+/// </summary>
+internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, MachineBooks books)
+{
+    private readonly TimeSpan _pause = plan.Node.Raft.ElectionTimeoutMax;
+    private TimeSpan _nextAt;
+    private TimeSpan? _helplessSince;
+    private int _adoptions;
+
+    /// <summary>What it tells the leader now; null: nothing.</summary>
+    public MachineControl? Decide(SimulatedNode leader)
+    {
+        TimeSpan now = world.Queue.Now;
+        if (now < _nextAt || leader.OwnReplica is not { Record: { IsUsed: true } record } || leader.Node!.Machines is not { Set.IsIsolating: true } keeper) return null;
+        _nextAt = now + _pause;
+        if (record.Halts.Values.FirstOrDefault(halt => books.IsPoison(halt.Fault.Index) && halt.Fault.Kind == HaltKind.Command) is { } poisoned
+            && !record.Skipped.Contains(poisoned.Fault.Index) && poisoned.Fault.Index > record.Comparison.AgreedIndex)
+        {
+            return new MachineControl.Skip(OwnMachine.Name, poisoned.Fault.Index);
+        }
+
+        SimulatedNode[] members = [.. world.Nodes.ToArray().Where(node =>
+            node.OwnReplica is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id) && !node.IsEstranged && IsLinked(leader, node))];
+        bool isHelpless = record.Comparison.DisputedIndex > 0
+            || Array.Exists(members, node => node.OwnReplica!.WantsPeerState && !Array.Exists(members, other => other.OwnReplica!.MayOffer && IsLinked(node, other)));
+        _helplessSince = isHelpless ? _helplessSince ?? now : null;
+        if (now - _helplessSince > 6 * _pause && members.Length > 0)
+        {
+            _helplessSince = null;
+            return new MachineControl.Adopt(OwnMachine.Name, members[_adoptions++ % members.Length].Id);
+        }
+
+        int Announced(NodeId member) => keeper.Set.Registry.CodeOf(member, OwnMachine.Name)?.Version ?? 0;
+        bool isDue = leader.Node.Raft.Membership.Members.ToArray().All(member => member.IsWitness || Announced(member.Id) > record.Code.Version);
+
+        // While faults last it also asks too early, which must be refused.
+        return isDue || (!world.IsSettled && now.Ticks / _pause.Ticks % 4 == 0) ? new MachineControl.Raise(OwnMachine.Name) : null;
+    }
+
+    /// <summary>Whether a node's own state machine runs, and the node has nothing more to find out or say about it.</summary>
+    public static bool IsAtRest(SimulatedNode node) => node.OwnReplica is not { } replica || node.LacksData || !node.Node!.Machines!.Set.IsIsolating
+        || (replica is { Outage: null, IsBusy: false } && !replica.Record.Halts.ContainsKey(node.Id.Value)
+            && !(node.IsLeader && replica.Record.Comparison is var comparison
+                && (comparison.AreRepliesUnchecked || (comparison.IsStateUnchecked && replica.HasShape))));
+
+    /// <summary>Replicas that serve, and have been compared since their last command, have one state, even if it is a wrong one that has won.</summary>
+    public static void CompareReplicas(SimulatedWorld world)
+    {
+        IEnumerable<SimulatedNode> serving = world.Nodes.ToArray().Where(node => world.TakesPart(node) && !node.LacksData && node.OwnReplica
+            is { Outage: null, IsBusy: false, Code.Machine: Meter, Record.Comparison: { IsSettled: true, IsStateUnchecked: false, IsStateAgreed: true } });
+        foreach (IGrouping<long, SimulatedNode> alike in serving.GroupBy(node => node.Node!.AppliedIndex))
+        {
+            if (alike.Select(node => ((Meter)node.OwnReplica!.Code!.Machine).Published).Distinct().Count() > 1)
+                throw new ViolationException($"OWN the replicas of {string.Join(", ", alike.Select(node => node.Id))} serve different states at entry {alike.Key}");
+        }
+    }
+
+    public static string Describe(Replica replica) =>
+        $" own machine: {replica.Outage ?? "runs"}, {(replica.IsBusy ? "busy, " : "")}halted on [{string.Join(' ', replica.Record.Halts.Keys)}]";
+
+    private bool IsLinked(SimulatedNode one, SimulatedNode other) =>
+        one == other || (!world.Network.IsCut(one.Position, other.Position) && !world.Network.IsCut(other.Position, one.Position));
+}

@@ -1,0 +1,56 @@
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Machines;
+using DEngine.Simulation.Plans;
+
+namespace DEngine.Simulation.World.Nodes;
+
+/// <summary>The state machine beside the store, and which release of it the node runs.</summary>
+internal sealed partial class SimulatedNode
+{
+    private const double NewCodeChance = 0.7;
+
+    /// <summary>This life runs the application's release before.</summary>
+    public bool RunsOldCode { get; private set; }
+
+    /// <summary>Null: the process is down, or the run has no own state machine.</summary>
+    public Replica? OwnReplica => Node?.Machines?.Set.Find(OwnMachine.Name);
+
+    /// <summary>Releases are safe from feature level 0.2 on, so none begins earlier.</summary>
+    public bool MayRunNewCode => Home.Checker.CommittedMembership?.Level >= FeatureLevel.Second;
+
+    /// <summary>Each start may be an update or a rollback, until faults end.</summary>
+    private IStateMachine MachineOver(OnceOnlyStore store)
+    {
+        if (Home.Machine is not { } books) return store;
+        DeterministicRandom random = _draws.Of(Concern.Releases, Position, Life);
+        RunsOldCode = books.Own.CreateOld is not null && !(MayRunNewCode && (_world.IsSettled || random.Chance(NewCodeChance)));
+        IStateMachine own = RunsOldCode ? books.Own.CreateOld!() : books.Own.Create();
+        if (books.Own.MayFail && !_world.IsSettled) ((Meter)own).Arm(ref random);
+        return new WatchedMachine(Id, store, books, IsWitness, own);
+    }
+
+    private void OperateMachine()
+    {
+        if (!IsLeader || Home != _world || _world.MachineOperator?.Decide(this) is not { } order) return;
+        if (order is MachineControl.Adopt) _world.Contents.Add(Quantity.AdoptedStates);
+        if (order is MachineControl.Skip) _world.Contents.Add(Quantity.SkippedCommands);
+        _conduct!.Begin(Now);
+        Running.SubmitCommand(OfNobody, EntryKind.Command, CommandBuffer.Copy(order.ToBytes()).Fill(0, 0, 0), Now);
+    }
+
+    private void OnHalted(MachineHalted halted)
+    {
+        _world.Contents.Add(Quantity.HaltedMachines);
+        if (!Home.Machine!.Own.MayFail && !(RunsOldCode && OwnReplica?.Fault?.Kind is HaltKind.Outdated or null && halted.Failure is null))
+            throw new ViolationException($"OWN {halted.Reason.ReplaceLineEndings(" ")}");
+    }
+}

@@ -1,0 +1,26 @@
+using DEngine.Simulation.Machines;
+using DEngine.Tests.Releases;
+
+namespace DEngine.Simulation.Tests.Machines;
+
+public sealed class ReleaseSimulationTests
+{
+    [Fact]
+    public void The_release_of_the_manual_is_safe_under_faults_and_gets_through()
+    {
+        int versionSeen = 0;
+        MachineSimulation.Of(() => new Till(), Draw, () => step => versionSeen = Math.Max(versionSeen, step.Context.Version), mayThrow: true)
+            .UpdatedFrom(() => new FirstTill()).Sweep(seeds: 4);
+        Assert.Equal(2, versionSeen);
+    }
+
+    [Fact]
+    public void A_mend_that_forgets_the_old_way_is_found()
+    {
+        MachineSimulation release = MachineSimulation.Of(() => new Till(keepsOldWay: false), Draw, mayThrow: true).UpdatedFrom(() => new FirstTill());
+        release.ShrinkEffort = 0;
+        Assert.Contains("OWN", Assert.Throws<SimulationFailedException>(() => release.Sweep(seeds: 4)).Message, StringComparison.Ordinal);
+    }
+
+    private static Command Draw(Dice dice) => dice.Next(8) == 0 ? new SetLimit(dice.Next(100)) : new Refund(dice.Next(100), dice.Pick(null, "damaged"));
+}
