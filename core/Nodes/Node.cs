@@ -202,6 +202,7 @@ public sealed partial class Node
         ExpireReads(now);
         _orderClient.Tick(now);
         _promotion.Tick(now);
+        Machines?.HandOverIfHalted(now);
     }
 
     /// <summary>Carries an operator's order to the leader. It has its result one election timeout after its deadline at the latest.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using DEngine.Core.StateMachine;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Testing;
@@ -51,7 +52,8 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
         byte[] lent = command.ToArray();
         var reply = new ArrayBufferWriter<byte>();
         reply.Write([Untouched]);
-        Machine.Apply(new(++Index, Time: TimeSpan.FromSeconds(Index)), lent, reply);
+        int version = (Machine as IVersionedStateMachine)?.Version ?? 0;
+        Machine.Apply(new(++Index, Time: TimeSpan.FromSeconds(Index)) { Level = FeatureLevel.Newest, Version = version }, lent, reply);
         Array.Fill(lent, (byte)0xEE);
         ReadOnlySpan<byte> written = reply.WrittenSpan;
         Expect.That(written[0] == Untouched, $"The reply to entry {Index} overwrote what was in the writer before it.");

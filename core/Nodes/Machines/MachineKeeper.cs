@@ -52,6 +52,21 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         }
     }
 
+    /// <summary>Whether a replica of this node has halted.</summary>
+    public bool HasFault
+    {
+        get
+        {
+            foreach (Replica replica in set.Replicas)
+            {
+                if (replica.Fault is not null) return true;
+            }
+
+            return false;
+        }
+    }
+
+    /// <summary>Replicas of this node that have halted, or differ from others.</summary>
     public int HaltedCount
     {
         get
@@ -116,7 +131,6 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
             }
         }
 
-        HandOverIfHalted(now);
         set.TellEvents(_observer);
     }
 
@@ -214,10 +228,9 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     }
 
     /// <summary>The leader answers all commands, so one with a halted replica gives way to a voter on which all run.</summary>
-    private void HandOverIfHalted(TimeSpan now)
+    public void HandOverIfHalted(TimeSpan now)
     {
-        Replica[] replicas = set.Replicas.ToArray();
-        if (!raft.IsLeader || !Array.Exists(replicas, replica => replica.Fault is not null))
+        if (!raft.IsLeader || !HasFault)
         {
             _handOverAt = TimeSpan.MaxValue;
             return;
@@ -225,10 +238,15 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
 
         // If all replicas have halted on one command, their reports are in by then.
         if (_handOverAt == TimeSpan.MaxValue) _handOverAt = now + Patience;
-        if (now < _handOverAt) return;
+        if (now >= _handOverAt) HandOver(now);
+    }
+
+    private void HandOver(TimeSpan now)
+    {
+        Replica[] replicas = set.Replicas.ToArray();
         NodeId successor = raft.FindSuccessor(peer => now - raft.ProgressOf(peer)?.HeardAt < Patience && set.Registry.Programs.ContainsKey(peer.Value)
             && !Array.Exists(replicas, replica => replica.Record.Halts.ContainsKey(peer.Value)));
-        if (!successor.IsNone && raft.TransferLeadership(successor, now)) _handOverAt = now + (10 * Patience);
+        _handOverAt = now + (!successor.IsNone && raft.TransferLeadership(successor, now) ? 10 * Patience : options.Raft.HeartbeatInterval);
     }
 
     private sealed class Care(MachineGate gate, StateTransfer transfer)

@@ -72,7 +72,13 @@ internal sealed class ConductChecker
     public DeadlineChecker Deadlines { get; }
 
     /// <summary>An input or a pass begins.</summary>
-    public void Begin(TimeSpan now) => _now = now;
+    public void Begin(TimeSpan now)
+    {
+        _now = now;
+
+        // A leader whose own state machine has halted may hand over.
+        if (_node.Machines is { HasFault: true }) _reign.OnTransferAsked(now);
+    }
 
     public void BeforeFrame(NodeId from, in DirectoryStamp sender, byte[] frame, TimeSpan now)
     {

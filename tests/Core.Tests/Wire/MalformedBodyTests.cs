@@ -94,7 +94,7 @@ public sealed class MalformedBodyTests
         MessageKind[] open =
         [
             MessageKind.ForwardedCommand, MessageKind.ForwardedResult, MessageKind.ClientCommand, MessageKind.ClientGet,
-            MessageKind.ClientResult, MessageKind.ClientGetResult, MessageKind.SnapshotChunk,
+            MessageKind.ClientResult, MessageKind.ClientGetResult, MessageKind.SnapshotChunk, MessageKind.StateChunk,
         ];
         foreach (Sample sample in GoldenFramesTests.Samples.Where(sample => !open.Contains(sample.Kind)))
         {

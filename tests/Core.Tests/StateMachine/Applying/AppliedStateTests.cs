@@ -27,7 +27,7 @@ public sealed class AppliedStateTests : IDisposable
         foreach ((int stamped, int told) in ((int, int)[])[(5, 5), (3, 5), (6, 6)])
         {
             ApplyAt(stamped);
-            Assert.Equal(new ApplyContext(Applier.AppliedIndex, 4, TimeSpan.FromSeconds(told)), _machine.Context);
+            Assert.Equal(new ApplyContext(Applier.AppliedIndex, 4, TimeSpan.FromSeconds(told)) { Level = FeatureLevel.First }, _machine.Context);
         }
     }
 

@@ -163,7 +163,7 @@ public sealed class SameEverywhereTests
         {
             var machine = new Printer<decimal>(version);
             var reply = new ArrayBufferWriter<byte>();
-            machine.Apply(new(1), machine.Encode(1.5m), reply);
+            machine.Apply(new(1) { Version = version }, machine.Encode(1.5m), reply);
             Assert.Equal(expected, machine.DecodeReply(reply.WrittenSpan, out _));
             Assert.Same(commas, CultureInfo.CurrentCulture);
         }
