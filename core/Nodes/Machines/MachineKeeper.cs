@@ -117,7 +117,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         (_nextTickAt, set.HasNews) = (now + options.Raft.HeartbeatInterval, false);
 
         // A node that replays its log would answer what the cluster has long left behind.
-        bool maySpeak = !raft.Leader.IsNone && raft.IsMember && raft.CommitIndex - applied.Index < options.ApplyEntriesMax;
+        bool maySpeak = !raft.Leader.IsNone && raft.IsMember && applied.Term == raft.Term && raft.CommitIndex - applied.Index < options.ApplyEntriesMax;
         if (maySpeak) Announce(now);
         foreach (Replica replica in set.Replicas)
         {
@@ -126,7 +126,9 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
             BeginJob(replica, care, applied, now);
             if (maySpeak && NextWord(replica, care, now) is { } word && (word != care.Said || now >= care.SayAgainAt))
             {
-                (care.Said, care.SayAgainAt) = (word, now + Patience);
+                // Each repeat is an entry, which a node that lags sees late. At a steady pace they could keep it from ever catching up.
+                care.Repeats = word == care.Said && !raft.IsLeader ? Math.Min(care.Repeats + 1, 6) : 0;
+                (care.Said, care.SayAgainAt) = (word, now + (Patience * (1 << care.Repeats)));
                 submit(word.ToBytes());
             }
         }
@@ -193,7 +195,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         else if (now >= _announceAt)
         {
             // A node that is far behind sees its announcement late.
-            _announceAt = now + (options.Raft.HeartbeatInterval * (2 << Math.Min(_announcements++, 6)));
+            _announceAt = now + (options.Raft.HeartbeatInterval * (2 << Math.Min(_announcements++, 9)));
             submit(new MachineControl.Announce(raft.Id, _program).ToBytes());
         }
     }
@@ -256,6 +258,8 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         public StateTransfer Transfer => transfer;
 
         public MachineControl? Said { get; set; }
+
+        public int Repeats { get; set; }
 
         public TimeSpan SayAgainAt { get; set; }
 

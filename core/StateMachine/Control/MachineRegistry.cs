@@ -93,7 +93,7 @@ internal sealed class MachineRegistry
 
     public void OnAnnounce(MachineControl.Announce announce)
     {
-        if (!_members.Contains(announce.Node)) return;
+        if (!_members.Contains(announce.Node) || Programs.GetValueOrDefault(announce.Node.Value)?.IsSameAs(announce.Program) == true) return;
         Programs[announce.Node.Value] = announce.Program;
         foreach (MachineRecord record in Records.Values.Where(record => record.IsUsed)) record.Comparison.OnChanged();
     }
