@@ -17,6 +17,7 @@ public sealed class FeatureLevelTests
         var written = new List<string>();
         async Task RestartAsync(int node, FeatureLevel known)
         {
+            if (cluster.Engines[node - 1] is { IsLeader: true } leader) await leader.TransferLeadershipAsync();
             await cluster.StopNodeAsync(node);
             written.Add($"k{written.Count}");
             await (await cluster.LeaderAsync()).Client.PutAsync(written[^1], "v");
