@@ -6,7 +6,7 @@ using DEngine.Core.StateMachine;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-// The second start restores the snapshot of the first.
+// The second start replays the log of the first.
 for (int start = 1; start <= 2; start++)
 {
     HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
@@ -41,7 +41,7 @@ class Counter(IReplicated<Tally> tally, EmbeddedEngine engine, DEngineClient sto
     {
         int sum = await tally.ProposeAsync(new Add("ada", 1), stoppingToken);
         await store.PutJsonAsync("sum", sum, AppJson.Default.Int32, stoppingToken);
-        await engine.WriteSnapshotAsync(stoppingToken);
+        await engine.WriteSnapshotAsync(Stream.Null, stoppingToken);
         Console.WriteLine($"ada: {(await store.GetJsonAsync("sum", AppJson.Default.Int32, Consistency.Linearizable, stoppingToken))?.Value}");
         lifetime.StopApplication();
     }
