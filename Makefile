@@ -25,7 +25,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test test-long coverage tidy api format bench bench-etcd bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak clean help
+.PHONY: build packages test test-long test-update coverage tidy api format bench bench-etcd bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
@@ -62,6 +62,11 @@ test: ## the tests; the last line is the total
 test-long: build ## the long tests of real processes; then core, storage and simulator at full size; PROPERTY_SEEDS=300
 	@FILTER=Size=Long DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
 	@DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation))
+	@TRIMMED=1 .ci/test-packages.sh
+
+test-update: build ## updates a real cluster of release dd92420, which it builds from the history
+	@released=$$(.ci/build-released.sh) && FILTER=RollingUpdateTests DENGINE_RELEASED_PROGRAM=$$released DENGINE_PROGRAM=$(CURDIR)/dist/dengine \
+		.ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
 
 coverage: ## the tests under coverlet, as one report: artifacts/coverage/index.html
 	@rm -rf artifacts/coverage

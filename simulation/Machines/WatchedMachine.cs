@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
@@ -12,6 +13,7 @@ namespace DEngine.Simulation.Machines;
 /// A node's store and its own state machine, in the set that production has. A proposal travels behind the name of an addition to a counter, so the checkers of
 /// counters prove that it is applied exactly once.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "Simulated state machines hold only memory.")]
 internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMachineSetHolder
 {
     /// <summary>Between the name of the addition and the command.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Identity;
@@ -13,6 +14,7 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// <param name="name">Of the state machine.</param>
 /// <param name="code">Null: this program lacks it.</param>
 /// <param name="set">The set that it belongs to.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The keeper disposes of a job when it comes back.")]
 internal sealed partial class Replica(string name, NamedStateMachine? code, StateMachineSet set)
 {
     private readonly List<MachineStep> _journal = [];

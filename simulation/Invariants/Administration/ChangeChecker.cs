@@ -1,6 +1,5 @@
 using DEngine.Core.Members;
 using DEngine.Core.Raft;
-using DEngine.Core.Replication;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Threading.Channels;
 using DEngine.Hosting.Tests.Engine;
 using Jobs;
@@ -8,6 +9,7 @@ using Microsoft.Extensions.Hosting;
 namespace DEngine.Hosting.Tests.Machines;
 
 /// <summary>A leader's service runs once. Each run here goes on after its token is cancelled, until the test lets it end.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "xunit calls DisposeAsync.")]
 public sealed class LeaderServiceTests : IAsyncLifetime
 {
     private readonly EngineCluster _cluster = new(3);

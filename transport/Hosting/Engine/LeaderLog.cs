@@ -1,6 +1,5 @@
 using DEngine.Core.Elections;
 using DEngine.Core.Output;
-using DEngine.Core.Raft;
 using DEngine.Network;
 using DEngine.Protocol.Primitives;
 using DEngine.Threads;
