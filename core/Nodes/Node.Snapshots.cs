@@ -43,14 +43,14 @@ public sealed partial class Node
         {
             case SnapshotResult.Saved saved:
                 _isSaving = false;
-                _ = Machines?.OnSaveEnded();
+                _ = Machines?.OnSaveEnded(isSaved: true);
                 _bytesInSnapshot = _bytesInCapture;
                 if (saved.Snapshot.Last.Index >= _damagedThrough) _damagedThrough = -1;
                 _raft.OnSnapshotSaved(saved.Snapshot, now);
                 break;
             case SnapshotResult.NotSaved:
                 _isSaving = false;
-                _nextSaveAt = Machines?.OnSaveEnded() == true ? now : now + _snapshotPolicy.RetryInterval;
+                _nextSaveAt = Machines?.OnSaveEnded(isSaved: false) == true ? now : now + _snapshotPolicy.RetryInterval;
                 break;
             case SnapshotResult.ForMachine done:
                 using (_timer.Time(nameof(IStateMachine.Restore), AppliedIndex)) Machines!.OnJobDone(done.Job, now);

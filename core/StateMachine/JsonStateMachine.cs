@@ -61,9 +61,9 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
 
     Vocabulary IDescribedStateMachine.Commands => field ??= new Vocabulary(_commandJson.First);
 
-    /// <remarks>Without a version a state may be written in the order of the machine's culture, and with its time zone.</remarks>
+    /// <remarks>All versions have one shape, so a change that forgets the old way is found. Without a version a state may be written in the order of the machine's culture, and with its time zone.</remarks>
     uint IDescribedStateMachine.Shape => field != 0 ? field : field = new Vocabulary(_stateJson.First).ShapeWith(DeclaredVersion > 0
-        ? $"{DeclaredVersion}"
+        ? "versioned"
         : $"{_stateJson.Rules.IsOrdinal} {_stateJson.Rules.IsInvariant} {CultureInfo.CurrentCulture.Name} {TimeZoneInfo.Local.Id}");
 
     JsonWarnings IJsonStateMachine.Warnings => _stateJson.Rules.Warnings;

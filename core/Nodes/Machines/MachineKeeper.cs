@@ -4,6 +4,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
@@ -30,6 +31,8 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private Announcement? _announced;
     private TimeSpan _announceAt;
     private int _announcements;
+    private long _appliedTerm;
+    private bool _isSnapshotOwed;
     private TimeSpan _nextTickAt;
     private TimeSpan _handOverAt = TimeSpan.MaxValue;
 
@@ -87,7 +90,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
                 if (replica.WantsSnapshot) return true;
             }
 
-            return false;
+            return _isSnapshotOwed;
         }
     }
 
@@ -98,8 +101,13 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private TimeSpan Patience => options.Raft.ElectionTimeoutMax;
 
     /// <summary>Why the leader would not take a command; null: it would, as far as this node knows.</summary>
-    public MachineRefusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now) =>
-        set.IsIsolating && set.Find(command) is { } replica ? CareOf(replica).Gate.RefusalOf(command[replica.Prefix.Length..], now) : null;
+    public MachineRefusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now)
+    {
+        if (set.Find(command) is not { } replica) return null;
+        if (raft.IsLeader && _appliedTerm != raft.Term && raft.Membership.Level >= FeatureLevel.Second)
+            return new("The leader has not applied its log yet, so it does not know the versions.", IsHalt: false, MayPass: true);
+        return set.IsIsolating ? CareOf(replica).Gate.RefusalOf(command[replica.Prefix.Length..], now) : null;
+    }
 
     /// <summary>Whether a replica that serves no reads may do so again without an operator.</summary>
     public bool MayRecover(Replica replica, TimeSpan now) =>
@@ -108,6 +116,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// <summary>At the end of a pass, when everything applied is published.</summary>
     public void Tick(LogPosition applied, TimeSpan now)
     {
+        _appliedTerm = applied.Term;
         if (raft.Snapshot.Last.Index <= applied.Index)
         {
             foreach (Replica replica in set.Replicas) replica.OnSnapshot(raft.Snapshot.Last.Index);
@@ -155,14 +164,15 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// <summary>The node is about to capture its own snapshot.</summary>
     public void OnSaving()
     {
-        set.IsSavingOwn = true;
+        (set.IsSavingOwn, _isSnapshotOwed) = (true, WantsSnapshot);
         foreach (Replica replica in set.Replicas) replica.WantsSnapshot = false;
     }
 
     /// <summary>The node's own snapshot has been written, or given up.</summary>
     /// <returns>A state machine has halted for that, so another attempt is worth it at once.</returns>
-    public bool OnSaveEnded()
+    public bool OnSaveEnded(bool isSaved)
     {
+        _isSnapshotOwed &= !isSaved;
         bool hasHalted = false;
         foreach (Replica replica in set.Replicas) hasHalted |= replica.OnSaveEnded();
         return hasHalted;
@@ -229,7 +239,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
     }
 
-    /// <summary>The leader answers all commands, so one with a halted replica gives way to a voter on which all run.</summary>
+    /// <summary>The leader answers all commands, so one with a halted replica gives way to a voter on which more of them run.</summary>
     public void HandOverIfHalted(TimeSpan now)
     {
         if (!raft.IsLeader || !HasFault)
@@ -247,7 +257,8 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     {
         Replica[] replicas = set.Replicas.ToArray();
         NodeId successor = raft.FindSuccessor(peer => now - raft.ProgressOf(peer)?.HeardAt < Patience && set.Registry.Programs.ContainsKey(peer.Value)
-            && !Array.Exists(replicas, replica => replica.Record.Halts.ContainsKey(peer.Value)));
+            && Array.Exists(replicas, replica => replica.Fault is not null && !replica.Record.Halts.ContainsKey(peer.Value))
+            && !Array.Exists(replicas, replica => replica.Fault is null && replica.Record.Halts.ContainsKey(peer.Value)));
         _handOverAt = now + (!successor.IsNone && raft.TransferLeadership(successor, now) ? 10 * Patience : options.Raft.HeartbeatInterval);
     }
 

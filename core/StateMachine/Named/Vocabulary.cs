@@ -56,6 +56,9 @@ internal sealed class Vocabulary
         }
     }
 
+    /// <summary>The last two steps of the path: enough to tell like properties of two commands apart, and finite for a recursive type.</summary>
+    private static string OwnerBelow(string owner, string property) => $"{owner[(owner.LastIndexOf('.') + 1)..]}.{property}";
+
     private static string WordOf(string owner, JsonElement value) => $"{owner}={value.GetRawText().Trim('"')}";
 
     private string? Find(JsonElement value, string owner, Predicate<string> isSought)
@@ -70,8 +73,8 @@ internal sealed class Vocabulary
             // What is no property is the key of a dictionary, or the name of the derived type, which comes first.
             string word = $"{owner}.{property.Name}";
             bool isProperty = _words.Contains(word);
-            if (isProperty && isSought(word)) return word;
-            if (Find(property.Value, isProperty ? property.Name : owner, isSought) is { } found) return found;
+            if ((isProperty ? word : $"{owner}={property.Name}") is var used && isSought(used)) return used;
+            if (Find(property.Value, isProperty ? OwnerBelow(owner, property.Name) : owner, isSought) is { } found) return found;
             if (isFirst && !isProperty && _words.Contains(WordOf(owner, property.Value))) owner = property.Value.GetRawText().Trim('"');
             isFirst = false;
         }
@@ -88,6 +91,7 @@ internal sealed class Vocabulary
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
         if (!_seen.Add((type, owner)) || !options.TryGetTypeInfo(type, out JsonTypeInfo? json)) return;
+        if (json.KeyType is { IsEnum: true } key) Add(key, owner, options);
         if (json.ElementType is { } element) Add(element, owner, options);
         else if (type.IsEnum) AddValues(json, owner);
         else if (json.Kind == JsonTypeInfoKind.None) _types.Add(Encoding.UTF8.GetBytes(type.Name));
@@ -95,7 +99,8 @@ internal sealed class Vocabulary
         foreach (JsonPropertyInfo property in json.Kind == JsonTypeInfoKind.Object ? json.Properties : [])
         {
             Add($"{owner}.{property.Name}");
-            if (property.CustomConverter is null && (property.Get is not null || property.Set is not null)) Add(property.PropertyType, property.Name, options);
+            if (property.CustomConverter is null && (property.Get is not null || property.Set is not null))
+                Add(property.PropertyType, OwnerBelow(owner, property.Name), options);
         }
 
         foreach (JsonDerivedType derived in json.PolymorphismOptions?.DerivedTypes ?? [])

@@ -9,7 +9,7 @@ internal sealed partial class Replica
     /// <summary>The commands that the state under way has left out.</summary>
     private readonly HashSet<long> _skipped = [];
 
-    /// <summary>Its last good state, while it does not run; null: not read from the snapshot yet.</summary>
+    /// <summary>Its last good state, from a halt until it has saved a newer one; null: that is in the snapshot.</summary>
     private MachineImage? _image;
     private MachineImage? _fetched;
     private MachineJob? _job;
@@ -90,7 +90,7 @@ internal sealed partial class Replica
             return;
         }
 
-        (_phase, _image) = (Phase.Running, null);
+        _phase = Phase.Running;
         _skipped.Clear();
         Publish(set.PublishedIndex);
         if (!IsRunning) return;

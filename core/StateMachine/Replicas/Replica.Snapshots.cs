@@ -38,6 +38,7 @@ internal sealed partial class Replica
     {
         (PartCapture? part, _saving) = (_saving, null);
         if (part is null || !IsRunning) return false;
+        if (part.Failure is null && part.Index >= _image?.Index) _image = null;
         _saveFailures = part.Failure is null ? 0 : _saveFailures + 1;
         if (part.Failure is null || (_saveFailures < SaveFailuresMax && !code!.IsLasting(part.Failure))) return false;
         HaltUnsaved(part.Index, part.Failure);

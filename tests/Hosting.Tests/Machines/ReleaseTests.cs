@@ -83,6 +83,26 @@ public sealed class ReleaseTests
     }
 
     [Fact]
+    public async Task A_new_version_that_changes_only_the_state_of_old_entries_halts()
+    {
+        await using EngineCluster cluster = await StartAsync(1, () => new Sum(initial: 0));
+        await cluster.Any.StateMachine<Sum>().ProposeAsync(10);
+        await EngineCluster.UntilAsync(async () => (await cluster.Any.GetStateMachinesAsync()).Single().ComparedIndex > 0);
+        await InstallAsync(cluster, 1, () => new Sum(initial: 0, version: 2));
+        await cluster.UntilLoggedAsync("is not the one that a majority had");
+    }
+
+    [Fact]
+    public async Task A_new_value_of_an_enum_is_refused_although_another_command_has_one_of_that_name()
+    {
+        await using EngineCluster cluster = await StartAsync(1, () => new Desk<Unpaid>(version: 1));
+        await cluster.Any.StateMachine<Desk<Unpaid>>().ProposeAsync(new Ticket<Unpaid>(new(Paid.Cancelled), new(Unpaid.Open)));
+        IReplicated<Desk<Paid>> desk = (await InstallAsync(cluster, 1, () => new Desk<Paid>(version: 2))).StateMachine<Desk<Paid>>();
+        await desk.ProposeAsync(new Ticket<Paid>(new(Paid.Cancelled), new(Paid.Open)));
+        await Assert.ThrowsAsync<InvalidRequestException>(async () => await desk.ProposeAsync(new Ticket<Paid>(new(Paid.Open), new(Paid.Cancelled))));
+    }
+
+    [Fact]
     public async Task The_initial_state_is_the_one_with_which_the_cluster_began()
     {
         await using EngineCluster cluster = await StartAsync(1, () => new Sum(initial: 1));
@@ -123,9 +143,31 @@ public sealed class ReleaseTests
 
     private static async Task<Books> ReadAsync(EmbeddedEngine engine) => await engine.StateMachine<Till>().ReadAsync(ReadConsistency.Linearizable, till => till.State);
 
-    private sealed class Sum(int initial) : JsonStateMachine<int, int, int>(initial, version: 1)
+    private sealed class Sum(int initial, int version = 1) : JsonStateMachine<int, int, int>(initial, version)
     {
-        protected override (int, int) Apply(int sum, int number, ApplyContext context) => (sum + number, 0);
+        protected override (int, int) Apply(int sum, int number, ApplyContext context) => (sum + (number * Factor), 0);
+
+        private int Factor => ((IVersionedStateMachine)this).Version;
+    }
+
+    private enum Unpaid
+    {
+        Open,
+    }
+
+    private enum Paid
+    {
+        Open,
+        Cancelled,
+    }
+
+    private sealed record Part<TStatus>(TStatus Status);
+
+    private sealed record Ticket<TStatus>(Part<Paid> Order, Part<TStatus> Payment);
+
+    private sealed class Desk<TStatus>(int version) : JsonStateMachine<int, Ticket<TStatus>, int>(0, version)
+    {
+        protected override (int, int) Apply(int count, Ticket<TStatus> ticket, ApplyContext context) => (count + 1, 0);
     }
 
     private sealed record StrictBooks(int Refunded, int Limit);
