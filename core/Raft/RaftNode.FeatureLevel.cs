@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Raft;
 
-/// <summary>The feature level of the cluster: what its log may hold. It stands in the configuration, so it is in effect and taken back as that is.</summary>
+/// <summary>The feature level of the cluster: what its log may hold (Z14). It stands in the configuration, so it is in effect and taken back as that is.</summary>
 public sealed partial class RaftNode
 {
     /// <summary>Raises the cluster's feature level to the newest that every member's program knows.</summary>

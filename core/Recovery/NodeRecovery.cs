@@ -63,7 +63,7 @@ public sealed record NodeRecovery
     /// <param name="options">As everything was read with.</param>
     /// <param name="stateMachine">As everything was read with.</param>
     /// <param name="directory">The directory in its present life, whatever history it belongs to.</param>
-    /// <exception cref="InvalidDataException">The data is of a feature level above the one that the options know.</exception>
+    /// <exception cref="InvalidDataException">The data is of a feature level above the one that the options know (Z14).</exception>
     public NodeStart Begin(NodeId id, Membership members, NodeOptions options, IStateMachine stateMachine, in DirectoryStamp directory)
     {
         FeatureLevel needed = (Storage.Pieces ?? []).SelectMany(piece => piece).Select(entry => entry.Stamp.Level).Append(Level).Max();

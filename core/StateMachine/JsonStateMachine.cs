@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using DEngine.Core.StateMachine.Json;
@@ -61,10 +60,9 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
 
     Vocabulary IDescribedStateMachine.Commands => field ??= new Vocabulary(_commandJson.First);
 
-    /// <remarks>All versions have one shape, so a change that forgets the old way is found. Without a version a state may be written in the order of the machine's culture, and with its time zone.</remarks>
-    uint IDescribedStateMachine.Shape => field != 0 ? field : field = new Vocabulary(_stateJson.First).ShapeWith(DeclaredVersion > 0
-        ? "versioned"
-        : $"{_stateJson.Rules.IsOrdinal} {_stateJson.Rules.IsInvariant} {CultureInfo.CurrentCulture.Name} {TimeZoneInfo.Local.Id}");
+    /// <remarks>All versions have one shape, so a change that forgets the old way is found.</remarks>
+    uint IDescribedStateMachine.Shape =>
+        field != 0 ? field : field = new Vocabulary(_stateJson.First).ShapeWith(DeclaredVersion > 0 ? "versioned" : _stateJson.Circumstances());
 
     JsonWarnings IJsonStateMachine.Warnings => _stateJson.Rules.Warnings;
 

@@ -24,7 +24,7 @@ public sealed class PurityTests
         "System.Diagnostics.CodeAnalysis.", "System.Diagnostics.Debugg", "System.Diagnostics.UnreachableException", "System.Diagnostics.StackTraceHiddenAttribute",
         "System.IO.Hashing.", "System.IO.Stream", "System.IO.MemoryStream", "System.IO.TextReader", "System.IO.TextWriter", "System.IO.StringReader", "System.IO.StringWriter",
         "System.IO.IOException", "System.IO.EndOfStreamException", "System.IO.InvalidDataException", "System.IO.FileNotFoundException", "System.IO.SeekOrigin",
-        "System.IO.FileLoadException",
+        "System.IO.FileLoadException", "System.IO.BinaryReader", "System.IO.BinaryWriter",
     ];
 
     /// <summary>Members that differ from run to run on types that are otherwise pure.</summary>
@@ -32,6 +32,10 @@ public sealed class PurityTests
         ["System.String.GetHashCode", "System.Object.GetHashCode", "System.Guid.NewGuid", "System.Guid.CreateVersion7"];
 
     private const string OfSuites = "the suites, which run cases side by side; not the simulated disk";
+
+    private const string OfJson = "values in an application's JSON state; no clock is read";
+
+    private const string OfJsonThreads = "caches and warnings of JsonStateMachine, which encodes commands and writes snapshots on other threads";
 
     private const string OfRealDisk = "RealDisk alone, which SourceTests holds to its files";
 
@@ -43,7 +47,12 @@ public sealed class PurityTests
     [Fact]
     public void Core_is_pure() => MustBePure(
         "DEngine.Core",
-        new Excepted("System.Threading.Volatile", "PublishedRoot hands a state from the one writer to the readers; its file gives the argument"));
+        new Excepted("System.Threading.Volatile", "PublishedRoot hands a state from the one writer to the readers; its file gives the argument"),
+        new Excepted("System.DateTime", OfJson),
+        new Excepted("System.DateTimeOffset", OfJson),
+        new Excepted("System.TimeZoneInfo", "JsonFormat: states that may hold a local time are compared only between nodes of one zone"),
+        new Excepted("System.Collections.Concurrent.ConcurrentDictionary`2", OfJsonThreads),
+        new Excepted("System.Collections.Concurrent.ConcurrentQueue`1", OfJsonThreads));
 
     [Fact]
     public void Storage_is_pure_but_for_the_real_disk() => MustBePure(

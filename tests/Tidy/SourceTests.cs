@@ -20,7 +20,8 @@ public sealed partial class SourceTests
     [Fact]
     public void No_test_is_switched_off()
     {
-        Findings.MustBeExcepted(Matches(SkippedTest(), Part.Code), "A test that cannot run says so when it runs; it is not switched off.");
+        Findings.MustBeExcepted(Matches(SkippedTest(), Part.Code), "A test that cannot run says so when it runs; it is not switched off.",
+            new Excepted("core/StateMachine/Control/MachineStep.cs", "the number of a kind of step"));
     }
 
     [Fact]

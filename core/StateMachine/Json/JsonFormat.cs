@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using System.Globalization;
 using System.IO.Hashing;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -83,6 +85,16 @@ internal sealed record JsonFormat<T>
     /// <param name="isChecked">False gives the same pieces without reading them back: for a digest, never for a snapshot.</param>
     public JsonCapture Capture(T state, int pieceBytes, FeatureLevel level, bool isChecked = true) =>
         new(DocumentWriter.Write(state, Exact, Rules, isChecked), pieceBytes, level);
+
+    /// <summary>What of this machine may show in a state without a version: the culture in the order of string keys, and the zone in local times.</summary>
+    public string Circumstances()
+    {
+        List<JsonTypeInfo> parts = JsonOptions.PartsOf(First);
+        bool hasStringKeys = parts.Exists(part => part.KeyType == typeof(string) || part.Type == typeof(ImmutableSortedSet<string>));
+        bool hasTimes = parts.Exists(part => part.Type.Name == "DateTime" || part.KeyType?.Name == "DateTime");
+        string order = !hasStringKeys || Rules.IsOrdinal ? "" : Rules.IsInvariant ? "invariant" : $"culture {CultureInfo.CurrentCulture.Name}";
+        return $"{order} {(hasTimes ? TimeZoneInfo.Local.Id : "")}";
+    }
 
     public ulong ComputeDigest(T state)
     {
