@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Globalization;
 using DEngine.Engine;
 using Microsoft.Extensions.Logging;
 
@@ -75,10 +76,13 @@ public sealed partial class HostCodeTests
         await using var cluster = new EngineCluster(1) { RequestTimeout = EngineCluster.Patience };
         cluster.StateMachines["bank"] = () => new BlockingMachine(() => goOn.Wait(EngineCluster.Patience));
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
-        long entry = await engine.Client.PutAsync("a", "1") + 1;
+        long before = await engine.Client.PutAsync("a", "1");
 
         Task proposal = engine.StateMachine<BlockingMachine>().ProposeAsync(1).AsTask();
-        await cluster.UntilLoggedAsync($"Apply of the state machine \"bank\" at entry {entry} has not returned");
+        await cluster.UntilLoggedAsync(" has not returned");
+        string line = cluster.Loggers.LinesOf(EngineLog.EngineCategory).First(text => text.Contains(" has not returned", StringComparison.Ordinal));
+        long entry = long.Parse(line.Split("Apply of the state machine \"bank\" at entry ")[1].Split(' ')[0], CultureInfo.InvariantCulture);
+        Assert.InRange(entry, before + 1, long.MaxValue);
         goOn.Set();
         await proposal;
         await cluster.UntilLoggedAsync($" ms by Apply of the state machine \"bank\" at entry {entry}.");

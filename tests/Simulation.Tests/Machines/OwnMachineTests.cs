@@ -79,22 +79,14 @@ public sealed class OwnMachineTests
     }
 
     [Fact]
-    public void The_observer_hears_once_of_a_restore()
+    public void Replicas_that_serve_have_one_state()
     {
-        WatchedMachine machine = Watch();
-        void Restore()
-        {
-            using IStateCapture capture = machine.Capture();
-            IStateRestore restore = machine.BeginRestore();
-            for (var piece = new ArrayBufferWriter<byte>(); capture.WriteNext(piece); piece.ResetWrittenCount()) restore.Read(piece.WrittenSpan);
-            machine.Restore(restore, 1);
-        }
-
-        Apply(machine);
-        machine.Publish(1);
-        Restore();
-        machine.OnRestored();
-        Red("OWN", "does not tell its observer once", Restore);
+        var stage = new Stage("upgrade n1; wait 200ms; c0 add count0 proposing a; wait 9s", "own-machine releases");
+        MachineOperator.CompareReplicas(stage.World);
+        IStateMachine wrong = stage[2].OwnReplica!.Code!.Machine;
+        wrong.Apply(_context, Command, new ArrayBufferWriter<byte>());
+        wrong.Publish(1);
+        Red("OWN", "serve different states", () => MachineOperator.CompareReplicas(stage.World));
     }
 
     [Fact]

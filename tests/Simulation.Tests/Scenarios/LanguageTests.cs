@@ -76,7 +76,11 @@ public sealed partial class LanguageTests
         ];
         IEnumerable<Type> kinds = typeof(Step).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Step)) && !type.IsAbstract);
         Assert.Empty(kinds.Except(needed.Select(step => step.GetType())));
-        Assert.Empty(Enum.GetValues<MessageKind>().Where(kind => kind < MessageKind.ClientCommand).Except(needed.OfType<SendStep>().Select(send => send.Kind)));
+        Assert.Empty(FrameText.Fields.Keys.Except(needed.OfType<SendStep>().Select(send => send.Kind)));
+
+        // The transfer of a state machine's state cannot be made by hand.
+        Assert.Equal(
+            [MessageKind.StateRequest, MessageKind.StateChunk], Enum.GetValues<MessageKind>().Where(kind => kind < MessageKind.ClientCommand).Except(FrameText.Fields.Keys));
         Assert.Empty(Enum.GetValues<DirectoryPart>().Except(needed.OfType<PartLossStep>().Select(loss => loss.Part)));
     }
 

@@ -78,7 +78,7 @@ public sealed class WrongLinesTests
     [InlineData("expect stuck\nexpect violation", "a run has one verdict")]
     [InlineData("expect violation LIN DUR", "'DUR'")]
     [InlineData("expect n1 is King", "'King' is no role; Follower, PreCandidate, Candidate, Leader are")]
-    [InlineData("expect n1 rich", "'rich' is nothing that can be said of a node; leads, down, is, replaced, older-image, members, has lease, log, holds, term, commit, applied, last, durable, first, snapshot, refused and missing are")]
+    [InlineData("expect n1 rich", "'rich' is nothing that can be said of a node; leads, down, is, replaced, older-image, outdated, level, members, has lease, log, holds, term, commit, applied, last, durable, first, snapshot, refused and missing are")]
     [InlineData("expect n1 commit > 3", "'>' is no number; it is a whole number from 0 to ")]
     [InlineData("expect n1 leads and n2 leads or n3 leads", "a line has 'and' or 'or', not both; write two lines, or leave one out")]
     [InlineData("expect c0 great", "'great' is no outcome; ok, failed, unknown, busy and done are")]

@@ -49,7 +49,7 @@ public sealed class ShrinkerTests
         Scenario scenario = ScenarioParser.Read("shrunk", result.Scenario);
         TimeSpan end = scenario.Statements[^1].At!.Value;
         Assert.Equal(0, end.Ticks % TimeSpan.FromMilliseconds(10).Ticks);
-        Assert.True(ScenarioRunner.Run("shrunk", result.Scenario).Run.SimulatedTime < end);
+        Assert.True(ScenarioRunner.Run("shrunk", result.Scenario).Run.SimulatedTime < end, result.Scenario);
     }
 
     [Fact]
@@ -153,6 +153,9 @@ public sealed class ShrinkerTests
             TimeSpan timeout = drawn.Node.Raft.ElectionTimeoutMin;
             RunPlan plan = drawn with
             {
+                // Updates restart leaders so often that the run would fail without any step that is left to shrink.
+                OldNodes = 0,
+                Faults = drawn.Faults with { Updates = Updates.None },
                 Clocks = new ClockPlan { Drift = 0.5, IsBounded = true },
                 Workload = drawn.Workload with { LeaseReads = 0.9 },
                 Node = drawn.Node with { Raft = drawn.Node.Raft with { ElectionTimeoutMax = timeout * 1.2, LeaseDuration = timeout * 0.85 } },
