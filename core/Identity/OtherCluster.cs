@@ -50,9 +50,15 @@ internal sealed class OtherCluster(Membership listed)
             if (isFounder && !isKnown && !_invited.Contains(from)) _formerMembers.Add(from);
         }
 
-        int needed = Math.Max(2, Membership.MajorityOf(listed.Members.Length));
-        IsMajority = _roots.Where(heard => listed.Members.Length == 1 || listed.IsMember(heard.Key))
-            .CountBy(heard => heard.Value).Any(cluster => cluster.Value >= needed);
+        IsMajority = FindsMajority();
         return (IsMajority, HasFormerMember) != before;
+    }
+
+    /// <summary>Apart from <see cref="OnHeard"/>, which would else allocate a closure for every frame.</summary>
+    private bool FindsMajority()
+    {
+        int needed = Math.Max(2, Membership.MajorityOf(listed.Members.Length));
+        return _roots.Where(heard => listed.Members.Length == 1 || listed.IsMember(heard.Key))
+            .CountBy(heard => heard.Value).Any(cluster => cluster.Value >= needed);
     }
 }
