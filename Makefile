@@ -4,7 +4,7 @@ CONFIGURATION := Release
 EXAMPLE := examples/three-nodes-standalone
 STAMP := dist/.built
 SEEDS ?= 1-1000
-PROPERTY_SEEDS ?= 300
+PROPERTY_SEEDS ?= 360
 FLIPS ?= 1-5000
 ROUNDS ?= 20
 KILL_ALL ?= 4
@@ -59,7 +59,7 @@ packages: ## the NuGet packages, with their symbols: artifacts/packages
 test: ## the tests; the last line is the total
 	@.ci/test.sh
 
-test-long: build ## the long tests of real processes; then core, storage and simulator at full size; PROPERTY_SEEDS=300
+test-long: build ## the long tests of real processes; then core, storage and simulator at full size; PROPERTY_SEEDS=360
 	@FILTER=Size=Long DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
 	@DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation))
 	@TRIMMED=1 .ci/test-packages.sh

@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Tests.Runs;
 
 public sealed class ContentsTests
 {
-    private const int SeedsForAll = 300;
+    private const int SeedsForAll = 360;
 
     private static readonly Type[] OfScenariosOnly =
     [
@@ -19,7 +19,7 @@ public sealed class ContentsTests
         typeof(NamedDamageStep), typeof(DiskResumeStep), typeof(DiskAdvanceStep), typeof(SaveSnapshotStep),
     ];
 
-    /// <summary>Rare faults, pairs of features and thresholds take more seeds: DENGINE_SEEDS=300 checks those too.</summary>
+    /// <summary>Rare faults, pairs of features and thresholds take more seeds: DENGINE_SEEDS=360 checks those too.</summary>
     [Fact]
     public void A_sweep_passes_and_has_every_operation_and_with_enough_seeds_every_fault_and_pair_of_features()
     {
