@@ -64,7 +64,7 @@ internal sealed class RunContents
         Reach(Quantity.Nodes, world.Nodes.Length);
         Reach(Quantity.Entries, world.States.LastIndex);
         Reach(Quantity.Elections, world.Checker.Elections);
-        if (world.Machine?.Version > 1) Add(Quantity.RaisedVersions);
+        Reach(Quantity.RaisedVersions, world.Machine?.Version > 1 ? 1 : 0);
         Reach(Quantity.JsonCommands, world.Machine?.JsonCommands ?? 0);
         Reach(Quantity.WrongStates, world.Divergence.WrongCount);
         for (long index = 1; index <= world.States.LastIndex; index++)

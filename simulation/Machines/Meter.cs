@@ -18,7 +18,7 @@ internal enum Mishap
 
 /// <summary>
 /// The swarm's state machine for releases and faults: one number that depends on every command. Version 2 has a new command, and mends the formula for the
-/// others. It changes its state before it throws, so only a rebuild makes it whole again.
+/// others. It changes its state before it throws, so only a rebuild makes it whole again. Below feature level 0.2 both versions behave alike.
 /// </summary>
 internal sealed class Meter(int version) : IVersionedStateMachine
 {
@@ -58,7 +58,7 @@ internal sealed class Meter(int version) : IVersionedStateMachine
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
-        if (!CanApply(command)) throw new NotSupportedException("Version 1 has no such command.");
+        if (!CanApply(command) && context.Level >= FeatureLevel.Second) throw new NotSupportedException("Version 1 has no such command.");
         ulong mend = version >= 2 && context.Version >= 2 ? 7UL : 0;
         foreach (byte sign in command) _applied.Sum = (_applied.Sum * 31) + sign + mend + (ulong)context.Time.Ticks;
         Mishap mishap = context.Level >= FeatureLevel.Second && --_commandsToMishap == 0 ? _mishap : Mishap.None;
@@ -93,7 +93,7 @@ internal sealed class Meter(int version) : IVersionedStateMachine
 
     private static void Judge(Applied<IStateMachine, byte[], byte[]> applied)
     {
-        if (applied.Command is [NewCommand] && applied.Context.Version < 2)
+        if (applied.Command is [NewCommand] && applied.Context.Version < 2 && applied.Context.Level >= FeatureLevel.Second)
             throw new InvalidOperationException($"a command of version 2 has entered the log under version {applied.Context.Version}");
     }
 

@@ -104,7 +104,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     public MachineRefusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now)
     {
         if (set.Find(command) is not { } replica) return null;
-        if (raft.IsLeader && _appliedTerm != raft.Term && raft.Membership.Level >= FeatureLevel.Second)
+        if (raft.IsLeader && (_appliedTerm != raft.Term || !set.IsIsolating) && raft.Membership.Level >= FeatureLevel.Second)
             return new("The leader has not applied its log yet, so it does not know the versions.", IsHalt: false, MayPass: true);
         return set.IsIsolating ? CareOf(replica).Gate.RefusalOf(command[replica.Prefix.Length..], now) : null;
     }

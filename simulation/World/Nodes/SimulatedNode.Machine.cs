@@ -16,7 +16,7 @@ namespace DEngine.Simulation.World.Nodes;
 /// <summary>The state machine beside the store, and which release of it the node runs.</summary>
 internal sealed partial class SimulatedNode
 {
-    private const double NewCodeChance = 0.7;
+    private const double NewCodeChance = 0.8;
 
     /// <summary>This life runs the application's release before.</summary>
     public bool RunsOldCode { get; private set; }
@@ -24,8 +24,9 @@ internal sealed partial class SimulatedNode
     /// <summary>Null: the process is down, or the run has no own state machine.</summary>
     public Replica? OwnReplica => Node?.Machines?.Set.Find(OwnMachine.Name);
 
-    /// <summary>Releases are safe from feature level 0.2 on, so none begins earlier.</summary>
-    public bool MayRunNewCode => Home.Checker.CommittedMembership?.Level >= FeatureLevel.Second;
+    /// <summary>Releases are safe from feature level 0.2 on, so that of an application does not begin earlier.</summary>
+    public bool MayRunNewCode =>
+        Home.Machine?.Own is var own && (own == Meter.Releases || own == Meter.Faults || Home.Checker.CommittedMembership?.Level >= FeatureLevel.Second);
 
     /// <summary>Each start may be an update or a rollback, until faults end.</summary>
     private IStateMachine MachineOver(OnceOnlyStore store)
