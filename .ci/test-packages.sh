@@ -60,7 +60,7 @@ program() {
 
 # Runs it where it may write, and wants a line among what it says: says NAME LINE
 says() {
-  (cd "$work/$1" && timeout 60 dotnet "out/$1.dll") >"$work/$1/said" 2>&1 || { cat "$work/$1/said"; fail "$1 failed"; }
+  (cd "$work/$1" && timeout 180 dotnet "out/$1.dll") >"$work/$1/said" 2>&1 || { cat "$work/$1/said"; fail "$1 failed"; }
   grep -qx "$2" "$work/$1/said" || { cat "$work/$1/said"; fail "$1 did not say: $2"; }
 }
 

@@ -110,8 +110,9 @@ public sealed class MachineSimulation
         RunPlan plan = RunPlan.Draw(seed);
         WorkloadPlan load = plan.Workload.With(ClientFunction.Add, 2 * plan.Workload.TotalWeight) with { CounterCount = 1 };
 
-        // A cluster that is formed already begins at the first feature level, and versions and halts need the second.
-        if (plan is { IsForming: false, Faults.Updates: Updates.None }) plan = plan with { Faults = plan.Faults with { Updates = Updates.Upgrade } };
+        // A cluster that is formed already begins at the first feature level, and a release needs the second.
+        if (_own.CreateOld is not null && plan is { IsForming: false, Faults.Updates: Updates.None })
+            plan = plan with { Faults = plan.Faults with { Updates = Updates.Upgrade } };
         return plan with { Machine = _own, Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };
     }
 }
