@@ -94,7 +94,7 @@ public sealed partial class EmbeddedEngine
     /// <param name="services">With the state machines that the backup holds.</param>
     /// <param name="cancellationToken">Gives up while the stream is read.</param>
     /// <returns>Index of the last entry whose effect is in it.</returns>
-    /// <exception cref="InvalidDataException">The backup is damaged, or holds a state machine that is not given. Nothing was restored.</exception>
+    /// <exception cref="InvalidDataException">The backup is damaged, or is of level 0.1 and holds a state machine that is not given. Nothing was restored.</exception>
     /// <exception cref="IOException">The directory is not empty, or cannot be written.</exception>
     public static async Task<long> RestoreSnapshotAsync(
         Stream backup, string dbRootDir, uint nodeId, EngineServices? services = null, CancellationToken cancellationToken = default)
@@ -125,7 +125,7 @@ public sealed partial class EmbeddedEngine
     /// <param name="destination">Written synchronously; stays the caller's.</param>
     /// <param name="services">With the state machines that the node had.</param>
     /// <returns>Why writes that this node had acknowledged may be missing; empty: none is.</returns>
-    /// <exception cref="InvalidDataException">The directory holds a state machine that is not given.</exception>
+    /// <exception cref="InvalidDataException">The directory is of level 0.1 and holds a state machine that is not given.</exception>
     /// <exception cref="IOException">A node runs on it, it holds no data, or it cannot be read.</exception>
     public static Task<string> SaveDirectoryAsync(string directory, Stream destination, EngineServices? services = null) => Task.Run(() =>
         StoppedDirectory.Read(directory, Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory)), bytes => destination.Write(bytes.Span), services));
