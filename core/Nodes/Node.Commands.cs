@@ -131,6 +131,12 @@ public sealed partial class Node
 
     private void Propose(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
+        if (IsRepeatedControl(payload.Span))
+        {
+            Answer(target, CommandStatus.Unknown, default);
+            return;
+        }
+
         bool isProposed = _raft.Propose(kind, payload, now, out LogPosition position);
         Invariant.Holds(isProposed, "what is not refused is proposed");
         MachineCost? cost = _timer.CostOf(payload.Span);

@@ -1,4 +1,5 @@
 using DEngine.Core.Nodes.Machines;
+using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
@@ -25,6 +26,23 @@ public sealed partial class Node
     private void SubmitControl(byte[] command)
     {
         if (!_stopping && !IsInDoubt) Execute(ReplyTarget.Nobody, EntryKind.Command, CommandBuffer.Copy(command).Fill(0, 0, 0), _now);
+    }
+
+    /// <summary>
+    /// Whether a member's control command is in this leader's log already, and not applied yet. Members repeat it until they have applied it, and each copy of a
+    /// check calls for new answers: the copies would fill a slow log faster than it commits.
+    /// </summary>
+    private bool IsRepeatedControl(ReadOnlySpan<byte> payload)
+    {
+        if (Machines is null || !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) || envelope.SessionId != 0) return false;
+        if (!MachineControl.IsIn(envelope.Command)) return false;
+        foreach (Proposal proposal in _proposals)
+        {
+            if (proposal.Bytes == payload.Length && proposal.Position.Term == _raft.Term
+                && payload.SequenceEqual(_raft.Log[proposal.Position.Index].Payload.Span)) return true;
+        }
+
+        return false;
     }
 
     private void TendMachines(TimeSpan now)

@@ -89,7 +89,8 @@ public sealed class MachineSimulation
     {
         using var page = new StringWriter();
         ScenarioResult result = Report.Write(Parse(scenario), page);
-        if (!result.IsAsExpected) throw new SimulationFailedException(result.Run, scenario, page.ToString());
+        if (result.IsAsExpected) return;
+        throw new SimulationFailedException(result.Run, scenario, page.ToString(), result.Run.IsFailure ? null : result.ToString());
     }
 
     private Scenario Parse(string text)
@@ -110,8 +111,8 @@ public sealed class MachineSimulation
         RunPlan plan = RunPlan.Draw(seed);
         WorkloadPlan load = plan.Workload.With(ClientFunction.Add, 2 * plan.Workload.TotalWeight) with { CounterCount = 1 };
 
-        // A cluster that is formed already begins at the first feature level, and a release needs the second.
-        if (_own.CreateOld is not null && plan is { IsForming: false, Faults.Updates: Updates.None })
+        // A cluster that is formed already begins at the first feature level. Applications run at the second, and a release needs it.
+        if (plan is { IsForming: false, Faults.Updates: Updates.None })
             plan = plan with { Faults = plan.Faults with { Updates = Updates.Upgrade } };
         return plan with { Machine = _own, Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };
     }

@@ -5,8 +5,8 @@ namespace DEngine.Simulation.Machines;
 /// <summary>A simulated run has failed. The message has the seed, the reason and the scenario.</summary>
 public sealed class SimulationFailedException : Exception
 {
-    internal SimulationFailedException(RunResult run, string scenario, string page)
-        : base($"Seed {run.Seed}: {run.Describe()}\n\n{scenario}") => (Run, Scenario, Page) = (run, scenario, page);
+    internal SimulationFailedException(RunResult run, string scenario, string page, string? unmetLine = null)
+        : base($"Seed {run.Seed}: {unmetLine ?? run.Describe()}\n\n{scenario}") => (Run, Scenario, Page) = (run, scenario, page);
 
     /// <summary>The run that has failed first.</summary>
     public RunResult Run { get; }
