@@ -14,6 +14,7 @@ public sealed class TruthTests
     [InlineData("KILL", false, "refuses the connection")]
     [InlineData("STOP", true, "gave no answer")]
     [InlineData("STOP", false, "gave no answer")]
+    [Trait("Size", "Long")]
     public async Task With_two_of_three_down_every_verb_says_what_is_missing(string signal, bool leaderIsLeft, string sign)
     {
         using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader: leaderIsLeft ? 3 : 1);
@@ -55,6 +56,7 @@ public sealed class TruthTests
     }
 
     [Fact]
+    [Trait("Size", "Long")]
     public async Task A_follower_shows_what_the_leader_knows_of_a_dead_and_of_a_wiped_member()
     {
         using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader: 2, "env", "LOG_LEVEL=debug");

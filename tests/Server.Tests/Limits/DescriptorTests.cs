@@ -36,6 +36,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Size", "Long")]
     public async Task Floods_keep_out_no_member_and_no_health_check_and_leave_no_trace()
     {
         using NodeEyes eyes = new(_cluster);

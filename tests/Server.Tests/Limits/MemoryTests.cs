@@ -56,6 +56,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     [InlineData("frames that trickle")]
     [InlineData("HTTP answers that are not read")]
     [InlineData("native answers that are not read")]
+    [Trait("Size", "Long")]
     public async Task Slow_clients_hold_little(string kind)
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);

@@ -37,6 +37,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
     /// <summary>kafka PR 20859.</summary>
     [Fact]
+    [Trait("Size", "Long")]
     public async Task A_removed_node_that_joins_by_itself_stays_out_until_an_operator_adds_it()
     {
         using RealCluster cluster = new(RealCluster.Quick, nodes: 2) { Founder = 1 };
@@ -59,6 +60,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
     /// <summary>arcadedb 5275. A wiped voter counts only after <c>replace</c>, so that comes before the next wipe.</summary>
     [Fact]
+    [Trait("Size", "Long")]
     public async Task A_stop_a_kill_or_a_wipe_of_a_node_leaves_the_list_of_members_as_it_is()
     {
         using RealCluster cluster = new(RealCluster.Quick);
@@ -84,6 +86,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
     /// <summary>tikv 4045.</summary>
     [Fact]
+    [Trait("Size", "Long")]
     public async Task A_transfer_to_a_learner_during_its_promotion_ends_and_reads_go_on()
     {
         using RealCluster cluster = new(RealCluster.Quick) { Founder = 1 };
@@ -110,6 +113,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
     /// <summary>etcd 6361.</summary>
     [Fact]
+    [Trait("Size", "Long")]
     public async Task Nodes_that_join_a_restored_node_have_its_backup()
     {
         using RealCluster old = new(RealCluster.Quick, nodes: 1);

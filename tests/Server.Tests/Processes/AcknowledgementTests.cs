@@ -11,6 +11,7 @@ public sealed class AcknowledgementTests
 
     /// <summary>Records written and synced, then the commit that speaks of them written and synced, then the answer.</summary>
     [StraceFact]
+    [Trait("Size", "Long")]
     public async Task A_log_on_FASTER_has_synced_the_entry_and_the_commit_before_the_client_hears()
     {
         List<string> calls = await TraceOnePutAsync("faster");

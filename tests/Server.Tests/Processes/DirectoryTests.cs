@@ -57,6 +57,7 @@ public sealed class DirectoryTests
     }
 
     [Fact]
+    [Trait("Size", "Long")]
     public async Task The_copied_directory_of_another_node_is_refused_though_it_is_alone()
     {
         using RealCluster cluster = new(nodes: 2);
@@ -123,6 +124,7 @@ public sealed class DirectoryTests
     }
 
     [StraceFact]
+    [Trait("Size", "Long")]
     public async Task The_names_of_directories_that_a_start_makes_are_synced()
     {
         using RealCluster cluster = new(nodes: 1);

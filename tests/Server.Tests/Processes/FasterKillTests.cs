@@ -5,6 +5,7 @@ public sealed class FasterKillTests
     private const int Keys = 40;
 
     [Fact]
+    [Trait("Size", "Long")]
     public async Task Nodes_on_FASTER_keep_what_they_acknowledged_over_kill_9_of_one_and_of_all()
     {
         using RealCluster cluster = new("""

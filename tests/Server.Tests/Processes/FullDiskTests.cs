@@ -61,6 +61,7 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [SmallDiskFact]
+    [Trait("Size", "Long")]
     public async Task A_node_that_starts_on_a_full_disk_serves_reads_and_goes_on_when_there_is_room()
     {
         using RealCluster cluster = new(Snapshots, nodes: 1);
@@ -83,6 +84,7 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [SmallDiskFact]
+    [Trait("Size", "Long")]
     public async Task A_log_leaves_the_next_snapshot_its_room_however_fast_it_grows()
     {
         using RealCluster cluster = new(nodes: 1);

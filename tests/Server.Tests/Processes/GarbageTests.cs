@@ -16,6 +16,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
     private const long MemoryGrowthMax = 96L << 20;
 
     [Fact]
+    [Trait("Size", "Long")]
     public async Task Garbage_on_a_real_port_disturbs_nothing_and_is_said_once_for_its_source()
     {
         using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader: 1);
@@ -80,6 +81,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Size", "Long")]
     public async Task A_node_of_another_cluster_is_refused_and_both_say_so_once()
     {
         using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader: 1);

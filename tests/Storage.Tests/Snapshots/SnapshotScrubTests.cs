@@ -130,6 +130,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Size", "Long")]
     public void No_crash_while_a_damaged_snapshot_is_replaced_hides_it(bool isNewest)
     {
         CrashReport report = CrashAtEveryOperation.Run(() => new ReplaceScenario(isNewest), new CrashOptions { Threads = 2, CrashesDuringRecovery = false });

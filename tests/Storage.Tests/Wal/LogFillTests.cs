@@ -99,6 +99,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Size", "Long")]
     public void A_log_that_was_healed_twice_loses_nothing_by_a_drop_anywhere(bool isMendedByLeader)
     {
         var random = new DeterministicRandom(25);

@@ -199,6 +199,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     [InlineData(2, 0, 300)]
     [InlineData(4, 700, 90)]
     [InlineData(0, 520, 10)]
+    [Trait("Size", "Long")]
     public void No_crash_while_damage_is_got_rid_of_hides_any_of_it(long sequence, int offset, int bytes)
     {
         string file = sequence == 0 ? HardStateFile.Name : SegmentName.Of(sequence);

@@ -65,6 +65,7 @@ public sealed class MendedLogTests
 
     /// <summary>The segments of a filled gap go one after the other.</summary>
     [Fact]
+    [Trait("Size", "Long")]
     public void No_crash_while_a_filled_gap_is_dropped_keeps_the_log_from_opening()
     {
         foreach (int seed in Enumerable.Range(1, TestSize.Of(2, 8)))

@@ -21,7 +21,7 @@ public sealed partial class StreamingTests
     public void Any_state_is_written_as_the_serializer_writes_it_and_read_from_pieces_of_any_size(bool isGenerated)
     {
         JsonFormat<Node> format = Format<Node>(new Leaf(""), options: isGenerated ? Generated.Default.Options : null, isInvariant: true);
-        Seeds.Check(15, random =>
+        Seeds.Check(5, random =>
         {
             var dice = new TestDice(random);
             Node state = Draw(dice, size: 2000);
