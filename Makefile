@@ -61,7 +61,7 @@ test: ## the tests; the last line is the total
 
 test-long: build ## the long tests of real processes; then core, storage and simulator at full size; PROPERTY_SEEDS=360
 	@FILTER=Size=Long DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
-	@DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation))
+	@FILTER='Size=Long|Size!=Long' DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation))
 	@TRIMMED=1 .ci/test-packages.sh
 
 test-update: build ## updates a real cluster of release dd92420, which it builds from the history
@@ -93,7 +93,7 @@ sweep: build ## simulated runs under faults; SEEDS=1-1000
 bit-flips: build ## single bits of a data directory turn over, one in each simulated run; FLIPS=1-5000; three minutes
 	dist/dengine-sim flip-bits --seeds $(FLIPS)
 
-corpus: build ## the seeds that the tests replay, chosen anew: tests/corpus/seeds.txt; two minutes
+corpus: build ## the seeds that the tests replay, chosen anew: tests/corpus/seeds.txt; ten minutes
 	dist/dengine-sim sweep --seeds 1-3000 --corpus tests/corpus/seeds.txt
 
 mutants: ## puts known bugs in, one at a time; tests/mutants/README.md says which a sweep finds; MUTANTS="--only C1 --seeds 500"
