@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using DEngine.Protocol.Messages;
 
 namespace DEngine;
@@ -9,9 +8,6 @@ namespace DEngine;
 /// </summary>
 public static partial class KeyValueClientExtensions
 {
-    /// <summary>The default encoder writes U+FFFD for every lone surrogate, so that different strings would be one key.</summary>
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     /// <inheritdoc cref="IKeyValueClient.PutAsync"/>
     public static ValueTask<long> PutAsync(this IKeyValueClient client, string key, string value, CancellationToken cancellationToken = default)
     {
@@ -76,18 +72,5 @@ public static partial class KeyValueClientExtensions
         return Bytes(text, name);
     }
 
-    internal static ReadOnlyMemory<byte> Bytes(string text, [CallerArgumentExpression(nameof(text))] string name = "")
-    {
-        ArgumentNullException.ThrowIfNull(text, name);
-        try
-        {
-            return StrictUtf8.GetBytes(text);
-        }
-        catch (EncoderFallbackException half)
-        {
-            throw new InvalidRequestException(
-                $"The argument \"{name}\" is not valid Unicode: U+{(int)half.CharUnknown:X4} at index {half.Index} is half of a surrogate pair. "
-                + "Cut strings between characters, or pass bytes.");
-        }
-    }
+    internal static ReadOnlyMemory<byte> Bytes(string text, [CallerArgumentExpression(nameof(text))] string name = "") => StoreBytes.Encode(text, name);
 }

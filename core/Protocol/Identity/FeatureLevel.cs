@@ -16,7 +16,7 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
     /// <summary>The first that was published: every program knows it.</summary>
     public static FeatureLevel First => new(0, 1);
 
-    /// <summary>Adds versions of state machines, and halts one that fails instead of its process.</summary>
+    /// <summary>Adds history, transactions and leases to the store, and versions and halts to state machines.</summary>
     public static FeatureLevel Second => new(0, 2);
 
     /// <summary>Readable by every version, or not known.</summary>

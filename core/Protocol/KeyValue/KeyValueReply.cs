@@ -13,6 +13,9 @@ public enum KeyValueStatus : byte
 
     /// <summary>The bytes are not a command. Nothing was changed.</summary>
     Invalid = 2,
+
+    /// <summary>The put would take the store beyond its quota. Nothing was changed. From feature level 0.2 on.</summary>
+    QuotaExceeded = 3,
 }
 
 /// <summary>The store's answer to one <see cref="KeyValueCommand"/>. Ten bytes: status, succeeded (0 or 1), revision (u64, little-endian).</summary>
@@ -36,7 +39,7 @@ public readonly record struct KeyValueReply(KeyValueStatus Status, bool Succeede
         var status = (KeyValueStatus)source[0];
         bool succeeded = source[1] == 1;
         long revision = BinaryPrimitives.ReadInt64LittleEndian(source[2..]);
-        if (status is not (KeyValueStatus.Ok or KeyValueStatus.Invalid) || revision < 0) return false;
+        if (status is not (KeyValueStatus.Ok or KeyValueStatus.Invalid or KeyValueStatus.QuotaExceeded) || revision < 0) return false;
         if (succeeded && status != KeyValueStatus.Ok) return false;
         reply = new KeyValueReply(status, succeeded, revision);
         return true;

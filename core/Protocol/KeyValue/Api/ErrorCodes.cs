@@ -21,7 +21,7 @@ public static class ErrorCodes
     /// <summary>The write may or may not have happened, or may yet.</summary>
     public const string UnknownOutcome = "unknown_outcome";
 
-    /// <summary>The leader's disk has no room; nothing has happened.</summary>
+    /// <summary>The leader's disk has no room, or the store has reached its quota; nothing has happened.</summary>
     public const string StorageFull = "storage_full";
 
     /// <summary>A state machine of the application has halted; nothing has happened.</summary>
@@ -29,4 +29,19 @@ public static class ErrorCodes
 
     /// <summary>The cluster has not reached the feature level that the request needs: see <c>dengine upgrade</c>.</summary>
     public const string UpgradeRequired = "upgrade_required";
+
+    /// <summary>The lease has ended, or never existed; nothing has happened.</summary>
+    public const string LeaseNotFound = "lease_not_found";
+
+    /// <summary>A lease with that id exists; nothing has happened.</summary>
+    public const string LeaseExists = "lease_exists";
+
+    /// <summary>A put was to keep the value or lease of a key that does not exist; nothing has happened.</summary>
+    public const string KeyNotFound = "key_not_found";
+
+    /// <summary>The store no longer keeps the revision.</summary>
+    public const string Compacted = "compacted";
+
+    /// <summary>The store has not reached the revision.</summary>
+    public const string FutureRevision = "future_revision";
 }

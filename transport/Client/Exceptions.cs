@@ -1,18 +1,5 @@
 namespace DEngine;
 
-/// <summary>A request was not carried out as asked. The subclass says whether anything may have happened and what to do next.</summary>
-public abstract class DEngineException : Exception
-{
-    private protected DEngineException(string code, string message, Exception? inner = null)
-        : base(message, inner) => Code = code;
-
-    /// <summary>One of <see cref="ErrorCodes"/>: for programs, and the same over HTTP.</summary>
-    public string Code { get; }
-}
-
-/// <summary>The request can never succeed as it is: mend it. Nothing has happened, and it never reached the log.</summary>
-public sealed class InvalidRequestException(string message, string code = ErrorCodes.InvalidRequest) : DEngineException(code, message);
-
 /// <summary>Too much is waiting already. Nothing has happened: try again later, with less.</summary>
 public sealed class OverloadedException(string message) : DEngineException(ErrorCodes.Overloaded, message);
 
@@ -40,9 +27,26 @@ public sealed class NotReadyException(string message) : DEngineException(ErrorCo
 /// </summary>
 public sealed class StateMachineHaltedException(string message) : DEngineException(ErrorCodes.Halted, message);
 
-/// <summary>The leader's disk has no room. Nothing has happened; reads go on. Make room, then try again.</summary>
+/// <summary>The leader's disk has no room, or the store has reached its quota. Nothing has happened; reads go on. Make room, then try again.</summary>
 public sealed class StorageFullException(string message) : DEngineException(ErrorCodes.StorageFull, message)
 {
     internal const string WhatToDo =
         "The leader's disk is full: nothing was written, and reads go on. Make room in its data directory (its log names it), then write again; it needs no restart.";
+}
+
+/// <summary>The store no longer keeps a revision that was asked for. Read the present state, and go on from its revision.</summary>
+public sealed class RevisionCompactedException(long compactRevision) : DEngineException(
+    ErrorCodes.Compacted,
+    $"The revision has been compacted: the oldest that is kept is {compactRevision}. Read the present state, and go on from its revision. [store] sets how much is kept.")
+{
+    /// <summary>The oldest revision that can be read or watched from.</summary>
+    public long CompactRevision => compactRevision;
+}
+
+/// <summary>The lease has ended, or never existed. Nothing has happened: grant a new one.</summary>
+public sealed class LeaseNotFoundException(long lease) : DEngineException(
+    ErrorCodes.LeaseNotFound, $"There is no lease {lease}: it has expired, has been revoked, or never existed. Nothing was written.")
+{
+    /// <summary>The id that the request named.</summary>
+    public long Lease => lease;
 }

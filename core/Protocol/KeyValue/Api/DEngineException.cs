@@ -1,0 +1,14 @@
+namespace DEngine;
+
+/// <summary>A request was not carried out as asked. The subclass says whether anything may have happened and what to do next.</summary>
+public abstract class DEngineException : Exception
+{
+    private protected DEngineException(string code, string message, Exception? inner = null)
+        : base(message, inner) => Code = code;
+
+    /// <summary>One of <see cref="ErrorCodes"/>: for programs, and the same over HTTP.</summary>
+    public string Code { get; }
+}
+
+/// <summary>The request can never succeed as it is: mend it. Nothing has changed.</summary>
+public sealed class InvalidRequestException(string message, string code = ErrorCodes.InvalidRequest) : DEngineException(code, message);

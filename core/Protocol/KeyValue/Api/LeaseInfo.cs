@@ -1,0 +1,14 @@
+namespace DEngine;
+
+/// <summary>A lease: when it ends, its keys are deleted in one revision.</summary>
+/// <param name="Id">Never 0.</param>
+/// <param name="TimeToLive">How long it lives after each renewal. Time in which the cluster has no leader does not count.</param>
+/// <param name="Remaining">What was left of that when the cluster last looked, which is at most 2 s ago.</param>
+public sealed record LeaseInfo(long Id, TimeSpan TimeToLive, TimeSpan Remaining)
+{
+    /// <summary>How many keys it has; null in the answer to a renewal.</summary>
+    public int? KeyCount { get; init; }
+
+    /// <summary>Its keys in ascending order, if they were asked for.</summary>
+    public IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; init; } = [];
+}

@@ -1,0 +1,81 @@
+namespace DEngine.Protocol.KeyValue;
+
+/// <summary>
+/// Turns the small reply to a transaction into its result. The operations that ran are its <em>steps</em>, numbered from 0 with a nested transaction before its
+/// own operations. The reply has a number for each: a put's new lease, a delete's count, 1 if a nested transaction succeeded. Entries are read from history.
+/// </summary>
+internal sealed class TxnOutcome
+{
+    private static readonly RangeOptions Deleted = new() { Limit = StoreLimits.PageEntriesMax };
+
+    private readonly Txn _transaction;
+    private readonly StoreReply _reply;
+    private readonly bool _isReadOnly;
+    private readonly List<RangeQuery> _reads = [];
+
+    /// <exception cref="InvalidDataException">The reply is not of this transaction.</exception>
+    public TxnOutcome(Txn transaction, StoreReply reply)
+    {
+        (_transaction, _reply, _isReadOnly) = (transaction, reply, transaction.IsReadOnly);
+        int step = 0;
+        GatherReads(transaction.Branch(reply.Succeeded), ref step);
+    }
+
+    /// <summary>What has to be read for the result, in the order of the steps.</summary>
+    public IReadOnlyList<RangeQuery> Reads => _reads;
+
+    /// <param name="pages">One for each of <see cref="Reads"/>; null: they are unavailable.</param>
+    public TxnResult ToResult(IReadOnlyList<RangeResult>? pages)
+    {
+        (int step, int page) = (0, 0);
+        return ResultOf(_transaction, _reply.Succeeded, pages, ref step, ref page);
+    }
+
+    private long NumberOf(int step) =>
+        step < _reply.Numbers.Length ? _reply.Numbers[step] : throw new InvalidDataException($"The reply to a transaction has no number for its step {step}.");
+
+    private RangeQuery? ReadOf(TxnOperation operation, int step) => operation switch
+    {
+        GetOperation { Options.Revision: > 0 } get => new RangeQuery(get.Keys, get.Options),
+        GetOperation get => Before(step, get.Keys, get.Options),
+        PutOperation { Options.WithPrevious: true } put => Before(step, put.Key, RangeOptions.Default),
+        DeleteOperation { WithPrevious: true } delete when NumberOf(step) > 0 => Before(step, delete.Keys, Deleted),
+        _ => null,
+    };
+
+    /// <summary>A transaction that only reads has no entry of its own, and sees all of the revision that it was evaluated at.</summary>
+    private RangeQuery Before(int step, KeyRange keys, RangeOptions options) =>
+        new(keys, options with { Revision = _reply.Index }) { BeforeStep = _isReadOnly ? RangeQuery.WholeRevision : step };
+
+    private void GatherReads(TxnOperation[] branch, ref int step)
+    {
+        foreach (TxnOperation operation in branch)
+        {
+            if (ReadOf(operation, step) is { } read) _reads.Add(read);
+            long number = NumberOf(step++);
+            if (operation is Txn nested) GatherReads(nested.Branch(number == 1), ref step);
+        }
+    }
+
+    private TxnResult ResultOf(Txn transaction, bool succeeded, IReadOnlyList<RangeResult>? pages, ref int step, ref int page)
+    {
+        TxnOperation[] branch = transaction.Branch(succeeded);
+        var responses = new TxnResponse[branch.Length];
+        for (int i = 0; i < branch.Length; i++)
+        {
+            bool reads = ReadOf(branch[i], step) is not null;
+            RangeResult? read = reads ? pages?[page++] : null;
+            IReadOnlyList<KeyValueEntry>? entries = reads ? read?.Entries : [];
+            long number = NumberOf(step++);
+            responses[i] = branch[i] switch
+            {
+                PutOperation => new TxnResponse(TxnResponseKind.Put, entries) { Lease = number },
+                DeleteOperation => new TxnResponse(TxnResponseKind.Delete, entries) { Deleted = number, More = read?.More == true },
+                GetOperation => new TxnResponse(TxnResponseKind.Get, entries) { Count = read?.Count, More = read?.More == true },
+                _ => new TxnResponse(TxnResponseKind.Txn, entries) { Nested = ResultOf((Txn)branch[i], number == 1, pages, ref step, ref page) },
+            };
+        }
+
+        return new TxnResult(succeeded, _reply.Index, responses) { StoreRevision = _reply.StoreRevision, AreValuesUnavailable = pages is null };
+    }
+}

@@ -1,0 +1,144 @@
+using System.Globalization;
+
+namespace DEngine.Protocol.KeyValue;
+
+/// <summary>Why a request is refused, whatever the store holds.</summary>
+/// <param name="Kind">For faces that have their own texts.</param>
+/// <param name="Message">For people.</param>
+internal sealed record RequestMistake(MistakeKind Kind, string Message)
+{
+    public InvalidRequestException ToException() => new(Message, Kind == MistakeKind.TooLarge ? ErrorCodes.TooLarge : ErrorCodes.InvalidRequest);
+}
+
+internal enum MistakeKind
+{
+    EmptyKey,
+    TooLarge,
+    TooManyOperations,
+    DuplicateKey,
+    Option,
+    TimeToLive,
+}
+
+/// <summary>Judges transactions and ranges: for the caller before it sends one, and again when one is applied.</summary>
+/// <param name="keyBytesMax">Configured; see <see cref="OfLog"/>.</param>
+/// <param name="valueBytesMax">The same.</param>
+internal sealed class TxnRules(int keyBytesMax, int valueBytesMax)
+{
+    /// <summary>Sizes may differ between nodes, so they must not decide what a committed entry does.</summary>
+    public static TxnRules OfLog { get; } = new(int.MaxValue, int.MaxValue);
+
+    /// <summary>Bytes of an encoded transaction. The largest compare-and-swap has as many, so frames have room for it.</summary>
+    public long TransactionBytesMax { get; } = Math.Max(StoreLimits.TransactionBytesLeast, keyBytesMax + (2L * valueBytesMax));
+
+    public static RequestMistake? MistakeOf(TimeSpan timeToLive) =>
+        timeToLive >= TimeSpan.FromMilliseconds(StoreLimits.TimeToLiveMsMin) && timeToLive <= TimeSpan.FromMilliseconds(StoreLimits.TimeToLiveMsMax)
+            ? null
+            : new(MistakeKind.TimeToLive, string.Create(CultureInfo.InvariantCulture, $"A time to live is 0.1 to 9000000000 seconds, not {timeToLive.TotalSeconds}."));
+
+    public static RequestMistake? MistakeOf(RangeOptions options) => options switch
+    {
+        { Limit: < 1 or > StoreLimits.PageEntriesMax } => new(MistakeKind.Option, $"A range's limit is 1 to {StoreLimits.PageEntriesMax}, not {options.Limit}."),
+        { OrderBy: > RangeOrder.Value } => new(MistakeKind.Option, $"A range cannot be ordered by {options.OrderBy}."),
+        _ when (options.Revision | options.MinRevision | options.MaxRevision | options.MinCreateRevision | options.MaxCreateRevision) < 0 =>
+            new(MistakeKind.Option, "A revision is not negative."),
+        _ => null,
+    };
+
+    public RequestMistake? MistakeOf(Txn transaction)
+    {
+        int parts = 0;
+        return ShapeMistakeOf(transaction, StoreLimits.OperationsMax, depth: 1, ref parts) ?? DuplicateIn(transaction, writes: []);
+    }
+
+    /// <summary>A bound may have one byte more than a key: the next page begins at the last key with a zero behind it.</summary>
+    public RequestMistake? MistakeOf(in KeyRange keys) =>
+        MistakeOfKey(keys.IsSingleKey ? keys.Start.Length : Math.Max(1, Math.Max(keys.Start.Length, keys.End.Length) - 1));
+
+    public RequestMistake? MistakeOfKey(int bytes) =>
+        bytes == 0 ? new(MistakeKind.EmptyKey, "A key has at least one byte.")
+        : bytes > keyBytesMax ? new(MistakeKind.TooLarge, $"The key has {bytes} bytes; at most {keyBytesMax} are allowed (raft.limits.max_key_bytes).")
+        : null;
+
+    public RequestMistake? MistakeOfValue(int bytes) => bytes <= valueBytesMax ? null
+        : new(MistakeKind.TooLarge, $"The value has {bytes} bytes; at most {valueBytesMax} are allowed (raft.limits.max_value_bytes).");
+
+    /// <summary>Adds the writes of both branches to those that run before them. The branches exclude each other, so they may write the same keys.</summary>
+    private static RequestMistake? DuplicateIn(Txn transaction, List<(KeyRange Keys, bool IsPut)> writes)
+    {
+        int before = writes.Count;
+        if (DuplicateIn(transaction.Success, writes) is { } mistake) return mistake;
+        if (transaction.Failure.Length == 0) return null;
+        List<(KeyRange, bool)> ofSuccess = writes[before..];
+        writes.RemoveRange(before, ofSuccess.Count);
+        RequestMistake? inFailure = DuplicateIn(transaction.Failure, writes);
+        writes.AddRange(ofSuccess);
+        return inFailure;
+    }
+
+    private static RequestMistake? DuplicateIn(TxnOperation[] branch, List<(KeyRange Keys, bool IsPut)> writes)
+    {
+        foreach (TxnOperation operation in branch)
+        {
+            if (operation is Txn nested && DuplicateIn(nested, writes) is { } mistake) return mistake;
+            if (operation is Txn or GetOperation) continue;
+            (KeyRange keys, bool isPut) = operation is PutOperation put ? (KeyRange.Key(put.Key), true) : (((DeleteOperation)operation).Keys, false);
+            foreach ((KeyRange earlier, bool wasPut) in writes)
+            {
+                if (isPut ? earlier.Contains(keys.Start.Span) : wasPut && keys.Contains(earlier.Start.Span))
+                    return new(MistakeKind.DuplicateKey, "One branch of the transaction puts a key twice, or puts and deletes it. A key changes once in a revision.");
+            }
+
+            writes.Add((keys, isPut));
+        }
+
+        return null;
+    }
+
+    private RequestMistake? ShapeMistakeOf(Txn transaction, int operationsMax, int depth, ref int parts)
+    {
+        int longest = Math.Max(transaction.Conditions.Length, Math.Max(transaction.Success.Length, transaction.Failure.Length));
+        parts += transaction.Conditions.Length + transaction.Success.Length + transaction.Failure.Length;
+        if (depth > StoreLimits.DepthMax) return new(MistakeKind.TooManyOperations, $"Transactions may be nested {StoreLimits.DepthMax} deep.");
+        if (longest > operationsMax || parts > StoreLimits.PartsMax)
+        {
+            return new(MistakeKind.TooManyOperations,
+                $"The transaction is too long. It may have {StoreLimits.OperationsMax} conditions and as many operations in each branch; a nested one gets what its "
+                + $"parent leaves of that, and all together may have {StoreLimits.PartsMax}.");
+        }
+
+        foreach (TxnCondition condition in transaction.Conditions)
+        {
+            if ((MistakeOf(condition.Keys) ?? MistakeOfValue(condition.Value.Length)) is { } mistake) return mistake;
+        }
+
+        return ShapeMistakeOf(transaction.Success, operationsMax - longest, depth, ref parts)
+            ?? ShapeMistakeOf(transaction.Failure, operationsMax - longest, depth, ref parts);
+    }
+
+    private RequestMistake? ShapeMistakeOf(TxnOperation[] branch, int nestedOperationsMax, int depth, ref int parts)
+    {
+        foreach (TxnOperation operation in branch)
+        {
+            RequestMistake? mistake = operation switch
+            {
+                PutOperation put => MistakeOf(put),
+                DeleteOperation delete => MistakeOf(delete.Keys),
+                GetOperation get => MistakeOf(get.Keys) ?? MistakeOf(get.Options),
+                _ => ShapeMistakeOf((Txn)operation, nestedOperationsMax, depth + 1, ref parts),
+            };
+            if (mistake is not null) return mistake;
+        }
+
+        return null;
+    }
+
+    private RequestMistake? MistakeOf(PutOperation put) => MistakeOfKey(put.Key.Length) ?? MistakeOfValue(put.Value.Length) ?? put.Options switch
+    {
+        { KeepValue: true } when !put.Value.IsEmpty => new(MistakeKind.Option, "A put that keeps the key's value takes an empty one."),
+        { Lease: not 0, TimeToLive: not null } or { KeepLease: true } and not { Lease: 0, TimeToLive: null } =>
+            new(MistakeKind.Option, "A put takes a lease, or a time to live, or keeps the key's lease: only one of these."),
+        { TimeToLive: { } timeToLive } => MistakeOf(timeToLive),
+        _ => null,
+    };
+}

@@ -1,0 +1,98 @@
+namespace DEngine.Protocol.KeyValue;
+
+/// <summary>Reads what <see cref="FieldWriter"/> writes. It never throws: after the first mistake every field is empty, and <see cref="IsValid"/> is false.</summary>
+/// <param name="source">Bytes that are read refer to it.</param>
+internal sealed class FieldReader(ReadOnlyMemory<byte> source)
+{
+    private ReadOnlyMemory<byte> _rest = source;
+
+    public bool IsValid { get; private set; } = true;
+
+    public bool IsAtEnd => _rest.IsEmpty;
+
+    /// <summary>Everything has been read, and nothing was wrong.</summary>
+    public bool IsComplete => IsValid && IsAtEnd;
+
+    public void Require(bool condition)
+    {
+        if (!condition) (IsValid, _rest) = (false, default);
+    }
+
+    public byte Byte(byte max = byte.MaxValue)
+    {
+        Require(!_rest.IsEmpty && _rest.Span[0] <= max);
+        if (!IsValid) return 0;
+        byte value = _rest.Span[0];
+        _rest = _rest[1..];
+        return value;
+    }
+
+    /// <summary>Any 64 bits, such as a lease's id.</summary>
+    public long Number()
+    {
+        ulong value = 0;
+        for (int shift = 0; ; shift += 7)
+        {
+            byte next = Byte(shift == 63 ? (byte)1 : byte.MaxValue);
+            value |= (ulong)(next & 0x7F) << shift;
+            if (next < 0x80) return IsValid ? (long)value : 0;
+        }
+    }
+
+    public long Number(long min, long max = long.MaxValue)
+    {
+        long value = Number();
+        Require(value >= min && value <= max);
+        return IsValid ? value : min;
+    }
+
+    /// <summary>How many items follow. Each has a byte at least, so a damaged count allocates no more than the input is long.</summary>
+    public int Count(int max = int.MaxValue) => (int)Number(0, Math.Min(max, _rest.Length));
+
+    /// <summary>A byte with so many flags, the first in its lowest bit.</summary>
+    public FieldFlags Flags(int count) => new(Byte((byte)((1 << count) - 1)));
+
+    public ReadOnlyMemory<byte> Bytes()
+    {
+        int length = Count();
+        Require(length <= _rest.Length);
+        if (!IsValid) return default;
+        ReadOnlyMemory<byte> bytes = _rest[..length];
+        _rest = _rest[length..];
+        return bytes;
+    }
+
+    public T[] List<T>(int max, Func<FieldReader, T> read)
+    {
+        var items = new T[Count(max)];
+        for (int i = 0; i < items.Length; i++) items[i] = read(this);
+        return items;
+    }
+
+    public KeyRange Range() => Byte(max: 1) == 0 ? KeyRange.Key(Bytes()) : KeyRange.Between(Bytes(), Bytes());
+
+    public RangeOptions Options()
+    {
+        FieldFlags flags = Flags(4);
+        return new RangeOptions
+        {
+            Descending = flags[0],
+            KeysOnly = flags[1],
+            WithCount = flags[2],
+            CountOnly = flags[3],
+            OrderBy = (RangeOrder)Byte((byte)RangeOrder.Value),
+            Limit = (int)Number(1, StoreLimits.PageEntriesMax),
+            Revision = Number(min: 0),
+            MinRevision = Number(min: 0),
+            MaxRevision = Number(min: 0),
+            MinCreateRevision = Number(min: 0),
+            MaxCreateRevision = Number(min: 0),
+        };
+    }
+}
+
+/// <summary>Up to eight flags of one byte.</summary>
+internal readonly struct FieldFlags(byte bits)
+{
+    public bool this[int index] => (bits & (1 << index)) != 0;
+}

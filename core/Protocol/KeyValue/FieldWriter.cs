@@ -1,0 +1,48 @@
+using System.Buffers;
+
+namespace DEngine.Protocol.KeyValue;
+
+/// <summary>Writes the fields of the store's newer formats. A number is unsigned LEB128 of its 64 bits; bytes have their length in front.</summary>
+internal readonly struct FieldWriter(IBufferWriter<byte> output)
+{
+    private const int NumberBytesMax = 10;
+
+    public FieldWriter Byte(byte value)
+    {
+        output.GetSpan(1)[0] = value;
+        output.Advance(1);
+        return this;
+    }
+
+    public FieldWriter Number(long value)
+    {
+        Span<byte> bytes = output.GetSpan(NumberBytesMax);
+        int count = 0;
+        ulong rest = (ulong)value;
+        for (; rest >= 0x80; rest >>= 7) bytes[count++] = (byte)(rest | 0x80);
+        bytes[count++] = (byte)rest;
+        output.Advance(count);
+        return this;
+    }
+
+    /// <summary>One byte, with the first flag in its lowest bit.</summary>
+    public FieldWriter Flags(params ReadOnlySpan<bool> flags)
+    {
+        int bits = 0;
+        for (int i = 0; i < flags.Length; i++) bits |= flags[i] ? 1 << i : 0;
+        return Byte((byte)bits);
+    }
+
+    public FieldWriter Bytes(ReadOnlySpan<byte> value)
+    {
+        Number(value.Length);
+        output.Write(value);
+        return this;
+    }
+
+    public FieldWriter Range(in KeyRange keys) => keys.IsSingleKey ? Byte(0).Bytes(keys.Start.Span) : Byte(1).Bytes(keys.Start.Span).Bytes(keys.End.Span);
+
+    public FieldWriter Options(RangeOptions options) =>
+        Flags(options.Descending, options.KeysOnly, options.WithCount, options.CountOnly).Byte((byte)options.OrderBy).Number(options.Limit).Number(options.Revision)
+            .Number(options.MinRevision).Number(options.MaxRevision).Number(options.MinCreateRevision).Number(options.MaxCreateRevision);
+}
