@@ -122,7 +122,7 @@ public sealed partial class Node
         if (HasNoRoomFor(payload.Length)) return CommandStatus.StorageFull;
         if (RefusalByMachines(payload) is { } byMachines) return byMachines;
         if (IsBacklogged(payload, waited)) return CommandStatus.Overloaded;
-        if (!_timer.CanApply(_applier, payload)) return CommandStatus.Malformed;
+        if (NeedsUpgrade(payload) || !_timer.CanApply(_applier, payload)) return CommandStatus.Malformed;
         return _raft.TakesProposals && IsConnectedToQuorum ? null : CommandStatus.NoLeader;
     }
 

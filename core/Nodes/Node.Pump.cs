@@ -43,6 +43,7 @@ public sealed partial class Node
         ApplyCommitted();
         Gate.AfterApplying(_raft, AppliedIndex, !MayShow, now);
         TendMachines(now);
+        MaintainStore(now);
         SaveSnapshotIfDue();
         ReleaseAppliedReads();
         FinishConfirmedReads();

@@ -11,6 +11,7 @@ using DEngine.Core.Reads;
 using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
@@ -92,6 +93,7 @@ public sealed partial class Node
         _orderClient = new OrderClient(_raft, _options.Raft, _addresses, _orderServer, _sender, firstOrderId);
         _promotion = new LearnerPromotion(_raft, _options.Raft);
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
+        if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
         Gate = new ReadGate(ports.Permit ?? new PlainPermit());
         if (_raft.IsRecovering) _pieces = [.. (start.Pieces ?? []).Select(piece => new LogPiece(piece))];
         _mayBeFilled = start.MayBeFilled;
@@ -151,6 +153,7 @@ public sealed partial class Node
             next = Earlier(next, _orderClient.NextDeadline);
             next = Earlier(next, _backlog.NextDeadline);
             next = Earlier(next, Machines?.NextDeadline);
+            next = Earlier(next, _storeKeeper?.NextDeadline);
             if (IsFilling) next = Earlier(next, _nextFillAt);
             if (_waitingForApply.TryPeek(out AppliedRead read)) next = Earlier(next, read.Deadline);
             return Earlier(next, _ownSession.NextDeadline);

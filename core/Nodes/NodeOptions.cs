@@ -46,6 +46,8 @@ public sealed record NodeOptions
     /// <summary>How often a leader compares what has been applied with the others (S2); above 0. Some 100 bytes to each of them.</summary>
     public TimeSpan DigestInterval { get; init; } = TimeSpan.FromSeconds(1);
 
+    internal StoreBounds Store { get; init; } = new();
+
     /// <summary>Which digests are remembered, see <see cref="AppliedDigests"/>. The same on every node.</summary>
     internal int DigestSpacing { get; init; } = AppliedDigests.DefaultSpacing;
 }

@@ -99,6 +99,9 @@ public sealed partial class RaftNode
     /// <summary>The cluster's time, as far as it is known here.</summary>
     internal TimeSpan ClusterTime => _clusterClock.Stamp(_now);
 
+    /// <summary>What an entry that is proposed at an instant is stamped with.</summary>
+    internal TimeSpan ClusterTimeAt(TimeSpan now) => _clusterClock.Stamp(now);
+
     /// <summary>What has been applied, or is in a snapshot, is of this time: a leader's entries are not older.</summary>
     internal void FollowTime(TimeSpan applied, TimeSpan now) => _clusterClock.Follow(applied, now);
 

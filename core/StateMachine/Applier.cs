@@ -4,6 +4,7 @@ using System.ComponentModel;
 using DEngine.Core.Divergence;
 using DEngine.Core.Members;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Client;
@@ -87,7 +88,7 @@ public sealed class Applier
         Invariant.Holds(entry.Index == AppliedIndex + 1, "entries are applied in order, without gaps, each once (X3)", entry.Index, AppliedIndex);
         Applied = entry.Position;
         if (entry.Stamp.Time > Time) Time = entry.Stamp.Time;
-        if (entry.Stamp.Level > Level) OnLevel(entry.Stamp.Level);
+        if (entry.Stamp.Level > Level) OnFirstOfLevel(entry);
         _reply.ResetWrittenCount();
         ApplyStatus status = Execute(entry, out reply);
         _digests.Add(IsMigratedEntry ? 0 : Chain(entry, status, IsComparedApart(entry) ? default : reply));
@@ -109,6 +110,12 @@ public sealed class Applier
     /// <summary>From feature level 0.2 on each named state machine has a comparison of its own, so that its fault stops nothing else (U5).</summary>
     private bool IsComparedApart(in Entry entry) => Level >= FeatureLevel.Second && entry.Kind == EntryKind.Command
         && entry.Payload.Length > SessionEnvelope.HeaderSize && MachineName.IsIn(entry.Payload.Span[SessionEnvelope.HeaderSize..]);
+
+    private void OnFirstOfLevel(in Entry entry)
+    {
+        OnLevel(entry.Stamp.Level);
+        if (Level >= FeatureLevel.Second) IStoreHolder.StoreIn(_stateMachine)?.Engine.OnSecondLevel(entry.Index);
+    }
 
     private void OnLevel(FeatureLevel level)
     {

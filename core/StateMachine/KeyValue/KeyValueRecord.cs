@@ -9,71 +9,93 @@ namespace DEngine.Core.StateMachine.KeyValue;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyValueRecord
 {
+    /// <summary>Stands in <see cref="Previous"/> for versions that a compaction has dropped.</summary>
+    internal static readonly KeyValueRecord Compacted = new([], [], default);
+
     private readonly byte[] _value;
 
-    private KeyValueRecord(byte[] key, byte[] value, long createRevision, long modifyRevision, long version)
-    {
-        KeyBytes = key;
-        _value = value;
-        CreateRevision = createRevision;
-        ModifyRevision = modifyRevision;
-        Version = version;
-    }
+    /// <summary>Takes both arrays over.</summary>
+    internal KeyValueRecord(byte[] key, byte[] value, in RecordFacts facts) => (KeyBytes, _value, Facts) = (key, value, facts);
 
     public ReadOnlyMemory<byte> Key => KeyBytes;
 
     public ReadOnlyMemory<byte> Value => _value;
 
     /// <summary>Index of the entry that created the key (again, if it had been deleted); 1 and up.</summary>
-    public long CreateRevision { get; }
+    public long CreateRevision => Facts.CreateRevision;
 
     /// <summary>Index of the entry that last changed the key; at least <see cref="CreateRevision"/>.</summary>
-    public long ModifyRevision { get; }
+    public long ModifyRevision => Facts.ModifyRevision;
 
     /// <summary>1 when the key is created, one more with every change.</summary>
-    public long Version { get; }
+    public long Version => Facts.Version;
+
+    /// <summary>The lease whose end deletes the key; 0: none.</summary>
+    public long Lease => Facts.Lease;
 
     /// <summary>The key without a copy. Shared by all versions of the record and by the tree's separators: never written.</summary>
     internal byte[] KeyBytes { get; }
 
+    internal RecordFacts Facts { get; }
+
+    /// <summary>The key was deleted at <see cref="ModifyRevision"/>. Only history holds such records.</summary>
+    internal bool IsTombstone => Version == 0;
+
+    /// <summary>The step of the transaction that made it, which orders the changes of one revision.</summary>
+    internal int Step { get; init; }
+
+    /// <summary>
+    /// The version before; null: there was none. This is the one field that is written after a publish: a compaction sets it to <see cref="Compacted"/>, so that
+    /// memory is freed. A reader needs no fence for that, because either value gives a right answer: the old version, or "compacted".
+    /// </summary>
+    internal KeyValueRecord? Previous { get; set; }
+
     public override string ToString() => $"{KeyBytes.Length}-byte key, version {Version}, revisions {CreateRevision}..{ModifyRevision}";
 
     /// <summary>Digest of everything about it; equal records have equal ones on every machine.</summary>
-    internal ulong Digest() => Digest(_value);
+    internal ulong Digest() => Facts.Digest(KeyBytes, _value);
 
-    /// <summary>The same, for a store that keeps values elsewhere.</summary>
-    internal ulong Digest(ReadOnlySpan<byte> value)
+    internal static KeyValueRecord Create(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long revision) => Restore(key, value, revision, revision, 1);
+
+    /// <summary>A record as it was, from a snapshot.</summary>
+    internal static KeyValueRecord Restore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long createRevision, long modifyRevision, long version) =>
+        new(key.ToArray(), value.ToArray(), new RecordFacts(createRevision, modifyRevision, version, Lease: 0));
+
+    /// <summary>This record with its value, for a store that keeps values elsewhere. Takes the array over.</summary>
+    internal KeyValueRecord WithStoredValue(byte[] value) => new(KeyBytes, value, Facts);
+
+    internal void AddTo(ref StateHash hash) => Facts.AddTo(ref hash, KeyBytes, _value);
+
+    internal KeyValueEntry ToEntry(bool withValue = true) =>
+        new(KeyBytes, withValue ? _value : default, ModifyRevision) { CreateRevision = CreateRevision, Version = Version, Lease = Lease };
+}
+
+/// <summary>What a record has beside key and value. A tombstone has only its <paramref name="ModifyRevision"/>.</summary>
+internal readonly record struct RecordFacts(long CreateRevision, long ModifyRevision, long Version, long Lease)
+{
+    public static RecordFacts OfTombstone(long revision) => new(0, revision, 0, 0);
+
+    /// <param name="current">What the put replaces; null: the key does not exist.</param>
+    /// <param name="revision">Of the put.</param>
+    /// <param name="lease">0: none.</param>
+    public static RecordFacts OfPut(KeyValueRecord? current, long revision, long lease) =>
+        new(current?.CreateRevision ?? revision, revision, (current?.Version ?? 0) + 1, lease);
+
+    public ulong Digest(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var hash = default(StateHash);
-        hash.Add(KeyBytes);
+        AddTo(ref hash, key, value);
+        return hash.Value();
+    }
+
+    /// <summary>A record without a lease has the digest that it has at feature level 0.1.</summary>
+    public void AddTo(ref StateHash hash, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        hash.Add(key);
         hash.Add(value);
         hash.Add((ulong)CreateRevision);
         hash.Add((ulong)ModifyRevision);
         hash.Add((ulong)Version);
-        return hash.Value();
+        if (Lease != 0) hash.Add((ulong)Lease);
     }
-
-    internal bool HasValue(ReadOnlySpan<byte> value) => value.SequenceEqual(_value);
-
-    internal static KeyValueRecord Create(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long revision) =>
-        new(key.ToArray(), value.ToArray(), revision, revision, 1);
-
-    /// <summary>A record as it was, from a snapshot.</summary>
-    internal static KeyValueRecord Restore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long createRevision, long modifyRevision, long version) =>
-        new(key.ToArray(), value.ToArray(), createRevision, modifyRevision, version);
-
-    /// <summary>This record with its value, for a store that keeps values elsewhere. Takes the array over.</summary>
-    internal KeyValueRecord WithStoredValue(byte[] value) => new(KeyBytes, value, CreateRevision, ModifyRevision, Version);
-
-    internal void AddTo(ref StateHash hash)
-    {
-        hash.Add(KeyBytes);
-        hash.Add(_value);
-        hash.Add((ulong)CreateRevision);
-        hash.Add((ulong)ModifyRevision);
-        hash.Add((ulong)Version);
-    }
-
-    internal KeyValueRecord WithValue(ReadOnlySpan<byte> value, long revision) =>
-        new(KeyBytes, value.ToArray(), CreateRevision, revision, Version + 1);
 }

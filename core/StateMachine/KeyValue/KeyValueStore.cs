@@ -7,17 +7,42 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The built-in state machine: an ordered map from keys to values. One thread (the loop) applies and publishes; any thread takes a <see cref="View"/> and
-/// reads it, without locks and without disturbing the writer.
+/// The built-in state machine: an ordered map from keys to values, all in memory. One thread (the loop) applies and publishes; any thread takes a
+/// <see cref="View"/> and reads it, without locks and without disturbing the writer.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class KeyValueStore : IStateMachine, IKeyValueReader
+public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, IStoreHolder
 {
-    private KeyValueTree _tree;
+    /// <summary>Bytes of a snapshot's pieces, about. Every store that is to give the same snapshot cuts it alike.</summary>
+    internal const int PieceBytes = 64 << 10;
+
     private readonly PublishedRootCell _published = new();
-    private long _lastApplied;
-    private ulong _digest;
-    private ulong _publishedDigest;
+    private readonly int _pieceBytes;
+    private readonly NodeFill _fill;
+    private StoreEngine _engine;
+    private Action? _onChanged;
+
+    public KeyValueStore()
+        : this(PieceBytes, NodeFill.Default)
+    {
+    }
+
+    /// <param name="pieceBytes">Bytes of a snapshot's pieces, about; small ones let a small state have many.</param>
+    /// <param name="fill">Of the nodes of the tree. It changes no reply, digest or snapshot.</param>
+    internal KeyValueStore(int pieceBytes, NodeFill fill) => (_pieceBytes, _fill, _engine) = (pieceBytes, fill, new StoreEngine(fill, MemoryValues.Instance));
+
+    /// <inheritdoc/>
+    public ulong StateDigest => _engine.Digest;
+
+    StoreEngine IStore.Engine => _engine;
+
+    Action? IStore.OnChanged
+    {
+        get => _onChanged;
+        set => _onChanged = value;
+    }
+
+    IStore IStoreHolder.Store => this;
 
     /// <summary>The newest published state. Any thread; allocates nothing.</summary>
     public KeyValueView View() => new(_published.Read());
@@ -26,103 +51,44 @@ public sealed partial class KeyValueStore : IStateMachine, IKeyValueReader
     public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record) => View().TryGet(key, out record);
 
     /// <inheritdoc/>
-    public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output)
-    {
-        KeyValueView view = View();
-        int first = output.Count;
-        bool hasMore = view.Scan(prefix, after, limit, output);
-        hasMore |= new PageBytes(bytesMax).Cut(output, first);
-        return new KeyValueScan(view.AppliedIndex, hasMore);
-    }
+    public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output) =>
+        _published.Read().Scan(prefix, after, limit, bytesMax, output);
+
+    TResult IStore.Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read) => read(_published.Read(), argument);
 
     /// <inheritdoc/>
     /// <remarks>
-    /// Takes a <see cref="KeyValueCommand"/>, answers with a <see cref="KeyValueReply"/>. Size limits (<see cref="KeyValueLimits"/>) are not looked at: they
-    /// guard the log, may differ between versions, and must not decide what a committed entry does.
+    /// Answers a <see cref="KeyValueCommand"/> with a <see cref="KeyValueReply"/>; docs/wal-format.md has the commands of feature level 0.2. Size limits
+    /// (<see cref="KeyValueLimits"/>) are not looked at: they guard the log, may differ between versions, and must not decide what a committed entry does.
     /// </remarks>
-    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
-    {
-        long index = context.Index;
-        ArgumentNullException.ThrowIfNull(reply);
-        Invariant.Holds(index > _lastApplied, "commands reach the store in order of index", index, _lastApplied);
-        _lastApplied = index;
-        if (!KeyValueCommand.TryRead(command, out KeyValueCommand read))
-        {
-            new KeyValueReply(KeyValueStatus.Invalid, false, index).Write(reply);
-            return;
-        }
-
-        new KeyValueReply(KeyValueStatus.Ok, Execute(index, in read), index).Write(reply);
-    }
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _engine.Apply(context, command, reply);
 
     /// <inheritdoc/>
     public void Publish(long appliedIndex)
     {
-        Invariant.Holds(appliedIndex >= _lastApplied, "what is published covers what was applied", appliedIndex, _lastApplied);
-        _lastApplied = appliedIndex;
-        _publishedDigest = _digest;
-        _published.Publish(new PublishedRoot(_tree.Freeze(), appliedIndex, _tree.Count));
+        long before = _published.Read().Header.Revision;
+        _published.Publish(_engine.Freeze(appliedIndex));
+        if (_engine.Header.Revision != before) _onChanged?.Invoke();
     }
 
     /// <inheritdoc/>
-    /// <remarks>
-    /// The sum of the digests of all records, so that a change costs those of the records that go and come. What goes is read from memory as it is: had it
-    /// changed by itself meanwhile, the sum is wrong from there on.
-    /// </remarks>
-    public ulong StateDigest => _digest;
+    public ulong ComputeDigest() => _engine.ComputeDigest();
 
     /// <inheritdoc/>
-    public ulong ComputeDigest()
+    public IStateCapture Capture() => new StoreCapture(_published.Read(), _pieceBytes);
+
+    /// <inheritdoc/>
+    public IStateRestore BeginRestore() => new StoreRestore(new StoreEngine(_fill, MemoryValues.Instance));
+
+    /// <inheritdoc/>
+    public void Restore(IStateRestore restore, long appliedIndex)
     {
-        var hash = default(StateHash);
-        hash.Add((ulong)_tree.Count);
-        TreeReader.AddTo(ref hash, _tree.Root);
-        return hash.Value();
+        var built = restore as StoreRestore;
+        Invariant.Holds(built is not null, "a store is restored from what it has begun itself");
+        _engine = built.Engine;
+        Publish(appliedIndex);
     }
 
-    /// <summary>Checks the structure of the tree as the writer sees it. For tests and the simulator: walks everything.</summary>
-    /// <returns>The number of its levels.</returns>
-    internal int Validate()
-    {
-        int levels = TreeValidator.Validate(_tree.Root, _tree.Count, _fill);
-        ulong sum = 0;
-        var cursor = new TreeCursor(_tree.Root);
-        while (cursor.TryNext(out KeyValueRecord? record)) sum += record.Digest();
-        Invariant.Holds(sum == _digest, "the digest that is kept is that of the records (S2)", sum, _digest);
-        return levels;
-    }
-
-    private bool Execute(long index, in KeyValueCommand command)
-    {
-        switch (command.Operation)
-        {
-            case KeyValueOperation.Put:
-                Put(in command, index);
-                return true;
-            case KeyValueOperation.Delete:
-                return Remove(command.Key);
-            case KeyValueOperation.CompareAndSwap:
-                KeyValueRecord? current = _tree.Find(command.Key);
-                bool asExpected = command.ExpectsAbsent ? current is null : current is not null && current.HasValue(command.Expected);
-                if (asExpected) Put(in command, index);
-                return asExpected;
-            default:
-                Invariant.Broken("a command that was read has a known operation");
-                return false;
-        }
-    }
-
-    private void Put(in KeyValueCommand command, long index)
-    {
-        KeyValueRecord added = _tree.Put(command.Key, command.Value, index, out KeyValueRecord? replaced);
-        if (replaced is not null) _digest -= replaced.Digest();
-        _digest += added.Digest();
-    }
-
-    private bool Remove(ReadOnlySpan<byte> key)
-    {
-        if (_tree.Remove(key) is not { } removed) return false;
-        _digest -= removed.Digest();
-        return true;
-    }
+    /// <inheritdoc cref="VersionedKeys.Validate"/>
+    internal int Validate() => _engine.Keys.Validate();
 }

@@ -17,22 +17,6 @@ public struct PageBytes(long bytesMax)
         return isFirst || _bytes <= bytesMax;
     }
 
-    /// <summary>Leaves what does not fit to the next page.</summary>
-    /// <param name="page">The records.</param>
-    /// <param name="first">Where the scan's begin.</param>
-    /// <returns>Whether anything was left out.</returns>
-    internal bool Cut(IList<KeyValueRecord> page, int first)
-    {
-        for (int i = first; i < page.Count; i++)
-        {
-            if (TryTake(page[i].Key.Length + page[i].Value.Length)) continue;
-            RemoveFrom(page, i);
-            return true;
-        }
-
-        return false;
-    }
-
     /// <summary>Removes a page's end.</summary>
     public static void RemoveFrom(IList<KeyValueRecord> page, int index)
     {

@@ -1,15 +1,63 @@
+using System.Collections.Immutable;
+
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>One published state of the store: immutable, and everything reachable from it is never written again.</summary>
-internal sealed class PublishedRoot(TreeNode tree, long appliedIndex, long count)
+/// <summary>One published state of the store. Nothing that is reachable from it is written again, but for <see cref="KeyValueRecord.Previous"/>.</summary>
+internal sealed class PublishedRoot(TreeNode tree, long appliedIndex, long count, IValueStore values)
 {
-    internal static readonly PublishedRoot Initial = new(KeyValueTree.Empty, 0, 0);
+    internal static readonly PublishedRoot Initial = new(KeyValueTree.Empty, 0, 0, MemoryValues.Instance);
 
-    internal TreeNode Tree { get; } = tree;
+    /// <summary>The keys that exist.</summary>
+    internal TreeNode Tree => tree;
 
-    internal long AppliedIndex { get; } = appliedIndex;
+    internal long AppliedIndex => appliedIndex;
 
-    internal long Count { get; } = count;
+    internal long Count => count;
+
+    internal IValueStore Values => values;
+
+    /// <summary>The tombstones of deleted keys that history keeps.</summary>
+    internal TreeNode Deleted { get; init; } = KeyValueTree.Empty;
+
+    internal ChangeList Changes { get; init; }
+
+    /// <summary>In ascending order of id.</summary>
+    internal ImmutableSortedSet<LeaseRecord> Leases { get; init; } = LeaseTable.Empty;
+
+    internal StoreHeader Header { get; init; }
+
+    /// <summary>Of the last change. Without history that is not known, and the applied index stands for it.</summary>
+    internal long StoreRevision => Header.HasHistory ? Header.Revision : appliedIndex;
+
+    internal ulong Digest { get; init; }
+
+    /// <inheritdoc cref="VersionedKeys.LiveBytes"/>
+    internal long LiveBytes { get; init; }
+
+    /// <inheritdoc cref="VersionedKeys.HistoryBytes"/>
+    internal long HistoryBytes { get; init; }
+
+    /// <inheritdoc cref="IKeyValueReader.Scan"/>
+    internal KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(limit);
+        ArgumentNullException.ThrowIfNull(output);
+        int first = output.Count;
+        bool hasMore = TreeReader.Scan(tree, prefix, after, limit, output);
+        var page = new PageBytes(bytesMax);
+        for (int i = first; i < output.Count; i++)
+        {
+            if (!page.TryTake(output[i].Key.Length + values.LengthOf(output[i])))
+            {
+                PageBytes.RemoveFrom(output, i);
+                return new KeyValueScan(appliedIndex, HasMore: true);
+            }
+
+            output[i] = values.Load(output[i]);
+        }
+
+        return new KeyValueScan(appliedIndex, hasMore);
+    }
 }
 
 /// <summary>

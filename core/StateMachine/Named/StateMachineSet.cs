@@ -4,6 +4,7 @@ using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Json;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
@@ -24,7 +25,7 @@ internal interface IMachineSetHolder
 /// feature level 0.2 on a machine that cannot apply it halts alone, and before that level the node stops.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, IDisposable
+public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, IStoreHolder, IDisposable
 {
     private readonly IStateMachine? _store;
     private readonly NamedStateMachine[] _named;
@@ -57,6 +58,8 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     }
 
     StateMachineSet IMachineSetHolder.Set => this;
+
+    IStore? IStoreHolder.Store => IStoreHolder.StoreIn(_store);
 
     /// <summary>The log has reached feature level 0.2, so a state machine's faults stay its own.</summary>
     internal bool IsIsolating { get; private set; }

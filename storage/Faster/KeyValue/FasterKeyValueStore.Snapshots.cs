@@ -1,4 +1,3 @@
-using System.Buffers;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Primitives;
@@ -9,7 +8,7 @@ namespace DEngine.Storage.Faster.KeyValue;
 public sealed partial class FasterKeyValueStore
 {
     /// <inheritdoc/>
-    public IStateCapture Capture() => new GenerationCapture(_generations, _publishedDigest);
+    public IStateCapture Capture() => new GenerationCapture(_generations, _generations.Enter());
 
     /// <inheritdoc/>
     public IStateRestore BeginRestore() => new VolumeRestore(NewVolume());
@@ -19,65 +18,29 @@ public sealed partial class FasterKeyValueStore
     {
         var built = restore as VolumeRestore;
         Invariant.Holds(built is not null, "a store is restored from what it has begun itself");
-        _tree = built.Tree;
-        _volume = built.TakeVolume();
-        _digest = built.StateDigest;
-        _superseded = [];
-        _lastApplied = 0;
+        (_engine, _volume) = (built.Engine, built.TakeVolume());
         Publish(appliedIndex);
     }
 
-    /// <summary>Every record passes by here, so this is where memory, or a file, that has changed by itself is found out.</summary>
-    private sealed class GenerationCapture(Generations generations, ulong digest) : IStateCapture
+    /// <summary>Keeps the values of its state from being tidied away until it is disposed of.</summary>
+    private sealed class GenerationCapture(Generations generations, Generation generation) : StoreCapture(generation.Root, KeyValueStore.PieceBytes)
     {
-        private Generation? _generation = generations.Enter();
-        private TreeCursor? _cursor;
-        private ulong _written;
+        private bool _hasLeft;
 
-        public bool WriteNext(IBufferWriter<byte> output)
+        public override void Dispose()
         {
-            Invariant.Holds(_generation is not null, "a capture is not used after it has been let go");
-            _cursor ??= new TreeCursor(_generation.Root);
-            int written = 0;
-            while (written < KeyValueStore.PieceBytes && _cursor.TryNext(out KeyValueRecord? record))
-            {
-                KeyValueRecord whole = WithValue(record, _generation.Volume);
-                written += RecordCodec.Write(output, whole);
-                _written += whole.Digest();
-            }
-
-            if (written == 0 && _written != digest) throw StateDivergedException.InMemory(digest, _written);
-            return written > 0;
-        }
-
-        public void Dispose()
-        {
-            if (_generation is null) return;
-            generations.Leave(_generation);
-            _generation = null;
+            if (!_hasLeft) generations.Leave(generation);
+            _hasLeft = true;
+            base.Dispose();
         }
     }
 
-    private sealed class VolumeRestore(ValueVolume volume) : IStateRestore
+    private sealed class VolumeRestore : StoreRestore
     {
-        private ValueVolume? _volume = volume;
+        private ValueVolume? _volume;
 
-        public KeyValueTree Tree { get; } = new(NodeFill.Default);
-
-        public ulong StateDigest { get; private set; }
-
-        public void Read(ReadOnlySpan<byte> piece)
-        {
-            Invariant.Holds(_volume is not null, "a restore is not used after it has been put in place or let go");
-            while (!piece.IsEmpty)
-            {
-                if (!RecordCodec.TryRead(ref piece, out KeyValueRecord? record))
-                    throw new InvalidDataException("A snapshot of the key-value store holds a record that cannot be read: another version wrote it.");
-                ulong digest = record.Digest();
-                Tree.Add(_volume.Put(record.Value.Span, digest).In(record));
-                StateDigest += digest;
-            }
-        }
+        public VolumeRestore(ValueVolume volume)
+            : base(new StoreEngine(NodeFill.Default, volume)) => _volume = volume;
 
         public ValueVolume TakeVolume()
         {
@@ -87,10 +50,11 @@ public sealed partial class FasterKeyValueStore
             return taken;
         }
 
-        public void Dispose()
+        public override void Dispose()
         {
             _volume?.Dispose();
             _volume = null;
+            base.Dispose();
         }
     }
 }

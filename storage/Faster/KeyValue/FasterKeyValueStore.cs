@@ -3,8 +3,6 @@ using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Protocol.KeyValue;
-using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Faster.KeyValue;
@@ -19,7 +17,7 @@ namespace DEngine.Storage.Faster.KeyValue;
 /// come back to: a start begins with none and takes snapshot and log. Only commands that compare a value that is not in memory wait for the disk.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader, IDisposable
+public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader, IStore, IStoreHolder, IDisposable
 {
     private const string Prefix = "values-";
 
@@ -27,12 +25,10 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     private readonly FasterKeyValueOptions _options;
     private readonly Generations _generations;
     private readonly Housekeeper _housekeeper;
-    private KeyValueTree _tree = new(NodeFill.Default);
+    private StoreEngine _engine;
     private ValueVolume _volume;
-    private List<StoredValue> _superseded = [];
-    private long _lastApplied;
-    private ulong _digest;
-    private ulong _publishedDigest;
+    private Action? _onChanged;
+    private long _publishedRevision;
     private int _volumeCount;
 
     /// <param name="directory">Its own, made where it is not there. Files that an earlier process has left there are deleted.</param>
@@ -56,7 +52,9 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
             _disk.Dispose();
             throw;
         }
-        _generations = new Generations(new Generation(_tree.Freeze(), 0, _volume));
+
+        _engine = new StoreEngine(NodeFill.Default, _volume);
+        _generations = new Generations(new Generation(_engine.Freeze(0), _volume));
     }
 
     /// <summary>Bytes of values in memory and files, those that have not been tidied away included. The loop's thread.</summary>
@@ -76,29 +74,15 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     /// <inheritdoc/>
     /// <remarks>See <see cref="KeyValueStore.Apply"/>.</remarks>
     /// <exception cref="IOException">The device failed or is full: the state can only be rebuilt.</exception>
-    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
-    {
-        long index = context.Index;
-        ArgumentNullException.ThrowIfNull(reply);
-        Invariant.Holds(index > _lastApplied, "commands reach the store in order of index", index, _lastApplied);
-        _lastApplied = index;
-        if (!KeyValueCommand.TryRead(command, out KeyValueCommand read))
-        {
-            new KeyValueReply(KeyValueStatus.Invalid, false, index).Write(reply);
-            return;
-        }
-
-        new KeyValueReply(KeyValueStatus.Ok, Execute(index, in read), index).Write(reply);
-    }
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _engine.Apply(context, command, reply);
 
     /// <inheritdoc/>
     public void Publish(long appliedIndex)
     {
-        Invariant.Holds(appliedIndex >= _lastApplied, "what is published covers what was applied", appliedIndex, _lastApplied);
-        _lastApplied = appliedIndex;
-        _publishedDigest = _digest;
-        _generations.Publish(new Generation(_tree.Freeze(), appliedIndex, _volume), _superseded);
-        _superseded = [];
+        _generations.Publish(new Generation(_engine.Freeze(appliedIndex), _volume), _volume.TakeReleased());
+        if (_engine.Header.Revision == _publishedRevision) return;
+        _publishedRevision = _engine.Header.Revision;
+        _onChanged?.Invoke();
     }
 
     /// <inheritdoc/>
@@ -107,10 +91,8 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
         Generation generation = _generations.EnterCall();
         try
         {
-            record = TreeReader.Find(generation.Root, key);
-            if (record is null) return false;
-            record = WithValue(record, generation.Volume);
-            return true;
+            record = TreeReader.Find(generation.Root.Tree, key) is { } found ? generation.Volume.Load(found) : null;
+            return record is not null;
         }
         finally
         {
@@ -121,26 +103,23 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     /// <inheritdoc/>
     public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(limit);
-        ArgumentNullException.ThrowIfNull(output);
         Generation generation = _generations.EnterCall();
         try
         {
-            int first = output.Count;
-            bool hasMore = TreeReader.Scan(generation.Root, prefix, after, limit, output);
-            var page = new PageBytes(bytesMax);
-            for (int i = first; i < output.Count; i++)
-            {
-                if (!page.TryTake(output[i].Key.Length + StoredValue.Of(output[i]).Length))
-                {
-                    PageBytes.RemoveFrom(output, i);
-                    return new KeyValueScan(generation.AppliedIndex, HasMore: true);
-                }
+            return generation.Root.Scan(prefix, after, limit, bytesMax, output);
+        }
+        finally
+        {
+            _generations.LeaveCall(generation);
+        }
+    }
 
-                output[i] = WithValue(output[i], generation.Volume);
-            }
-
-            return new KeyValueScan(generation.AppliedIndex, hasMore);
+    TResult IStore.Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read)
+    {
+        Generation generation = _generations.EnterCall();
+        try
+        {
+            return read(generation.Root, argument);
         }
         finally
         {
@@ -149,20 +128,20 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     }
 
     /// <inheritdoc/>
-    /// <remarks>
-    /// As of <see cref="KeyValueStore"/>. In the tree each record has its digest in the place of its value, so that nothing is read to take it off the sum.
-    /// </remarks>
-    public ulong StateDigest => _digest;
+    public ulong StateDigest => _engine.Digest;
+
+    StoreEngine IStore.Engine => _engine;
+
+    Action? IStore.OnChanged
+    {
+        get => _onChanged;
+        set => _onChanged = value;
+    }
+
+    IStore IStoreHolder.Store => this;
 
     /// <inheritdoc/>
-    public ulong ComputeDigest()
-    {
-        var hash = default(StateHash);
-        hash.Add((ulong)_tree.Count);
-        var cursor = new TreeCursor(_tree.Root);
-        while (cursor.TryNext(out KeyValueRecord? record)) WithValue(record, _volume).AddTo(ref hash);
-        return hash.Value();
-    }
+    public ulong ComputeDigest() => _engine.ComputeDigest();
 
     /// <summary>
     /// Closes and deletes the files. Reads under way are waited for, later ones throw <see cref="ObjectDisposedException"/>. Call it when nothing is applied
@@ -175,8 +154,6 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
         _disk.Dispose();
     }
 
-    private static KeyValueRecord WithValue(KeyValueRecord record, ValueVolume volume) => record.WithStoredValue(volume.Read(StoredValue.Of(record)));
-
     private ValueVolume NewVolume() => new(_disk, $"{Prefix}{Interlocked.Increment(ref _volumeCount)}-", _options, _housekeeper);
 
     private static void DeleteFiles(RealDisk disk)
@@ -185,46 +162,5 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
         {
             if (name.StartsWith(Prefix, StringComparison.Ordinal)) disk.Delete(name);
         }
-    }
-
-    private bool Execute(long index, in KeyValueCommand command)
-    {
-        KeyValueRecord? current = _tree.Find(command.Key);
-        switch (command.Operation)
-        {
-            case KeyValueOperation.Put:
-                Put(index, current, in command);
-                return true;
-            case KeyValueOperation.Delete:
-                if (current is null) return false;
-                _tree.Remove(command.Key);
-                Supersede(current);
-                return true;
-            case KeyValueOperation.CompareAndSwap:
-                bool asExpected = command.ExpectsAbsent
-                    ? current is null
-                    : current is not null && command.Expected.SequenceEqual(_volume.Read(StoredValue.Of(current)));
-                if (asExpected) Put(index, current, in command);
-                return asExpected;
-            default:
-                Invariant.Broken("a command that was read has a known operation");
-                return false;
-        }
-    }
-
-    private void Put(long index, KeyValueRecord? current, in KeyValueCommand command)
-    {
-        if (current is not null) Supersede(current);
-        KeyValueRecord added = _tree.Put(command.Key, [], index, out _);
-        ulong digest = added.Digest(command.Value);
-        _tree.Add(_volume.Put(command.Value, digest).In(added));
-        _digest += digest;
-    }
-
-    private void Supersede(KeyValueRecord record)
-    {
-        StoredValue stored = StoredValue.Of(record);
-        _superseded.Add(stored);
-        _digest -= stored.Digest;
     }
 }

@@ -5,11 +5,9 @@ namespace DEngine.Storage.Faster.KeyValue;
 /// <summary>
 /// One published state: the order of its keys, and where its values are. While it, or an older one, is being read, no value that it shows is removed.
 /// </summary>
-internal sealed class Generation(TreeNode root, long appliedIndex, ValueVolume volume)
+internal sealed class Generation(PublishedRoot root, ValueVolume volume)
 {
-    public TreeNode Root { get; } = root;
-
-    public long AppliedIndex { get; } = appliedIndex;
+    public PublishedRoot Root { get; } = root;
 
     public ValueVolume Volume { get; } = volume;
 

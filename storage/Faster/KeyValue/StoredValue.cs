@@ -11,5 +11,5 @@ internal readonly record struct StoredValue(long Number, ulong Digest, int Lengt
 {
     public static StoredValue Of(KeyValueRecord record) => MemoryMarshal.Read<StoredValue>(record.Value.Span);
 
-    public KeyValueRecord In(KeyValueRecord record) => record.WithStoredValue(MemoryMarshal.AsBytes(new ReadOnlySpan<StoredValue>(in this)).ToArray());
+    public byte[] ToBytes() => MemoryMarshal.AsBytes(new ReadOnlySpan<StoredValue>(in this)).ToArray();
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using DEngine.Core.Persistence;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Faster.Device;
@@ -18,7 +19,7 @@ namespace DEngine.Storage.Faster.KeyValue;
 /// <remarks>
 /// A part of a value: CRC-32C over the rest and the key (u32), bytes. Scratch files have no other protection.
 /// </remarks>
-internal sealed class ValueVolume : IDisposable
+internal sealed class ValueVolume : IValueStore, IDisposable
 {
     private const int HeaderBytes = sizeof(uint);
     private const int PagesOfStep = 4;
@@ -40,6 +41,7 @@ internal sealed class ValueVolume : IDisposable
     private readonly Housekeeper _housekeeper;
     private readonly CompactionPace _pace;
     private byte[] _buffer = new byte[4 << 10];
+    private List<StoredValue> _released = [];
     private long _lastNumber;
     private long _liveBytes;
     private volatile bool _isDisposed;
@@ -72,6 +74,26 @@ internal sealed class ValueVolume : IDisposable
 
     /// <summary>Bytes that the values' records take, in memory and files, removed ones that have not been tidied away included.</summary>
     public long LogBytes => _store.Log.TailAddress - _store.Log.BeginAddress;
+
+    public byte[] Keep(ReadOnlySpan<byte> value, ulong digest) => Put(value, digest).ToBytes();
+
+    public KeyValueRecord Load(KeyValueRecord record) => record.WithStoredValue(Read(StoredValue.Of(record)));
+
+    public int LengthOf(KeyValueRecord record) => StoredValue.Of(record).Length;
+
+    public ulong Release(KeyValueRecord record)
+    {
+        _released.Add(StoredValue.Of(record));
+        return _released[^1].Digest;
+    }
+
+    /// <summary>The values that were released since the last call. The writer's thread only.</summary>
+    public List<StoredValue> TakeReleased()
+    {
+        List<StoredValue> released = _released;
+        _released = [];
+        return released;
+    }
 
     /// <summary>Keeps a value. The writer's thread only.</summary>
     /// <exception cref="IOException">The device failed or is full.</exception>

@@ -18,7 +18,7 @@ public sealed class TreeShapeTests
     {
         PutTens(15);
         Assert.Equal([6, 6, 3], Leaves);
-        foreach (byte key in (byte[])[11, 12, 13]) _tree.Put([key], [], 1, out _);
+        foreach (byte key in (byte[])[11, 12, 13]) _tree.Put([key], [], 1);
         Assert.Equal([5, 4, 6, 3], Leaves);
     }
 
@@ -27,7 +27,7 @@ public sealed class TreeShapeTests
     public void The_halves_of_a_node_have_the_stamp_of_the_writer()
     {
         // Descending, so that no later key is written into the right halves.
-        for (byte key = 20; key > 0; key--) _tree.Put([key], [], 1, out _);
+        for (byte key = 20; key > 0; key--) _tree.Put([key], [], 1);
         Assert.All(((BranchNode)_tree.Root).Children.ToArray(), leaf => Assert.Equal(_tree.Root.Stamp, leaf.Stamp));
     }
 
@@ -116,6 +116,6 @@ public sealed class TreeShapeTests
 
     private void PutTens(int count)
     {
-        for (int i = 1; i <= count; i++) _tree.Put([(byte)(10 * i)], [], 1, out _);
+        for (int i = 1; i <= count; i++) _tree.Put([(byte)(10 * i)], [], 1);
     }
 }

@@ -5,7 +5,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// A record in a snapshot: i32 length of key, i32 length of value, i64 create revision, i64 modify revision, i64 version, key, value. Little-endian.
+/// A record in a snapshot of feature level 0.1: i32 length of key, i32 length of value, i64 create revision, i64 modify revision, i64 version, key, value. Little-endian.
 /// </summary>
 internal static class RecordCodec
 {

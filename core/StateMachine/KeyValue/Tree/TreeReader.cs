@@ -1,6 +1,6 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Reads a tree from a root. Writes nothing and allocates nothing; on a frozen root it may run on any thread.</summary>
+/// <summary>Reads a tree from a root. Writes nothing; on a frozen root it may run on any thread.</summary>
 internal static class TreeReader
 {
     internal static KeyValueRecord? Find(TreeNode root, ReadOnlySpan<byte> key)
@@ -21,15 +21,14 @@ internal static class TreeReader
         return Walk(root, startsAbove ? after : prefix, startsAbove, prefix, ref limit, output) == WalkState.LimitReached;
     }
 
-    internal static void AddTo(ref StateHash hash, TreeNode node)
-    {
-        if (node is BranchNode branch)
-        {
-            foreach (TreeNode child in branch.Children) AddTo(ref hash, child);
-            return;
-        }
+    /// <summary>The records of a range in order of key, at whatever pace. The tree must not change meanwhile.</summary>
+    internal static IEnumerable<KeyValueRecord> Range(TreeNode root, KeyRange keys, bool descending = false) =>
+        !keys.IsSingleKey ? Interval(root, keys, descending) : Find(root, keys.Start.Span) is { } record ? [record] : [];
 
-        foreach (KeyValueRecord record in ((LeafNode)node).Records) record.AddTo(ref hash);
+    private static IEnumerable<KeyValueRecord> Interval(TreeNode root, KeyRange keys, bool descending)
+    {
+        var cursor = new TreeCursor(root, descending ? keys.End.Span : keys.Start.Span, descending);
+        while (cursor.TryNext(out KeyValueRecord? record) && keys.Contains(record.KeyBytes)) yield return record;
     }
 
     private static WalkState Walk(

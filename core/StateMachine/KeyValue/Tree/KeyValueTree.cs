@@ -25,43 +25,28 @@ internal sealed class KeyValueTree(NodeFill fill)
 
     internal KeyValueRecord? Find(ReadOnlySpan<byte> key) => TreeReader.Find(Root, key);
 
-    /// <summary>Creates or changes the record of the key. Copies key (when new) and value.</summary>
-    internal KeyValueRecord Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long revision, out KeyValueRecord? replaced)
+    /// <summary>Makes room for the key's record. The slot is valid until the tree next changes.</summary>
+    internal TreeSlot Seek(ReadOnlySpan<byte> key)
     {
         LeafNode leaf = OwnLeafFor(key);
-        int found = leaf.Find(key);
-        KeyValueRecord record;
-        replaced = null;
-        if (found >= 0)
-        {
-            replaced = leaf.Records[found];
-            record = replaced.WithValue(value, revision);
-            leaf.Replace(found, record);
-        }
-        else
-        {
-            record = KeyValueRecord.Create(key, value, revision);
-            leaf.Insert(~found, record);
-            Count++;
-        }
-
-        return record;
+        return new TreeSlot(leaf, leaf.Find(key));
     }
 
-    /// <summary>Adds a record as it is; one with the same key gives way to it.</summary>
-    internal void Add(KeyValueRecord record)
+    /// <summary>Puts a record into the slot that was sought for its key.</summary>
+    internal void Set(in TreeSlot slot, KeyValueRecord record)
     {
-        LeafNode leaf = OwnLeafFor(record.KeyBytes);
-        int found = leaf.Find(record.KeyBytes);
-        if (found >= 0)
+        if (slot.Found >= 0)
         {
-            leaf.Replace(found, record);
+            slot.Leaf.Replace(slot.Found, record);
             return;
         }
 
-        leaf.Insert(~found, record);
+        slot.Leaf.Insert(~slot.Found, record);
         Count++;
     }
+
+    /// <summary>Adds a record as it is; one with the same key gives way to it.</summary>
+    internal void Add(KeyValueRecord record) => Set(Seek(record.KeyBytes), record);
 
     /// <summary>The leaf that has, or is to have, the key: the writer's own, and not full.</summary>
     private LeafNode OwnLeafFor(ReadOnlySpan<byte> key)
@@ -162,4 +147,13 @@ internal sealed class KeyValueTree(NodeFill fill)
         branch.SetSeparator(second, right.LowerBound);
         return position;
     }
+}
+
+/// <summary>Where a key's record is, or belongs.</summary>
+/// <param name="Leaf">The writer's own, and not full.</param>
+/// <param name="Found">See <see cref="LeafNode.Find"/>.</param>
+internal readonly record struct TreeSlot(LeafNode Leaf, int Found)
+{
+    /// <summary>Null: the key is not in the tree.</summary>
+    public KeyValueRecord? Record => Found >= 0 ? Leaf.Records[Found] : null;
 }

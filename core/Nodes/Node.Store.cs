@@ -1,0 +1,19 @@
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Core.Nodes;
+
+/// <summary>The key-value store: see <see cref="StoreKeeper"/>.</summary>
+public sealed partial class Node
+{
+    /// <summary>Null: the node has no key-value store.</summary>
+    private readonly StoreKeeper? _storeKeeper;
+
+    /// <summary>A command of feature level 0.2 stays out of a log that older programs may read.</summary>
+    private bool NeedsUpgrade(ReadOnlySpan<byte> payload) => _raft.Membership.Level < FeatureLevel.Second && _storeKeeper is not null
+        && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && StoreCommand.IsIn(envelope.Command);
+
+    private void MaintainStore(TimeSpan now) =>
+        _storeKeeper?.Tick(_applier.Applied, mayPropose: !_stopping && !IsInDoubt && !_applier.LacksData && !HasNoRoomFor(0), now);
+}

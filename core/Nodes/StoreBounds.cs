@@ -1,0 +1,20 @@
+namespace DEngine.Core.Nodes;
+
+/// <summary>How much the key-value store keeps. The leader's settings count, and reach the others through the log.</summary>
+internal sealed record StoreBounds
+{
+    /// <summary>Changes older than this are compacted; zero: age is no bound. A node counts age from when it has seen a change, so a restart prolongs it.</summary>
+    public TimeSpan HistoryAgeMax { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>Bytes of memory that old versions may take; 0: no bound.</summary>
+    public long HistoryBytesMax { get; init; } = 64 << 20;
+
+    /// <summary>Revisions with a change that are kept; 0: no bound.</summary>
+    public long HistoryRevisionsMax { get; init; }
+
+    /// <summary>Changes younger than this are kept whatever the bounds say, so that watchers and transactions can read them.</summary>
+    public TimeSpan HistoryAgeMin { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Bytes of live keys and values beyond which puts are refused; 0: none.</summary>
+    public long QuotaBytes { get; init; }
+}

@@ -1,0 +1,110 @@
+using DEngine.Core.Raft;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Nodes;
+
+/// <summary>
+/// Makes time pass for the store. As leader it proposes the entries that end leases, compact history and set the quota, one at a time. They pass the limits of
+/// waiting commands, or an overloaded cluster would expire and compact nothing.
+/// </summary>
+internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bounds)
+{
+    /// <summary>
+    /// A leader that fails takes the time since its last entry along. So it writes one after a twentieth of what the first lease has left, within these bounds.
+    /// </summary>
+    private const long ClockIntervalMsMin = 250, ClockIntervalMsMax = 2000, ClockIntervalShare = 20;
+
+    /// <summary>Leases that end within so long share an entry.</summary>
+    private const long ExpiryIntervalMs = 10;
+
+    /// <summary>A compaction frees at least this share of a bound, so that not every write causes one.</summary>
+    private const int SlackShare = 32;
+
+    /// <summary>When this node saw which revision, oldest first. Followers keep them too, for when they lead.</summary>
+    private readonly Queue<(TimeSpan At, long Revision)> _marks = new();
+    private (TimeSpan At, long Revision) _newestMark;
+    private long _settledRevision;
+    private long _agedRevision;
+    private LogPosition _proposed;
+    private TimeSpan _proposedAt;
+
+    /// <summary>When a lease next needs an entry; null: never. Compaction is looked at in every pass, and a leader has one each second at least.</summary>
+    public TimeSpan? NextDeadline { get; private set; }
+
+    /// <summary>At the end of a pass.</summary>
+    /// <param name="applied">The newest entry that the store has.</param>
+    /// <param name="mayPropose">The node is not stopping, trusts its state, and has room on its disk.</param>
+    /// <param name="now">The instant of the pass.</param>
+    public void Tick(LogPosition applied, bool mayPropose, TimeSpan now)
+    {
+        NextDeadline = null;
+        StoreEngine engine = store.Engine;
+        if (!engine.Header.HasHistory) return;
+        Mark(engine.Header, now);
+        if (!mayPropose || !raft.TakesProposals || applied.Term != raft.Term || (_proposed.Term == raft.Term && _proposed.Index > applied.Index)) return;
+
+        long compactRevision = CompactionTarget(engine);
+        TimeSpan? leasesAt = LeasesDueAt(engine, now);
+        if (leasesAt <= now || compactRevision > engine.Header.CompactRevision || engine.HasChangesToDrop || engine.Header.QuotaBytes != bounds.QuotaBytes)
+            Propose(new StoreCommand.Maintain(compactRevision, bounds.QuotaBytes), now);
+        else
+            NextDeadline = leasesAt;
+    }
+
+    private void Propose(StoreCommand command, TimeSpan now)
+    {
+        bool isProposed = raft.Propose(EntryKind.Command, command.Encode().Fill(0, 0, 0), now, out _proposed);
+        Invariant.Holds(isProposed, "a leader that takes proposals takes its own");
+        _proposedAt = now;
+    }
+
+    private TimeSpan? LeasesDueAt(StoreEngine engine, TimeSpan now)
+    {
+        if (engine.Leases.Count == 0) return null;
+
+        // The clock stands still until the term has an entry for the store.
+        LeaseClock clock = engine.Header.Clock;
+        if (clock.Term != raft.Term) return now;
+        long leftMs = engine.Leases.Earliest!.DeadlineMs + 1 - clock.NowMs;
+        long dueMs = Math.Min(leftMs, Math.Clamp(leftMs / ClockIntervalShare, ClockIntervalMsMin, ClockIntervalMsMax));
+        TimeSpan dueAt = now + TimeSpan.FromMilliseconds(clock.StampMs + dueMs) - raft.ClusterTimeAt(now);
+        TimeSpan pausedUntil = engine.HasLeftExpiredLeases ? now : _proposedAt + TimeSpan.FromMilliseconds(ExpiryIntervalMs);
+        return dueAt > pausedUntil ? dueAt : pausedUntil;
+    }
+
+    private void Mark(in StoreHeader header, TimeSpan now)
+    {
+        if (now - _newestMark.At < bounds.HistoryAgeMin) return;
+        _settledRevision = _newestMark.Revision;
+        _newestMark = (now, header.Revision);
+        if (bounds.HistoryAgeMax == TimeSpan.Zero) return;
+        if (header.Revision > _settledRevision) _marks.Enqueue(_newestMark);
+        while (_marks.TryPeek(out (TimeSpan At, long Revision) oldest) && (now - oldest.At >= bounds.HistoryAgeMax || oldest.Revision <= header.CompactRevision))
+            _agedRevision = _marks.Dequeue().Revision;
+    }
+
+    /// <summary>The revision to compact to now; the store's compact revision if the bounds hold.</summary>
+    private long CompactionTarget(StoreEngine engine)
+    {
+        VersionedKeys keys = engine.Keys;
+        long target = Math.Max(engine.Header.CompactRevision, Math.Min(_agedRevision, engine.Header.Revision));
+        long excessBytes = ExcessOf(keys.HistoryBytes, bounds.HistoryBytesMax), excessRevisions = ExcessOf(keys.HistoryRevisions, bounds.HistoryRevisionsMax);
+        ChangeList changes = keys.Changes;
+        for (int i = 0; (excessBytes > 0 || excessRevisions > 0) && i < Math.Min(changes.Count, StoreEngine.DroppedChangesMax); i++)
+        {
+            // The newest revision stays, for the store's own must always be readable.
+            long revision = changes[i].Revision;
+            if (revision > _settledRevision || revision == engine.Header.Revision) break;
+            excessBytes -= keys.BytesOf(changes[i]);
+            if (changes[i + 1].Revision != revision) excessRevisions--;
+            target = Math.Max(target, revision + 1);
+        }
+
+        return target;
+    }
+
+    private static long ExcessOf(long amount, long bound) => bound > 0 && amount > bound ? amount - bound + (bound / SlackShare) : 0;
+}

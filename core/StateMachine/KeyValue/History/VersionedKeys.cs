@@ -1,0 +1,158 @@
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>
+/// The keys with their versions, on the writer's side. Each record points to the one before it. The newest of a key is in <see cref="Live"/>, or in
+/// <see cref="Deleted"/> if it is a tombstone: so reads of the present never walk over deleted keys, and a put costs one descent as it does without history.
+/// </summary>
+internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
+{
+    /// <summary>About what a kept version takes in memory beside its key and value.</summary>
+    private const int ChangeOverheadBytes = 128;
+
+    private ChangeList _changes;
+
+    public IValueStore Values => values;
+
+    public KeyValueTree Live { get; } = new(fill);
+
+    public KeyValueTree Deleted { get; } = new(fill);
+
+    public ChangeList Changes => _changes;
+
+    /// <summary>False below feature level 0.2: a change lets go of what it replaces.</summary>
+    public bool KeepsHistory { get; set; }
+
+    /// <summary>The sum of the digests of all versions that are kept, so that a change costs only those that come and go.</summary>
+    public ulong Digest { get; private set; }
+
+    /// <summary>Bytes of the keys and values that exist.</summary>
+    public long LiveBytes { get; private set; }
+
+    /// <summary>Bytes that dropping all <see cref="Changes"/> would free.</summary>
+    public long HistoryBytes { get; private set; }
+
+    /// <summary>Different revisions among <see cref="Changes"/>.</summary>
+    public long HistoryRevisions { get; private set; }
+
+    public long BytesOf(KeyValueRecord record) => record.KeyBytes.Length + values.LengthOf(record);
+
+    public long BytesOf(in Change change) => ChangeOverheadBytes + (change.Replaced is { } replaced ? BytesOf(replaced) : change.Record.KeyBytes.Length);
+
+    public Change Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, long revision, int step)
+    {
+        TreeSlot slot = Live.Seek(key);
+        return Replace(slot, key, value, RecordFacts.OfPut(slot.Record, revision, lease), step);
+    }
+
+    /// <returns>What was deleted; null: the key did not exist.</returns>
+    public KeyValueRecord? Delete(ReadOnlySpan<byte> key, long revision, int step)
+    {
+        if (Live.Remove(key) is not { } removed) return null;
+        LiveBytes -= BytesOf(removed);
+        if (!KeepsHistory)
+        {
+            Digest -= values.Release(removed);
+            return removed;
+        }
+
+        var tombstone = new KeyValueRecord(removed.KeyBytes, [], RecordFacts.OfTombstone(revision)) { Step = step, Previous = removed };
+        Deleted.Add(tombstone);
+        Digest += tombstone.Digest();
+        Remember(new Change(tombstone, removed));
+        return removed;
+    }
+
+    /// <summary>A put from a snapshot's history.</summary>
+    public void RestorePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step) => Replace(Live.Seek(key), key, value, facts, step);
+
+    /// <summary>A version from a snapshot that is older than its history.</summary>
+    public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts)
+    {
+        TreeSlot slot = Live.Seek(key);
+        if (slot.Record is { } twice) LiveBytes -= BytesOf(twice);
+        Live.Set(slot, NewRecord(key.ToArray(), value, facts, step: 0));
+    }
+
+    /// <summary>Drops the oldest changes below a revision, and what they replaced. It stops at the end of a revision once it has dropped so many.</summary>
+    public void DropBelow(long revision, int changesMax)
+    {
+        int count = 0;
+        for (long last = 0; count < _changes.Count; count++)
+        {
+            Change change = _changes[count];
+            if (change.Revision != last && (change.Revision >= revision || count >= changesMax)) break;
+            if (change.Revision != last) HistoryRevisions--;
+            last = change.Revision;
+            Drop(change);
+        }
+
+        _changes.DropFirst(count);
+    }
+
+    /// <summary>For tests and the simulator: walks everything.</summary>
+    /// <returns>The number of levels of the live tree.</returns>
+    public int Validate()
+    {
+        ulong sum = 0;
+        long bytes = 0;
+        TreeValidator.Validate(Deleted.Root, Deleted.Count, fill);
+        foreach (KeyValueRecord record in TreeReader.Range(Live.Root, KeyRange.All)) (sum, bytes) = (sum + values.Load(record).Digest(), bytes + BytesOf(record));
+        for (int i = 0; i < _changes.Count; i++)
+        {
+            if (_changes[i].Record.IsTombstone) sum += _changes[i].Record.Digest();
+            if (_changes[i].Replaced is { } replaced) sum += values.Load(replaced).Digest();
+        }
+
+        Invariant.Holds(sum == Digest, "the digest that is kept is that of the records (S2)", sum, Digest);
+        Invariant.Holds(bytes == LiveBytes, "the bytes that are counted are those of the records", bytes, LiveBytes);
+        return TreeValidator.Validate(Live.Root, Live.Count, fill);
+    }
+
+    private Change Replace(in TreeSlot slot, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step)
+    {
+        KeyValueRecord? replaced = slot.Record;
+        KeyValueRecord? previous = replaced ?? (Deleted.Count > 0 ? Deleted.Remove(key) : null);
+        var change = new Change(NewRecord(previous?.KeyBytes ?? key.ToArray(), value, facts, step), replaced);
+        Live.Set(slot, change.Record);
+        if (replaced is not null) LiveBytes -= BytesOf(replaced);
+        if (KeepsHistory)
+        {
+            change.Record.Previous = previous;
+            Remember(change);
+        }
+        else if (replaced is not null)
+        {
+            Digest -= values.Release(replaced);
+        }
+
+        return change;
+    }
+
+    private KeyValueRecord NewRecord(byte[] key, ReadOnlySpan<byte> value, in RecordFacts facts, int step)
+    {
+        ulong digest = facts.Digest(key, value);
+        Digest += digest;
+        LiveBytes += key.Length + value.Length;
+        return new KeyValueRecord(key, values.Keep(value, digest), facts) { Step = step };
+    }
+
+    private void Remember(in Change change)
+    {
+        if (_changes.Count == 0 || _changes[_changes.Count - 1].Revision != change.Revision) HistoryRevisions++;
+        HistoryBytes += BytesOf(change);
+        _changes.Add(change);
+    }
+
+    private void Drop(in Change change)
+    {
+        KeyValueRecord record = change.Record;
+        HistoryBytes -= BytesOf(change);
+        if (record.Previous is not null) record.Previous = KeyValueRecord.Compacted;
+        if (change.Replaced is { } replaced) Digest -= values.Release(replaced);
+        if (!record.IsTombstone) return;
+        Digest -= record.Digest();
+        if (Deleted.Find(record.KeyBytes) == record) Deleted.Remove(record.KeyBytes);
+    }
+}

@@ -1,0 +1,26 @@
+using DEngine.Core.StateMachine.Named;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>What the node and its service need of a key-value store, wherever its values lie.</summary>
+internal interface IStore
+{
+    /// <summary>A restore replaces it. The loop's thread.</summary>
+    StoreEngine Engine { get; }
+
+    /// <summary>Called on the loop after a state with another revision has been published. It must only wake another thread.</summary>
+    Action? OnChanged { get; set; }
+
+    /// <summary>Reads the newest published state, which is valid during the call only. Any thread.</summary>
+    /// <exception cref="ObjectDisposedException">The store has been closed.</exception>
+    /// <exception cref="IOException">A value is on a disk and cannot be read.</exception>
+    TResult Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read);
+}
+
+/// <summary>A state machine that is a key-value store, or wraps one.</summary>
+internal interface IStoreHolder
+{
+    IStore? Store { get; }
+
+    static IStore? StoreIn(IStateMachine? machine) => (machine as IStoreHolder ?? (machine as IMachineSetHolder)?.Set)?.Store;
+}

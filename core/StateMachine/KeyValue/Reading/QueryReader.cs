@@ -1,0 +1,87 @@
+using System.Collections.Immutable;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>Answers a <see cref="StoreQuery"/> from one published state. Any thread.</summary>
+internal static class QueryReader
+{
+    public static StoreAnswer Answer(PublishedRoot root, StoreQuery query) => query switch
+    {
+        StoreQuery.Ranges ranges => RefusalOf(root, ranges.Queries.Select(static range => range.Options)) ?? ReadPages(root, ranges.Queries),
+        StoreQuery.Evaluate evaluate => Evaluate(root, evaluate.Transaction),
+        _ when !root.Header.HasHistory => Begin(root, StoreStatus.UpgradeRequired),
+        StoreQuery.Lease lease => ReadLease(root, lease),
+        StoreQuery.Leases leases => ListLeases(root, leases.FromId),
+        _ => throw new InvariantViolationException($"unknown query {query}"),
+    };
+
+    private static StoreAnswer Begin(PublishedRoot root, StoreStatus status = StoreStatus.Ok) =>
+        new(status, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
+
+    private static StoreAnswer? RefusalOf(PublishedRoot root, IEnumerable<RangeOptions> reads)
+    {
+        foreach (RangeOptions read in reads)
+        {
+            if (root.Header.Judge(read.Revision, root.AppliedIndex) is not StoreStatus.Ok and var status) return Begin(root, status);
+        }
+
+        return null;
+    }
+
+    private static StoreAnswer ReadPages(PublishedRoot root, IReadOnlyList<RangeQuery> queries)
+    {
+        List<RangeResult> pages = [];
+        long total = 0;
+        foreach (RangeQuery query in queries)
+        {
+            if (RangeReader.Read(root, query, out long bytes) is not { } page)
+                return Begin(root, StoreStatus.Compacted) with { CompactRevision = Math.Max(root.Header.CompactRevision, query.Options.Revision + 1) };
+            total += bytes;
+            if (pages.Count > 0 && total > StoreLimits.PageBytesMax) break;
+            pages.Add(page);
+        }
+
+        return Begin(root) with { Pages = pages };
+    }
+
+    private static StoreAnswer Evaluate(PublishedRoot root, Txn transaction)
+    {
+        var steps = new TxnSteps(transaction, root.Tree, root.Values);
+        if (steps.HasTooManyKeys) return Begin(root, StoreStatus.TooManyKeys);
+        if (RefusalOf(root, steps.Operations.OfType<GetOperation>().Select(static get => get.Options)) is { } refusal) return refusal;
+        var reply = new StoreReply(StoreStatus.Ok, steps.Succeeded, root.AppliedIndex, root.StoreRevision, [.. steps.Numbers]);
+        return ReadPages(root, new TxnOutcome(transaction, reply).Reads) with { Reply = reply };
+    }
+
+    private static StoreAnswer ReadLease(PublishedRoot root, StoreQuery.Lease query)
+    {
+        int position = LeaseTable.PositionOf(root.Leases, query.Id);
+        if (position < 0) return Begin(root);
+        LeaseRecord lease = root.Leases[position];
+        List<ReadOnlyMemory<byte>> keys = [];
+        int next = query.KeysAfter is { } after ? Behind(lease.Keys, after.ToArray()) : lease.Keys.Count;
+        for (long bytes = 0; next < lease.Keys.Count && keys.Count < StoreLimits.PageEntriesMax && bytes < StoreLimits.PageBytesMax; next++)
+        {
+            keys.Add(lease.Keys[next]);
+            bytes += RangeReader.EntryBytes + keys[^1].Length;
+        }
+
+        return Begin(root) with { Leases = [lease.ToInfo(root.Header.Clock) with { Keys = keys }], More = next < lease.Keys.Count };
+    }
+
+    private static int Behind(ImmutableSortedSet<byte[]> keys, byte[] key) => keys.IndexOf(key) is var found && found < 0 ? ~found : found + 1;
+
+    private static StoreAnswer ListLeases(PublishedRoot root, long fromId)
+    {
+        int found = LeaseTable.PositionOf(root.Leases, fromId);
+        int first = found < 0 ? ~found : found;
+        int count = Math.Min(StoreLimits.PageEntriesMax, root.Leases.Count - first);
+        return Begin(root) with
+        {
+            Leases = [.. Enumerable.Range(first, count).Select(position => root.Leases[position].ToInfo(root.Header.Clock))],
+            More = first + count < root.Leases.Count,
+        };
+    }
+}

@@ -1,0 +1,90 @@
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>
+/// A watch's place in the list of changes. It holds no event: whatever it has not delivered is in history, so a slow watcher costs no memory, and one that has
+/// fallen behind a compaction is told so. Replicas have the same list, so a watch goes on at any of them. One thread at a time, off the loop.
+/// </summary>
+/// <param name="request">With a first revision of 1 or more.</param>
+internal sealed class WatchCursor(WatchRequest request)
+{
+    /// <summary>Changes that one read looks at, matching or not, so that it keeps its thread for a short time only.</summary>
+    private const int ChangesMax = 65_536;
+
+    /// <summary>A read begins no further revision once it has so many bytes.</summary>
+    private const int ReadBytesMax = 256 << 10;
+
+    private int _offset = request.Offset;
+
+    /// <summary>Everything before this revision has been delivered.</summary>
+    public long NextRevision { get; private set; } = request.Options.FromRevision;
+
+    /// <summary>Whether the watch asks for a change.</summary>
+    public bool Matches(KeyValueRecord record) =>
+        !(record.IsTombstone ? request.Options.SkipDeletes : request.Options.SkipPuts) && request.Keys.Contains(record.KeyBytes);
+
+    /// <summary>Whether a read of this state would go on.</summary>
+    public bool IsBehind(PublishedRoot root) => NextRevision <= root.AppliedIndex;
+
+    /// <summary>A batch without events that tells how far the watch is; null inside a revision, and while the state has not reached the watch's start.</summary>
+    public WatchBatch? Progress(PublishedRoot root) => _offset == 0 && NextRevision - 1 <= root.AppliedIndex ? new WatchBatch(NextRevision - 1, []) : null;
+
+    /// <summary>Passes over changes of which the caller knows that none matches.</summary>
+    public void SkipTo(long revision)
+    {
+        if (revision > NextRevision) (NextRevision, _offset) = (revision, 0);
+    }
+
+    /// <summary>Adds the next batches, each of one page at most, and moves behind them. Anything but <see cref="StoreStatus.Ok"/> ends the watch.</summary>
+    public StoreStatus Read(PublishedRoot root, List<WatchBatch> output)
+    {
+        if (!root.Header.HasHistory) return StoreStatus.UpgradeRequired;
+        if (NextRevision < root.Header.CompactRevision) return StoreStatus.Compacted;
+        if (!IsBehind(root)) return StoreStatus.Ok;
+        ChangeList changes = root.Changes;
+        int position = changes.PositionOf(NextRevision);
+        if (_offset > 0) position += Math.Min(_offset, changes.PositionOf(NextRevision + 1) - position);
+        long end = Math.Min((long)position + ChangesMax, changes.Count);
+        (int events, long bytes) = (0, 0);
+
+        while (position < end && events < StoreLimits.PageEntriesMax && bytes < ReadBytesMax)
+        {
+            if (ReadRevision(root, ref position, ref bytes) is not { } batch) continue;
+            output.Add(batch);
+            events += batch.Events.Count;
+            if (batch.More) return StoreStatus.Ok;
+        }
+
+        (NextRevision, _offset) = (position < changes.Count ? changes[position].Revision : root.AppliedIndex + 1, 0);
+        return StoreStatus.Ok;
+    }
+
+    private WatchBatch? ReadRevision(PublishedRoot root, ref int position, ref long bytes)
+    {
+        ChangeList changes = root.Changes;
+        long revision = changes[position].Revision;
+        (List<KeyEvent>? events, long before) = (null, bytes);
+        for (; position < changes.Count && changes[position].Revision == revision; position++)
+        {
+            (KeyValueRecord record, KeyValueRecord? replaced) = changes[position];
+            if (!Matches(record)) continue;
+            if (!request.Options.WithPrevious) replaced = null;
+            long size = BytesOf(record, root.Values) + (replaced is null ? 0 : BytesOf(replaced, root.Values));
+            if (events is not null && (events.Count == StoreLimits.PageEntriesMax || bytes - before + size > StoreLimits.PageBytesMax))
+            {
+                (NextRevision, _offset) = (revision, position - changes.PositionOf(revision));
+                return new WatchBatch(revision, events) { Offset = _offset };
+            }
+
+            bytes += size;
+            KeyValueEntry? previous = replaced is null ? null : root.Values.Load(replaced).ToEntry();
+            (events ??= []).Add(record.IsTombstone ? new(KeyEventType.Delete, record.ToEntry(), previous) : new(KeyEventType.Put, root.Values.Load(record).ToEntry(), previous));
+        }
+
+        return events is null ? null : new WatchBatch(revision, events);
+    }
+
+    private static long BytesOf(KeyValueRecord record, IValueStore values) =>
+        RangeReader.EntryBytes + record.KeyBytes.Length + (record.IsTombstone ? 0 : values.LengthOf(record));
+}

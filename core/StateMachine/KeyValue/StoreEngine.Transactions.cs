@@ -1,0 +1,63 @@
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <content>Transactions. Everything that can refuse one is checked before its first change, so none is half done.</content>
+internal sealed partial class StoreEngine
+{
+    private StoreReply Transact(Txn transaction, in ApplyContext context)
+    {
+        var steps = new TxnSteps(transaction, Keys.Live.Root, values);
+
+        // No step deletes what another one puts, so what is to be deleted can be listed beforehand.
+        KeyValueRecord[]?[] deletions = [.. steps.Operations.Select(operation => operation is DeleteOperation delete ? steps.Visit(delete.Keys).ToArray() : null)];
+        if (steps.HasTooManyKeys) return Refused(StoreStatus.TooManyKeys);
+        if ((RefusalOf(steps.Operations) ?? RefusalByQuota(steps.Operations, deletions)) is { } refusal) return refusal;
+
+        for (int step = 0; step < steps.Operations.Count; step++)
+        {
+            if (steps.Operations[step] is PutOperation put) steps.Numbers[step] = Put(put, context, step);
+            foreach (KeyValueRecord record in deletions[step] ?? []) steps.Numbers[step] += Delete(record.KeyBytes, step) ? 1 : 0;
+        }
+
+        return Done([.. steps.Numbers]) with { Succeeded = steps.Succeeded };
+    }
+
+    /// <summary>A get at a revision that is not kept refuses the whole transaction here, on every replica, although only one of them will read it.</summary>
+    private StoreReply? RefusalOf(List<TxnOperation> operations)
+    {
+        int attached = 0;
+        foreach (TxnOperation operation in operations)
+        {
+            if (operation is GetOperation get && RefusalOfRevision(get.Options.Revision) is { } refusal) return refusal;
+            if (operation is not PutOperation { Options: var options } put) continue;
+            if ((options.KeepValue || options.KeepLease) && Keys.Live.Find(put.Key.Span) is null) return Refused(StoreStatus.KeyNotFound);
+            if (options.Lease == 0) continue;
+            if (Leases.Find(options.Lease) is not { } lease) return Refused(StoreStatus.LeaseNotFound, options.Lease);
+            if (Keys.Live.Find(put.Key.Span)?.Lease != lease.Id && lease.Keys.Count + ++attached > StoreLimits.KeysPerRevisionMax) return Refused(StoreStatus.TooManyKeys);
+        }
+
+        return null;
+    }
+
+    /// <summary>A transaction without a put always passes, so a full store can be emptied.</summary>
+    private StoreReply? RefusalByQuota(List<TxnOperation> operations, KeyValueRecord[]?[] deletions)
+    {
+        if (_header.QuotaBytes == 0 || !operations.Exists(static operation => operation is PutOperation)) return null;
+        long moreBytes = -deletions.SelectMany(static records => records ?? []).Distinct().Sum(Keys.BytesOf);
+        foreach (PutOperation put in operations.OfType<PutOperation>().Where(static put => !put.Options.KeepValue))
+            moreBytes += put.Key.Length + put.Value.Length - (Keys.Live.Find(put.Key.Span) is { } current ? Keys.BytesOf(current) : 0);
+        return ExceedsQuota(moreBytes) ? Refused(StoreStatus.QuotaExceeded, _header.QuotaBytes) : null;
+    }
+
+    /// <returns>The lease that was made for the put; 0: none.</returns>
+    private long Put(PutOperation put, in ApplyContext context, int step)
+    {
+        PutOptions options = put.Options;
+        KeyValueRecord? kept = options.KeepValue || options.KeepLease ? Keys.Live.Find(put.Key.Span) : null;
+        long made = options.TimeToLive is { } timeToLive ? AddLease(Leases.NewId(context, step), TxnCodec.Milliseconds(timeToLive), isImplicit: true) : 0;
+        long lease = options.KeepLease ? kept!.Lease : made != 0 ? made : options.Lease;
+        Put(put.Key.Span, options.KeepValue ? values.Load(kept!).Value.Span : put.Value.Span, lease, step);
+        return made;
+    }
+}

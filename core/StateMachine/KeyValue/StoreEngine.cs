@@ -1,0 +1,176 @@
+using System.Buffers;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>
+/// Every command of the key-value store, in memory and on FASTER alike. One thread. Until history begins it behaves, digests and saves as release dd92420 does,
+/// whose nodes may run beside it.
+/// </summary>
+internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
+{
+    /// <summary>Changes that one entry drops, so that a large compaction does not hold up the loop.</summary>
+    public const int DroppedChangesMax = 16_384;
+
+    private readonly List<long> _emptiedLeases = [];
+    private StoreHeader _header;
+    private long _lastApplied;
+
+    public VersionedKeys Keys { get; } = new(fill, values);
+
+    public LeaseTable Leases { get; } = new();
+
+    public StoreHeader Header => _header;
+
+    /// <inheritdoc cref="IStateMachine.StateDigest"/>
+    public ulong Digest => Keys.Digest + Leases.Digest + _header.Digest;
+
+    /// <summary>History is compacted, but some of it is still in memory.</summary>
+    public bool HasChangesToDrop => Keys.Changes.FirstRevision < _header.CompactRevision;
+
+    /// <summary>The entry with this index is the first of feature level 0.2, or a later one.</summary>
+    public void OnSecondLevel(long index)
+    {
+        if (!_header.HasHistory) BeginHistoryAt(index);
+    }
+
+    /// <summary>Nothing before this revision can be read or watched from here on, and the store's revision is this one.</summary>
+    public void BeginHistoryAt(long revision) => Restore(_header with { Revision = revision, CompactRevision = revision });
+
+    public void Restore(in StoreHeader header) => (_header, Keys.KeepsHistory) = (header, true);
+
+    /// <inheritdoc cref="KeyValueStore.Apply"/>
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    {
+        ArgumentNullException.ThrowIfNull(reply);
+        Invariant.Holds(context.Index > _lastApplied, "commands reach the store in order of index", context.Index, _lastApplied);
+        _lastApplied = context.Index;
+
+        // A store that an application has wrapped is not told of the level's first entry.
+        if (context.Level >= FeatureLevel.Second) OnSecondLevel(Math.Max(1, context.Index - 1));
+        if (_header.HasHistory) _header = _header with { Clock = _header.Clock.At(context.Term, context.Time) };
+        if (KeyValueCommand.TryRead(command, out KeyValueCommand simple)) Execute(in simple).Write(reply);
+        else if (_header.HasHistory && StoreCommand.TryRead(command) is { } read) Execute(read, context).Write(new FieldWriter(reply));
+        else new KeyValueReply(KeyValueStatus.Invalid, false, context.Index).Write(reply);
+
+        foreach (long id in _emptiedLeases) Leases.RemoveIfUnused(id);
+        _emptiedLeases.Clear();
+    }
+
+    /// <summary>Ends a run: the state as it is now, for any thread.</summary>
+    public PublishedRoot Freeze(long appliedIndex)
+    {
+        Invariant.Holds(appliedIndex >= _lastApplied, "what is published covers what was applied", appliedIndex, _lastApplied);
+        _lastApplied = appliedIndex;
+        return new PublishedRoot(Keys.Live.Freeze(), appliedIndex, Keys.Live.Count, values)
+        {
+            Deleted = Keys.Deleted.Freeze(),
+            Changes = Keys.Changes,
+            Leases = Leases.Freeze(),
+            Header = _header,
+            Digest = Digest,
+            LiveBytes = Keys.LiveBytes,
+            HistoryBytes = Keys.HistoryBytes,
+        };
+    }
+
+    /// <inheritdoc cref="IStateMachine.ComputeDigest"/>
+    public ulong ComputeDigest()
+    {
+        var hash = default(StateHash);
+        hash.Add((ulong)Keys.Live.Count);
+        foreach (KeyValueRecord record in TreeReader.Range(Keys.Live.Root, KeyRange.All)) values.Load(record).AddTo(ref hash);
+        if (_header.HasHistory) hash.Add(Digest);
+        return hash.Value();
+    }
+
+    private KeyValueReply Execute(in KeyValueCommand command)
+    {
+        if (command.Operation == KeyValueOperation.Delete) return new(KeyValueStatus.Ok, Delete(command.Key, step: 0), _lastApplied);
+        bool swaps = command.Operation == KeyValueOperation.CompareAndSwap;
+        KeyValueRecord? current = swaps || _header.QuotaBytes > 0 ? Keys.Live.Find(command.Key) : null;
+        if (swaps && (command.ExpectsAbsent ? current is not null : current is null || !command.Expected.SequenceEqual(values.Load(current).Value.Span)))
+            return new(KeyValueStatus.Ok, false, _lastApplied);
+        if (ExceedsQuota(command.Key.Length + command.Value.Length - (current is null ? 0 : Keys.BytesOf(current))))
+            return new(KeyValueStatus.QuotaExceeded, false, _lastApplied);
+        Put(command.Key, command.Value, lease: 0, step: 0);
+        return new(KeyValueStatus.Ok, true, _lastApplied);
+    }
+
+    private StoreReply Execute(StoreCommand command, in ApplyContext context) => command switch
+    {
+        StoreCommand.Transact transact => Transact(transact.Transaction, context),
+        StoreCommand.Grant grant => Grant(grant, context),
+        StoreCommand.Renew renew => Done(Array.ConvertAll(renew.Ids, Renew)),
+        StoreCommand.Revoke revoke => Leases.Find(revoke.Id) is { } lease ? Done(End(lease)) : Refused(StoreStatus.LeaseNotFound, revoke.Id),
+        StoreCommand.Compact compact => Compact(compact.Revision),
+        StoreCommand.Maintain maintain => Maintain(maintain),
+        _ => throw new InvariantViolationException($"unknown command {command}"),
+    };
+
+    private StoreReply Compact(long revision)
+    {
+        if (RefusalOfRevision(revision) is { } refusal) return refusal;
+        bool hasRisen = RaiseCompactRevision(revision);
+        return Done(_header.CompactRevision) with { Succeeded = hasRisen };
+    }
+
+    private StoreReply Maintain(StoreCommand.Maintain maintain)
+    {
+        _header = _header with { QuotaBytes = maintain.QuotaBytes };
+        RaiseCompactRevision(maintain.CompactRevision);
+        EndExpiredLeases();
+        return Done();
+    }
+
+    /// <summary>Never above the store's revision: a watch from the one after it must always be possible.</summary>
+    private bool RaiseCompactRevision(long revision)
+    {
+        long before = _header.CompactRevision;
+        _header = _header with { CompactRevision = Math.Clamp(revision, before, _header.Revision) };
+        Keys.DropBelow(_header.CompactRevision, DroppedChangesMax);
+        return _header.CompactRevision > before;
+    }
+
+    private StoreReply? RefusalOfRevision(long revision) => _header.Judge(revision, _lastApplied - 1) switch
+    {
+        StoreStatus.Ok => null,
+        StoreStatus.Compacted => Refused(StoreStatus.Compacted, _header.CompactRevision),
+        var other => Refused(other, _lastApplied - 1),
+    };
+
+    private bool ExceedsQuota(long moreBytes) => _header.QuotaBytes > 0 && Keys.LiveBytes + moreBytes > _header.QuotaBytes;
+
+    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, int step)
+    {
+        Change change = Keys.Put(key, value, lease, _lastApplied, step);
+        OnChanged();
+        if (lease == (change.Replaced?.Lease ?? 0)) return;
+        if (change.Replaced is { } replaced) Detach(replaced);
+        if (lease != 0) Leases.Attach(change.Record);
+    }
+
+    private bool Delete(ReadOnlySpan<byte> key, int step)
+    {
+        if (Keys.Delete(key, _lastApplied, step) is not { } removed) return false;
+        OnChanged();
+        Detach(removed);
+        return true;
+    }
+
+    private void Detach(KeyValueRecord record)
+    {
+        if (record.Lease != 0 && Leases.Detach(record)) _emptiedLeases.Add(record.Lease);
+    }
+
+    private void OnChanged()
+    {
+        if (_header.HasHistory) _header = _header with { Revision = _lastApplied };
+    }
+
+    private StoreReply Done(params long[] numbers) => new(StoreStatus.Ok, Succeeded: true, _lastApplied, _header.Revision, numbers);
+
+    private StoreReply Refused(StoreStatus status, long detail = 0) => new(status, Succeeded: false, _lastApplied, _header.Revision, [detail]);
+}

@@ -1,0 +1,85 @@
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>
+/// Which operations of a transaction run: all its conditions are evaluated on one state, before anything changes. The loop does this for a transaction that
+/// writes, and a reader for one that does not.
+/// </summary>
+internal sealed class TxnSteps
+{
+    private readonly TreeNode _live;
+    private readonly IValueStore _values;
+    private int _keysLeft = StoreLimits.KeysPerRevisionMax;
+
+    public TxnSteps(Txn transaction, TreeNode live, IValueStore values)
+    {
+        (_live, _values) = (live, values);
+        Succeeded = Choose(transaction);
+    }
+
+    public bool Succeeded { get; }
+
+    /// <summary>By step: see <see cref="TxnOutcome"/>.</summary>
+    public List<TxnOperation> Operations { get; } = [];
+
+    /// <summary>For the reply, by step. Those of puts and deletes are filled in when they run.</summary>
+    public List<long> Numbers { get; } = [];
+
+    /// <summary>The conditions and <see cref="Visit"/> have met more keys than a transaction may, so what they have found is incomplete.</summary>
+    public bool HasTooManyKeys => _keysLeft < 0;
+
+    /// <summary>The live records of a range, as long as the transaction may meet more.</summary>
+    public IEnumerable<KeyValueRecord> Visit(KeyRange keys) => TreeReader.Range(_live, keys).TakeWhile(_ => --_keysLeft >= 0);
+
+    private static bool Fits(int order, CompareResult result) => result switch
+    {
+        CompareResult.Equal => order == 0,
+        CompareResult.Greater => order > 0,
+        CompareResult.Less => order < 0,
+        _ => order != 0,
+    };
+
+    private bool Choose(Txn transaction)
+    {
+        bool succeeded = true;
+        foreach (TxnCondition condition in transaction.Conditions) succeeded = succeeded && Holds(condition);
+        foreach (TxnOperation operation in transaction.Branch(succeeded))
+        {
+            int step = Operations.Count;
+            Operations.Add(operation);
+            Numbers.Add(0);
+            if (operation is Txn nested && Choose(nested)) Numbers[step] = 1;
+        }
+
+        return succeeded;
+    }
+
+    private bool Holds(TxnCondition condition)
+    {
+        if (condition.Keys.IsSingleKey) return Holds(condition, TreeReader.Find(_live, condition.Keys.Start.Span));
+        bool isEmpty = true;
+        foreach (KeyValueRecord record in Visit(condition.Keys))
+        {
+            if (!Holds(condition, record)) return false;
+            isEmpty = false;
+        }
+
+        return !isEmpty || Holds(condition, null);
+    }
+
+    private bool Holds(TxnCondition condition, KeyValueRecord? record)
+    {
+        if (condition.Target == CompareTarget.Value)
+            return record is not null && Fits(_values.Load(record).Value.Span.SequenceCompareTo(condition.Value.Span), condition.Result);
+        RecordFacts facts = record?.Facts ?? default;
+        long number = condition.Target switch
+        {
+            CompareTarget.Version => facts.Version,
+            CompareTarget.CreateRevision => facts.CreateRevision,
+            CompareTarget.Revision => facts.ModifyRevision,
+            _ => facts.Lease,
+        };
+        return Fits(number.CompareTo(condition.Number), condition.Result);
+    }
+}
