@@ -5,6 +5,7 @@ using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
+using DEngine.Store;
 using DEngine.Threads;
 
 namespace DEngine;
@@ -193,6 +194,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         return written.Outcome switch
         {
             OperationOutcome.Applied when written.Reply.Status == KeyValueStatus.Ok => written.Reply,
+            OperationOutcome.Applied when written.Reply.Status == KeyValueStatus.QuotaExceeded => throw StoreErrors.QuotaExceeded(),
             OperationOutcome.Applied or OperationOutcome.Malformed =>
                 throw new InvalidRequestException("The cluster does not take this write: its key or value is beyond the cluster's limits, or the cluster has no key-value store."),
             OperationOutcome.NoLeader => throw (_isDisposed ? Disposed() : NoLeader()),

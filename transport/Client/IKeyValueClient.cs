@@ -12,7 +12,7 @@ namespace DEngine;
 /// <see cref="OperationCanceledException"/> if no leader can have taken it, else as unknown. Buffers must not change until the call has ended; results own
 /// their bytes. Awaiting a result twice is not allowed.
 /// </remarks>
-public interface IKeyValueClient
+public partial interface IKeyValueClient
 {
     /// <summary>Sets the value of a key.</summary>
     /// <param name="key">1 byte to the configured limit (4 KiB).</param>

@@ -8,10 +8,12 @@ namespace DEngine;
 internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax)
 {
     /// <summary>Most entries of one scan.</summary>
-    public const int ScanEntriesMax = 10_000;
+    public const int ScanEntriesMax = StoreLimits.PageEntriesMax;
 
     /// <summary>Most bytes of keys and values of one scan, beyond its first entry.</summary>
-    public const int ScanBytesMax = 4 << 20;
+    public const int ScanBytesMax = StoreLimits.PageBytesMax;
+
+    public TxnRules Rules { get; } = new(keyBytesMax, valueBytesMax);
 
     public CommandBuffer Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
@@ -37,9 +39,7 @@ internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax)
 
     public void CheckKey(ReadOnlySpan<byte> key)
     {
-        if (key.IsEmpty) throw new InvalidRequestException("A key has at least one byte.");
-        if (key.Length > keyBytesMax)
-            throw new InvalidRequestException($"The key has {key.Length} bytes; at most {keyBytesMax} are allowed (raft.limits.max_key_bytes).", ErrorCodes.TooLarge);
+        if (Rules.MistakeOfKey(key.Length) is { } mistake) throw mistake.ToException();
     }
 
     public void CheckScan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit)
@@ -55,17 +55,21 @@ internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax)
         if (kind == EntryKind.RegisterSession) return payload.IsEmpty;
         if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return false;
         if (envelope.Closes) return true;
+        if (StoreCommand.IsIn(envelope.Command)) return MayPropose(envelope.Command);
         return KeyValueCommand.TryRead(envelope.Command, out KeyValueCommand command)
             && command.Key.Length <= keyBytesMax && command.Value.Length <= valueBytesMax && command.Expected.Length <= valueBytesMax;
     }
 
+    private bool MayPropose(ReadOnlySpan<byte> command) => command.Length <= Rules.TransactionBytesMax && StoreCommand.TryRead(command) switch
+    {
+        null or StoreCommand.Maintain => false,
+        StoreCommand.Transact transact => Rules.MistakeOf(transact.Transaction) is null,
+        _ => true,
+    };
+
     private void CheckValue(ReadOnlySpan<byte> value)
     {
-        if (value.Length > valueBytesMax)
-        {
-            throw new InvalidRequestException(
-                $"The value has {value.Length} bytes; at most {valueBytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge);
-        }
+        if (Rules.MistakeOfValue(value.Length) is { } mistake) throw mistake.ToException();
     }
 
     private static CommandBuffer Encode(in KeyValueCommand command)

@@ -7,6 +7,7 @@ using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Engine;
 using DEngine.Engine.Texts;
 using DEngine.Network;
@@ -18,6 +19,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Runtime.EventLoop;
+using DEngine.Store;
 using DEngine.Threads;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -63,6 +65,7 @@ public sealed partial class EmbeddedEngine
         {
             HasStore = options.Storage.StateMachine != StateMachineKind.None,
         };
+        _client.Service = new StoreService(IStoreHolder.StoreIn(storage.StateMachine), _client);
         _port = new TcpPort(listener, new TcpPortServices
         {
             Identity = identity with { ConnectedAs = _network.ConnectedAs },

@@ -52,6 +52,9 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
         ErrorCodes.NotReady => NotReady(e.Message),
         ErrorCodes.Halted => new ApiError(StatusCodes.Status503ServiceUnavailable, e.Code, e.Message),
         ErrorCodes.UpgradeRequired => new ApiError(StatusCodes.Status409Conflict, e.Code, e.Message),
+        ErrorCodes.LeaseNotFound or ErrorCodes.KeyNotFound => new ApiError(StatusCodes.Status404NotFound, e.Code, e.Message),
+        ErrorCodes.LeaseExists => new ApiError(StatusCodes.Status409Conflict, e.Code, e.Message),
+        ErrorCodes.Compacted => new ApiError(StatusCodes.Status410Gone, e.Code, e.Message),
         ErrorCodes.StorageFull => new ApiError(StatusCodes.Status507InsufficientStorage, e.Code, e.Message),
         ErrorCodes.UnknownOutcome => new ApiError(StatusCodes.Status504GatewayTimeout, e.Code, e.Message),
 

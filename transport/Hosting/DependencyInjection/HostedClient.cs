@@ -1,5 +1,6 @@
 using DEngine.Engine;
 using DEngine.Protocol.Messages;
+using DEngine.Store;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace DEngine.DependencyInjection;
@@ -7,8 +8,10 @@ namespace DEngine.DependencyInjection;
 /// <summary>The client that is injected: may be resolved before the engine has started, and is of use from then on.</summary>
 /// <param name="host">Has the engine.</param>
 /// <param name="fence">See <see cref="ServiceFences.TermFor"/>.</param>
-internal sealed class HostedClient(EngineHost host, long fence = 0) : IKeyValueClient
+internal sealed class HostedClient(EngineHost host, long fence = 0) : IKeyValueClient, IStoreClient
 {
+    public StoreCalls Calls => Started.Calls;
+
     private EngineClient Started => field ??= host.Engine.ClientFencedBy(fence);
 
     /// <summary>The client for whatever <paramref name="provider"/> is constructing. Register it as transient, for the fence depends on the scope.</summary>

@@ -7,12 +7,13 @@ using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Runtime.EventLoop;
+using DEngine.Store;
 using DEngine.Threads;
 
 namespace DEngine.Engine;
 
 /// <summary>The store from inside the process: writes and confirmed reads through the loop, other reads straight from the published state.</summary>
-internal sealed class EngineClient : IKeyValueClient
+internal sealed partial class EngineClient : IKeyValueClient
 {
     private static readonly TimeSpan ReadRetryInterval = TimeSpan.FromMilliseconds(20);
 
@@ -55,6 +56,7 @@ internal sealed class EngineClient : IKeyValueClient
         _leader = leader;
         _condition = condition;
         _metrics = metrics;
+        Calls = new StoreCalls(this, requests.Rules);
     }
 
     public bool HasStore { get; init; } = true;
@@ -64,6 +66,7 @@ internal sealed class EngineClient : IKeyValueClient
     {
         var fenced = (EngineClient)MemberwiseClone();
         fenced._fence = term;
+        fenced.Calls = new StoreCalls(fenced, _requests.Rules);
         return fenced;
     }
 
@@ -103,11 +106,11 @@ internal sealed class EngineClient : IKeyValueClient
             if (_loop.TryGet(_store, asked, key.Span, out KeyValueRecord? record))
             {
                 _metrics.CountRead(asked);
-                return record is null ? null : ToEntry(record);
+                return record?.ToEntry();
             }
 
             await ConfirmAsync(asked, cancellationToken).ConfigureAwait(false);
-            return _store.TryGet(key.Span, out record) ? ToEntry(record) : null;
+            return _store.TryGet(key.Span, out record) ? record.ToEntry() : null;
         }
         catch (ObjectDisposedException)
         {
@@ -129,7 +132,7 @@ internal sealed class EngineClient : IKeyValueClient
         try
         {
             KeyValueScan scan = _store.Scan(prefix.Span, after.GetValueOrDefault().Span, limit, KeyValueRequests.ScanBytesMax, records);
-            return new ScanPage(records.ConvertAll(ToEntry), scan.AppliedIndex, scan.HasMore);
+            return new ScanPage(records.ConvertAll(static record => record.ToEntry()), scan.AppliedIndex, scan.HasMore);
         }
         catch (ObjectDisposedException)
         {
@@ -149,8 +152,6 @@ internal sealed class EngineClient : IKeyValueClient
     /// <summary>Completes when this node has applied what was committed when this was called: the question of a health check, which is no read.</summary>
     /// <remarks>Not by the lease, which outlasts the majority.</remarks>
     public ValueTask CatchUpAsync(CancellationToken cancellationToken) => ConfirmByLoopAsync(ReadConsistency.Linearizable, cancellationToken);
-
-    private static KeyValueEntry ToEntry(KeyValueRecord record) => new(record.Key, record.Value, record.ModifyRevision);
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask ConfirmByLoopAsync(ReadConsistency consistency, CancellationToken cancellationToken)
@@ -204,6 +205,7 @@ internal sealed class EngineClient : IKeyValueClient
         if (result.IsCancelled && await TryCancelAsync(pending, pending.Late).ConfigureAwait(false)) result = await pending.Late.ConfigureAwait(false);
         EngineActivities.End(activity, result.Outcome, OperationOutcome.Applied);
         if (result is { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.Ok }) return result.Reply;
+        if (result.Reply.Status == KeyValueStatus.QuotaExceeded) throw StoreErrors.QuotaExceeded();
         throw ErrorOf(result.Outcome, "the key-value store", cancellationToken);
     }
 
@@ -211,6 +213,13 @@ internal sealed class EngineClient : IKeyValueClient
     public async ValueTask<byte[]> ProposeAsync(string name, CommandBuffer command, CancellationToken cancellationToken)
     {
         using Activity? activity = EngineActivities.Start("dengine.propose")?.SetTag("dengine.state_machine", name);
+        (OperationOutcome outcome, byte[]? reply) = await SubmitAsync(command, activity, cancellationToken).ConfigureAwait(false);
+        return outcome == OperationOutcome.Applied ? reply! : throw ErrorOf(outcome, $"the state machine \"{name}\"", cancellationToken);
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<(OperationOutcome, byte[]?)> SubmitAsync(CommandBuffer command, Activity? activity, CancellationToken cancellationToken)
+    {
         cancellationToken.ThrowIfCancellationRequested();
         ThrowIfRefused();
         PendingProposal pending = _proposals.Take();
@@ -218,7 +227,7 @@ internal sealed class EngineClient : IKeyValueClient
         (OperationOutcome outcome, byte[]? reply) = await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
         if (reply is null && await TryCancelAsync(pending, pending.Late).ConfigureAwait(false)) (outcome, reply) = await pending.Late.ConfigureAwait(false);
         EngineActivities.End(activity, outcome, OperationOutcome.Applied);
-        return outcome == OperationOutcome.Applied ? reply! : throw ErrorOf(outcome, $"the state machine \"{name}\"", cancellationToken);
+        return (outcome, reply);
     }
 
     private async Task<bool> TryCancelAsync(IOperationReceiver pending, Task answer)
@@ -250,7 +259,7 @@ internal sealed class EngineClient : IKeyValueClient
 
     private void ThrowUnlessStore()
     {
-        if (!HasStore) throw new InvalidRequestException("This node has no key-value store: storage.state_machine is \"none\".");
+        if (!HasStore) throw NoStore();
     }
 
     private static void ThrowUnlessAccepted(PostResult posted)

@@ -1,0 +1,52 @@
+using System.Runtime.CompilerServices;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Store;
+
+/// <content>Leases.</content>
+internal sealed partial class StoreCalls
+{
+    public async ValueTask<LeaseInfo> GrantLeaseAsync(TimeSpan timeToLive, long id, CancellationToken cancellationToken)
+    {
+        ThrowIf(TxnRules.MistakeOf(timeToLive));
+        long timeToLiveMs = TxnCodec.Milliseconds(timeToLive);
+        StoreReply reply = await ExecuteAsync(new StoreCommand.Grant(id, timeToLiveMs).Encode(), cancellationToken).ConfigureAwait(false);
+        return Fresh(reply.Detail, timeToLiveMs) with { KeyCount = 0 };
+    }
+
+    public async ValueTask<LeaseInfo?> RenewLeaseAsync(long id, CancellationToken cancellationToken)
+    {
+        StoreReply reply = await ExecuteAsync(new StoreCommand.Renew([id]).Encode(), cancellationToken).ConfigureAwait(false);
+        return reply.Detail == 0 ? null : Fresh(id, reply.Detail);
+    }
+
+    public async ValueTask<bool> RevokeLeaseAsync(long id, CancellationToken cancellationToken) =>
+        (await TryExecuteAsync(new StoreCommand.Revoke(id).Encode(), cancellationToken).ConfigureAwait(false)).Status == StoreStatus.Ok;
+
+    public async ValueTask<LeaseInfo?> GetLeaseAsync(long id, bool withKeys, CancellationToken cancellationToken)
+    {
+        List<ReadOnlyMemory<byte>> keys = [];
+        while (true)
+        {
+            var query = new StoreQuery.Lease(id, withKeys ? keys.LastOrDefault() : default(ReadOnlyMemory<byte>?));
+            StoreAnswer answer = await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
+            if (answer.Leases is not [var lease]) return null;
+            keys.AddRange(lease.Keys);
+            if (!answer.More) return lease with { Keys = keys };
+        }
+    }
+
+    public async IAsyncEnumerable<LeaseInfo> ListLeasesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        for (long fromId = long.MinValue; ;)
+        {
+            StoreAnswer answer = await QueryAsync(new StoreQuery.Leases(fromId), ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
+            foreach (LeaseInfo lease in answer.Leases) yield return lease;
+            if (!answer.More) yield break;
+            fromId = answer.Leases[^1].Id + 1;
+        }
+    }
+
+    private static LeaseInfo Fresh(long id, long timeToLiveMs) => new(id, TimeSpan.FromMilliseconds(timeToLiveMs), TimeSpan.FromMilliseconds(timeToLiveMs));
+}
