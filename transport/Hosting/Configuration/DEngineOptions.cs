@@ -43,6 +43,9 @@ public sealed class DEngineOptions
     /// <summary><c>[raft.limits]</c></summary>
     public LimitsOptions Limits { get; set; } = new();
 
+    /// <summary><c>[store]</c></summary>
+    public KeyValueStoreOptions Store { get; set; } = new();
+
     /// <summary><c>[storage]</c></summary>
     public StorageOptions Storage { get; set; } = new();
 
@@ -68,7 +71,7 @@ public sealed class DEngineOptions
     {
         (Cluster, Election, Replication, Batching) = (other.Cluster, other.Election, other.Replication, other.Batching);
         (ReadConsistency, Persistence, Snapshot, Backpressure) = (other.ReadConsistency, other.Persistence, other.Snapshot, other.Backpressure);
-        (Promotion, Watch, Limits) = (other.Promotion, other.Watch, other.Limits);
+        (Promotion, Watch, Limits, Store) = (other.Promotion, other.Watch, other.Limits, other.Store);
         (Storage, Monitoring, Tls) = (other.Storage, other.Monitoring, other.Tls);
     }
 }

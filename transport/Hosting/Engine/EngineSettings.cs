@@ -55,6 +55,13 @@ internal static class EngineSettings
             BytesPerSecondMax = options.Snapshot.MaxBandwidthMbps * BytesPerMegabit,
             Patience = TimeSpan.FromMilliseconds(options.Election.ElectionTimeoutMinMs),
         },
+        Store = new StoreBounds
+        {
+            HistoryAgeMax = TimeSpan.FromMinutes(options.Store.KeepMinutes),
+            HistoryBytesMax = options.Store.KeepBytes,
+            HistoryRevisionsMax = options.Store.KeepRevisions,
+            QuotaBytes = options.Store.MaxBytes,
+        },
         OwnSession = new SessionClientOptions
         {
             OperationsMax = options.Backpressure.MaxPendingWrites,

@@ -12,7 +12,7 @@ internal static class ConfigurationSchema
     private const string NoTls = "TLS is not in it";
 
     public static IReadOnlyList<ConfigurationField<DEngineOptions>> Fields { get; } =
-        [.. Cluster(), .. Raft(), .. RaftPersistence(), .. RaftSnapshot(), .. RaftServing(), .. Surroundings()];
+        [.. Cluster(), .. Raft(), .. RaftPersistence(), .. RaftSnapshot(), .. RaftServing(), .. Store(), .. Surroundings()];
 
     /// <summary>Inside each table of <c>cluster.initial_cluster</c>.</summary>
     public static IReadOnlyList<ConfigurationField<ClusterMember>> MemberFields { get; } =
@@ -177,6 +177,18 @@ internal static class ConfigurationSchema
         Integer("raft.limits.max_connections", 1, 1_000_000, "connections",
             o => o.Limits.MaxConnections, (o, v) => o.Limits.MaxConnections = v,
             "Concurrent client connections, HTTP included. The open-file limit caps it: `ulimit -n 1024` allows 576."),
+    ];
+
+    private static IEnumerable<ConfigurationField<DEngineOptions>> Store() =>
+    [
+        Integer("store.keep_minutes", 0, 5_256_000, "minutes", o => o.Store.KeepMinutes, (o, v) => o.Store.KeepMinutes = v,
+            "Older history is compacted. In this section 0 is no bound, and the leader's values apply."),
+        new ConfigurationField<DEngineOptions, long>("store.keep_bytes", new IntegerType<long>(0, 1L << 40, "bytes"),
+            o => o.Store.KeepBytes, (o, v) => o.Store.KeepBytes = v, "The most history, by size."),
+        new ConfigurationField<DEngineOptions, long>("store.keep_revisions", new IntegerType<long>(0, 1_000_000_000, "revisions"),
+            o => o.Store.KeepRevisions, (o, v) => o.Store.KeepRevisions = v, "The most history, by count."),
+        new ConfigurationField<DEngineOptions, long>("store.max_bytes", new IntegerType<long>(0, 1L << 50, "bytes"),
+            o => o.Store.MaxBytes, (o, v) => o.Store.MaxBytes = v, "The quota of live keys and values. Beyond it, only deletions pass."),
     ];
 
     private static IEnumerable<ConfigurationField<DEngineOptions>> Surroundings() =>

@@ -76,6 +76,6 @@ internal sealed partial class SectionReport(string? sectionPath)
     private static bool IsAtOrIn(string path, string field) =>
         path.StartsWith(field, StringComparison.Ordinal) && (path.Length == field.Length || path[field.Length] is '.' or '[');
 
-    [GeneratedRegex(@"\b(?:cluster|raft|storage|monitoring|tls)(?:\.\w+|\[\d+\])+")]
+    [GeneratedRegex(@"\b(?:cluster|raft|store|storage|monitoring|tls)(?:\.\w+|\[\d+\])+")]
     private static partial Regex FieldPath();
 }
