@@ -25,6 +25,11 @@ internal static class StoreErrors
     public static StorageFullException QuotaExceeded() =>
         new("Nothing was written: the store's keys and values would exceed store.max_bytes. Delete keys, or raise that setting on every node.");
 
+    public static InvalidRequestException HistoryChanged() => new(
+        "The watch cannot go on: the cluster has accepted a loss or has been restored, so changes that were delivered may be gone, and their revisions used again. "
+        + "Read the present state, and watch from its revision.",
+        ErrorCodes.HistoryChanged);
+
     public static InvalidRequestException UpgradeRequired() => new(
         "History, transactions, leases and watches need feature level 0.2. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
 }

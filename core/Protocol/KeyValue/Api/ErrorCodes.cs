@@ -44,4 +44,7 @@ public static class ErrorCodes
 
     /// <summary>The store has not reached the revision.</summary>
     public const string FutureRevision = "future_revision";
+
+    /// <summary>The cluster has accepted a loss or has been restored, so a revision that a watch has delivered may now stand for another change.</summary>
+    public const string HistoryChanged = "history_changed";
 }
