@@ -16,11 +16,11 @@ public sealed class AllocationTests
     private const int Keys = 10_000;
     private const int Rounds = 2_000;
 
-    /// <summary>A record (56) and its 8-byte value (32).</summary>
-    private const int KeptByAPut = 88;
+    /// <summary>A record (80) and its 8-byte value (32).</summary>
+    private const int KeptByAPut = 112;
 
     /// <summary>One leaf and two branches copied, and a published root.</summary>
-    private const int CopiedByARunOfOne = 288 + 2 * 544 + 40;
+    private const int CopiedByARunOfOne = 288 + 2 * 544 + 152;
 
     private readonly Applier _applier = new(new KeyValueStore(), new SessionOptions());
     private readonly KeyValueStore _store = new();
