@@ -38,7 +38,10 @@ public sealed class PublicApiTests
     public void A_released_type_keeps_its_shape_and_demands_nothing_new(string assembly)
     {
         string path = $"docs/api/released/{assembly}/Shapes.txt";
-        Type[] types = ApiText.TypesOf(Assembly.Load(assembly));
+        Assembly library = Assembly.Load(assembly);
+
+        // A type that has moved is still this library's to its users.
+        Type[] types = [.. ApiText.TypesOf(library), .. library.GetForwardedTypes()];
         string[] demands = [.. types.SelectMany(TypeShape.Demands)];
         string[] now = [.. types.SelectMany(TypeShape.Offers).Union(demands).Order(StringComparer.Ordinal)];
         bool isRecording = Environment.GetEnvironmentVariable("DENGINE_RECORD_RELEASE") == "1";
