@@ -65,7 +65,7 @@ public sealed partial class EmbeddedEngine
         {
             HasStore = options.Storage.StateMachine != StateMachineKind.None,
         };
-        _client.Service = new StoreService(IStoreHolder.StoreIn(storage.StateMachine), _client);
+        _client.Service = new StoreService(IStoreHolder.StoreIn(storage.StateMachine), _client) { Watches = StartWatches() };
         _port = new TcpPort(listener, new TcpPortServices
         {
             Identity = identity with { ConnectedAs = _network.ConnectedAs },

@@ -48,6 +48,7 @@ public sealed partial class EmbeddedEngine
         EngineLog.Stopping(_log, NodeId);
         Task servicesEnded = LeaderServices.CloseAsync();
         if (Volatile.Read(ref _hasFailed) == 0) await EndAsync(() => servicesEnded, LeaderServices.StopTimeout + PartPatience).ConfigureAwait(false);
+        EndWatches();
         await EndAsync(DrainHttpAsync, PartPatience).ConfigureAwait(false);
         _board.Close();
         await Task.WhenAny(_dispatching, Task.Delay(_services.HandOverTimeout)).ConfigureAwait(false);

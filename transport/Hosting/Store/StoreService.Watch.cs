@@ -1,27 +1,87 @@
 using System.Runtime.CompilerServices;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Engine;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
 
 namespace DEngine.Store;
 
-/// <content>Watches.</content>
+/// <content>Watches, as their readers' tasks run them.</content>
 internal sealed partial class StoreService
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+    /// <summary>Null: the node has no store.</summary>
+    public required WatchHub? Watches { get; init; }
 
-    /// <inheritdoc cref="IStoreChannel.WatchAsync"/>
-    public async IAsyncEnumerable<WatchBatch> WatchAsync(WatchRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>Any thread.</summary>
+    public int OpenWatches => Watches?.Count ?? 0;
+
+    /// <summary>
+    /// A watch for a caller that can go to another node: it also ends when this node hears no leader for long. A refusal comes from the first
+    /// <c>MoveNextAsync</c>. With progress, that call gives the position before the first event at once, also for a revision that the store has not reached.
+    /// </summary>
+    public IAsyncEnumerable<WatchBatch> WatchAsync(WatchRequest request, CancellationToken cancellationToken) => WatchAsync(request, isRemote: true, cancellationToken);
+
+    /// <summary>The same. Unless the caller is remote, the watch waits for a leader however long it takes.</summary>
+    public async IAsyncEnumerable<WatchBatch> WatchAsync(WatchRequest request, bool isRemote, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        StoreAnswer now = await QueryAsync(new StoreQuery.Ranges([]), null, cancellationToken).ConfigureAwait(false);
-        if (request.Options.FromRevision == 0) request = request.Behind(new WatchBatch(now.AppliedIndex, []));
-        var cursor = new WatchCursor(request);
-        if (request.Options.WithProgress && Store.Read(cursor, static (root, cursor) => cursor.Progress(root)) is { } begun) yield return begun;
-        for (List<WatchBatch> batches = []; ; batches.Clear())
+        WatchHub hub = Watches ?? throw EngineClient.NoStore();
+        OpenWatch watch = hub.Open(request, isRemote);
+        try
         {
-            (StoreStatus status, long compacted) = Store.Read(batches, (root, output) => (cursor.Read(root, output), root.Header.CompactRevision));
-            if (status != StoreStatus.Ok) throw StoreErrors.Of(status, compacted);
-            foreach (WatchBatch batch in batches) yield return batch;
-            if (batches.Count == 0) await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+            // A cancellation frees the watch's place even if its reader never comes back.
+            using CancellationTokenRegistration closing = cancellationToken.UnsafeRegister(_ => hub.Close(watch), null);
+            request = await BeginAsync(hub, watch, cancellationToken).ConfigureAwait(false);
+            var cursor = new WatchCursor(request);
+            List<WatchBatch> batches = request.Options.WithProgress ? [PositionBefore(request)] : [];
+            while (true)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                bool isBehind = hub.Read(watch, cursor, batches);
+
+                // A read that gives nothing never ends inside a revision.
+                if (batches.Count == 0 && hub.Guard.Now >= watch.ProgressAt) batches.Add(new WatchBatch(cursor.NextRevision - 1, []));
+                foreach (WatchBatch batch in batches)
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    yield return batch;
+                }
+
+                if (batches.Count > 0 && request.Options.WithProgress) watch.ProgressAt = hub.Guard.Now + hub.ProgressInterval;
+                batches.Clear();
+                if (!isBehind) await watch.WaitAsync().ConfigureAwait(false);
+            }
         }
+        finally
+        {
+            hub.Close(watch);
+        }
+    }
+
+    /// <summary>
+    /// The batch behind which the same request follows. For a future revision it claims more than the store has, and rightly: the watch wants nothing older, and
+    /// a caller that resumed from the store's revision would get it.
+    /// </summary>
+    private static WatchBatch PositionBefore(WatchRequest request) =>
+        new(request.Options.FromRevision - (request.Offset > 0 ? 0 : 1), []) { Offset = request.Offset };
+
+    /// <returns>The watch's request, with the revision that "now" stands for.</returns>
+    private async ValueTask<WatchRequest> BeginAsync(WatchHub hub, OpenWatch watch, CancellationToken cancellationToken)
+    {
+        bool isFromNow = watch.Request.Options.FromRevision == 0;
+
+        // Never eventual, whatever the default of reads is: a node that lags would deliver what was acknowledged before.
+        if (isFromNow)
+            await reads.ConfirmAsync(reads.ConsistencyOf(null) == ReadConsistency.Lease ? ReadConsistency.Lease : ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
+
+        // A node that has just started hides its state. A remote caller with a revision is better off elsewhere, and the first read tells it so.
+        while (hub.Guard.IsHidden && (isFromNow || !watch.IsRemote))
+        {
+            hub.Guard.ThrowIfRefused();
+            await reads.ConfirmAsync(ReadConsistency.Eventual, cancellationToken).ConfigureAwait(false);
+        }
+
+        // A node that lags may not have applied the upgrade yet.
+        if (!hub.Guard.IsHidden && !hub.Newest.Header.HasHistory) await reads.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        return isFromNow ? watch.Request.Behind(new WatchBatch(hub.Newest.AppliedIndex, [])) : watch.Request;
     }
 }

@@ -1,0 +1,21 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Store;
+
+namespace DEngine;
+
+/// <content>The node's watches.</content>
+public sealed partial class EmbeddedEngine
+{
+    /// <summary><see cref="Client"/> for callers that can go to another node: their watches end when this node hears no leader for long.</summary>
+    internal IKeyValueClient ClientForRemoteCallers => _client.ForRemoteCallers();
+
+    private WatchHub? StartWatches()
+    {
+        if (IStoreHolder.StoreIn(_storage.StateMachine) is not { } store) return null;
+        var guard = new WatchGuard(_loop, _condition, _clock, TimeSpan.FromMilliseconds(_options.Election.ElectionTimeoutMaxMs));
+        return new WatchHub(store, _options.Watch, guard, OnFatal);
+    }
+
+    /// <summary>Before HTTP is drained, which would wait for its streams.</summary>
+    private void EndWatches() => _client.Service.Watches?.Dispose();
+}

@@ -1,0 +1,10 @@
+namespace DEngine.Store;
+
+/// <summary>The first and the last revision of some changes. The default is no change.</summary>
+internal readonly record struct RevisionSpan(long First, long Last)
+{
+    public bool IsEmpty => Last == 0;
+
+    public RevisionSpan Union(RevisionSpan other) =>
+        IsEmpty ? other : other.IsEmpty ? this : new RevisionSpan(Math.Min(First, other.First), Math.Max(Last, other.Last));
+}

@@ -1,0 +1,32 @@
+namespace DEngine.Store;
+
+/// <summary>The watches of one key or interval. A walk notes its changes here, and tells each watch once at its end, however many changes match.</summary>
+internal sealed class WatchGroup(KeyRange keys)
+{
+    private RevisionSpan _puts;
+    private RevisionSpan _deletes;
+
+    public KeyRange Keys => keys;
+
+    public HashSet<OpenWatch> Watches { get; } = [];
+
+    /// <returns>Whether it is the first change since <see cref="Tell"/>.</returns>
+    public bool Note(long revision, bool isDelete)
+    {
+        bool isFirst = _puts.IsEmpty && _deletes.IsEmpty;
+        ref RevisionSpan noted = ref isDelete ? ref _deletes : ref _puts;
+        noted = noted.Union(new RevisionSpan(revision, revision));
+        return isFirst;
+    }
+
+    public void Tell()
+    {
+        foreach (OpenWatch watch in Watches)
+        {
+            KeyWatchOptions options = watch.Request.Options;
+            watch.OnFound((options.SkipPuts ? default : _puts).Union(options.SkipDeletes ? default : _deletes));
+        }
+
+        (_puts, _deletes) = (default, default);
+    }
+}
