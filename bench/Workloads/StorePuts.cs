@@ -1,11 +1,13 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>Puts to keys that a store of 10,000 has, spread over all of it.</summary>
+/// <summary>Puts to keys that a store of 10,000 has, spread over all of it, with history and its compaction.</summary>
 internal sealed class StorePuts : IWorkload
 {
     /// <summary>Has no divisor in common with the number of keys, so that every key has its turn.</summary>
@@ -16,6 +18,7 @@ internal sealed class StorePuts : IWorkload
     private readonly byte[] _command;
     private readonly int _keyOffset;
     private readonly int _runLength;
+    private long _puts;
     private long _index;
 
     /// <param name="runLength">After how many puts the state is published; 0: never again, so that all puts are of one run.</param>
@@ -34,10 +37,21 @@ internal sealed class StorePuts : IWorkload
 
     public void Run()
     {
-        _index++;
-        BinaryPrimitives.WriteUInt32BigEndian(_command.AsSpan(_keyOffset), (uint)(_index * Stride % Sizes.Keys));
+        _puts++;
+        BinaryPrimitives.WriteUInt32BigEndian(_command.AsSpan(_keyOffset), (uint)(_puts * Stride % Sizes.Keys));
+        Apply(_command);
+        if (_puts % Compaction.Interval == 0)
+        {
+            Apply(Compaction.PayloadAt(_index).Span[SessionEnvelope.HeaderSize..]);
+            Compaction.Check(_store);
+        }
+
+        if (_runLength > 0 && _puts % _runLength == 0) _store.Publish(_index);
+    }
+
+    private void Apply(ReadOnlySpan<byte> command)
+    {
         _reply.ResetWrittenCount();
-        _store.Apply(new(_index), _command, _reply);
-        if (_runLength > 0 && _index % _runLength == 0) _store.Publish(_index);
+        _store.Apply(new(++_index) { Level = FeatureLevel.Second }, command, _reply);
     }
 }
