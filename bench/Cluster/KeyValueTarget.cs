@@ -7,6 +7,11 @@ internal sealed class KeyValueTarget(params IReadOnlyList<IKeyValueClient> clien
 {
     public Keys Keys { get; init; } = Keys.Default;
 
+    public static void CheckTransaction(bool succeeded)
+    {
+        if (!succeeded) throw new InvalidDataException("A transaction did not find the key that was written.");
+    }
+
     public Request Put(int worker)
     {
         IKeyValueClient client = clients[worker % clients.Count];
@@ -17,5 +22,17 @@ internal sealed class KeyValueTarget(params IReadOnlyList<IKeyValueClient> clien
     {
         IKeyValueClient client = clients[worker % clients.Count];
         return async key => Keys.CheckRead((await client.GetAsync(Keys.Bytes[key], ReadConsistency.Linearizable))?.Value.Length);
+    }
+
+    /// <summary>Compares the version of a key, and then puts it and a second one. The keys are stored, so every transaction must succeed.</summary>
+    public Request Transact(int worker)
+    {
+        IKeyValueClient client = clients[worker % clients.Count];
+        return async key =>
+        {
+            Txn transaction = Txn.If(Txn.Version(Keys.Bytes[key]).IsGreaterThan(0))
+                .Then(Txn.Put(Keys.Bytes[key], Keys.Value), Txn.Put(Keys.Bytes[Keys.PartnerOf(key)], Keys.Value));
+            CheckTransaction((await client.CommitAsync(transaction)).Succeeded);
+        };
     }
 }

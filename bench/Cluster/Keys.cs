@@ -29,6 +29,9 @@ internal sealed class Keys
 
     public byte[] Value { get; }
 
+    /// <summary>The second key of a transaction, far from the first.</summary>
+    public int PartnerOf(int key) => (key + (Bytes.Length / 2)) % Bytes.Length;
+
     /// <summary>Judges the length of the value that a read found; null is no value.</summary>
     public void CheckRead(int? valueBytes)
     {

@@ -25,7 +25,7 @@ internal static class Catalog
     public const string PaceSetter = "etcd-put-100";
 
     /// <summary>In the order of a round.</summary>
-    public static IReadOnlyList<LoadCase> Loads { get; } =
+    public static IReadOnlyList<LoadCase> PlainLoads { get; } =
     [
         .. Puts(Api.Etcd), .. Reads(Api.Etcd), new(Api.Etcd, Operation.Paced, 100),
         .. Puts(Api.Native), .. Reads(Api.Native), new(Api.Native, Operation.Paced, 100),
@@ -34,6 +34,11 @@ internal static class Catalog
         .. Enum.GetValues<Operation>().Select(operation => new LoadCase(Api.DiskFirst, operation, 1)).Where(load => load.IsLocal),
         .. Puts(Api.MemFirst),
     ];
+
+    /// <summary>These get clusters of their own, so that what they leave behind does not slow a plain put. etcd would take minutes for the expiry.</summary>
+    public static IReadOnlyList<LoadCase> StoreLoads { get; } = [.. TxnsAndWatches(Api.Etcd), .. TxnsAndWatches(Api.Native), new(Api.Native, Operation.Expiry, 100)];
+
+    public static IReadOnlyList<LoadCase> Loads { get; } = [.. PlainLoads, .. StoreLoads];
 
     /// <summary>The cases without load. Each exists for etcd and for DEngine.</summary>
     public static IReadOnlyList<string> Lifecycles { get; } = ["failover", "start-1", "start-3", "rest"];
@@ -66,6 +71,12 @@ internal static class Catalog
         new(null, "linearizable reads, HTTP, 100 callers", "http-read-100", "etcd-read-100"),
         new("cpu_per_write_etcd_vs_native", "CPU of a put, etcd's over ours", "native-put-100", "etcd-put-100", Figure.NodesCpuUs) { IsInverted = true },
         new("p99_half_load_etcd_vs_native", "p99 at half of etcd's rate, etcd's over ours", "native-paced", "etcd-paced", Figure.P99Ms) { IsInverted = true },
+        new("txn_100_vs_etcd", "transactions, native client, 100 callers", "native-txn-100", "etcd-txn-100"),
+        new("event_p50_etcd_vs_native", "put to event, median, etcd's over ours", "native-event", "etcd-event", Figure.P50Ms) { IsInverted = true },
+        new("event_p99_etcd_vs_native", "put to event, p99, etcd's over ours", "native-event", "etcd-event", Figure.P99Ms) { IsInverted = true },
+        new("idle_watches_vs_none", "puts with 10,000 idle watches over without", "native-watches", "native-watches") { TheirFigure = Figure.PerSecondWithout },
+        new("etcd_idle_watches_vs_none", "the same within etcd", "etcd-watches", "etcd-watches") { TheirFigure = Figure.PerSecondWithout },
+        new("expiry_p99_vs_none", "p99 while 100,000 keys expire over without", "native-expiry", "native-expiry", Figure.P99Ms) { TheirFigure = Figure.P99MsWithout },
         new("failover_time_vs_etcd", "failover time", "dengine-failover", "etcd-failover", Figure.FirstWriteMs),
         new("start_time_vs_etcd", "start to first write, one node", "dengine-start-1", "etcd-start-1", Figure.FirstWriteMs),
         new(null, "start to first write, three nodes", "dengine-start-3", "etcd-start-3", Figure.FirstWriteMs),
@@ -97,6 +108,8 @@ internal static class Catalog
     }
 
     private static LoadCase[] Puts(Api api) => [new(api, Operation.Put, 1), new(api, Operation.Put, 100), new(api, Operation.Put, 1000)];
+
+    private static LoadCase[] TxnsAndWatches(Api api) => [new(api, Operation.Txn, 100), new(api, Operation.Event, 1), new(api, Operation.Watches, 100)];
 
     private static LoadCase[] Reads(Api api) => [new(api, Operation.Read, 1), new(api, Operation.Read, 100)];
 }

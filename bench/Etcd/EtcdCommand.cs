@@ -34,7 +34,8 @@ internal static class EtcdCommand
         var results = new Results(options, machine);
         try
         {
-            await new LoadRounds(options, data, results).RunAsync(cancellationToken);
+            await new LoadRounds(options, data, results, Catalog.PlainLoads) { MeasuresMachine = options.Cases.Contains(Catalog.Machine) }.RunAsync(cancellationToken);
+            await new LoadRounds(options, data, results, Catalog.StoreLoads).RunAsync(cancellationToken);
             await new LifecycleRounds(options, data, results).RunAsync(cancellationToken);
         }
         catch (Exception error) when (error is IOException or TimeoutException or Win32Exception)

@@ -3,7 +3,7 @@ namespace DEngine.Bench.Etcd;
 /// <summary>How callers reach a store. With the last two they run in the leader's process.</summary>
 internal enum Api { Etcd, Native, Http, DiskFirst, MemFirst }
 
-internal enum Operation { Put, Read, Paced, LocalEventual, LocalLease, LocalHot, LocalDictionary }
+internal enum Operation { Put, Read, Paced, Txn, Event, Watches, Expiry, LocalEventual, LocalLease, LocalHot, LocalDictionary }
 
 /// <summary>One kind of load.</summary>
 internal sealed record LoadCase(Api Api, Operation Operation, int Callers)
@@ -14,6 +14,6 @@ internal sealed record LoadCase(Api Api, Operation Operation, int Callers)
 
     /// <summary>Such as native-put-100 or local-lease.</summary>
     public string Name => (IsLocal ? $"local-{$"{Operation}"["Local".Length..]}"
-        : Operation == Operation.Paced ? $"{Api}-{Operation}"
+        : Operation is Operation.Paced or Operation.Event or Operation.Watches or Operation.Expiry ? $"{Api}-{Operation}"
         : $"{Api}-{Operation}-{Callers}").ToLowerInvariant();
 }

@@ -20,12 +20,23 @@ internal sealed record Sample(string Case, IReadOnlyDictionary<string, double> F
     public bool LeaderChanged { get; init; }
 
     public bool Disturbed => OthersShare > OthersShareMax || LeaderChanged;
+
+    /// <summary>This sample, with the mean of a figure of the samples that it is compared with, and with their failures and disturbances.</summary>
+    public Sample Beside(string figure, string name, params Sample[] others) => With(name, others.Average(other => other.Figures.GetValueOrDefault(figure))) with
+    {
+        OthersShare = Math.Max(OthersShare, others.Max(other => other.OthersShare)),
+        Failed = Failed + others.Sum(other => other.Failed),
+        Error = Error ?? others.Select(other => other.Error).FirstOrDefault(error => error is not null),
+    };
+
+    public Sample With(string figure, double value) => this with { Figures = new Dictionary<string, double>(Figures) { [figure] = value } };
 }
 
 /// <summary>The names of the figures in results.json.</summary>
 internal static class Figure
 {
     public const string PerSecond = "per_second", MeanMs = "mean_ms", P50Ms = "p50_ms", P99Ms = "p99_ms";
+    public const string PerSecondWithout = "per_second_without", P99MsWithout = "p99_ms_without", GoneMs = "gone_ms";
     public const string NodesCpuUs = "nodes_cpu_us", GeneratorCpuUs = "generator_cpu_us";
     public const string SyncMs = "sync_ms", RoundTripMs = "round_trip_ms", LimitMs = "limit_ms";
     public const string FirstWriteMs = "first_write_ms", ResidentMb = "resident_mb", CorePercent = "core_percent";

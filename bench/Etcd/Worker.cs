@@ -40,7 +40,7 @@ internal static class Worker
 
     public static async Task<Reply> AskAsync(this ServerProcess worker, Order order, CancellationToken cancellationToken)
     {
-        TimeSpan limit = Patience + (order.Load is { } load ? load.WarmUp + load.Window : TimeSpan.Zero);
+        TimeSpan limit = Patience + (order.Load is { } load ? load.DurationMax : TimeSpan.Zero);
         try
         {
             string reply = await worker.AskAsync(JsonSerializer.Serialize(order), cancellationToken).WaitAsync(limit, cancellationToken);

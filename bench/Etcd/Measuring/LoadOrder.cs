@@ -1,5 +1,7 @@
+using System.Text.Json.Serialization;
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Etcd.Systems;
+using Grpc.Core;
 using HdrHistogram;
 
 namespace DEngine.Bench.Etcd.Measuring;
@@ -10,20 +12,52 @@ namespace DEngine.Bench.Etcd.Measuring;
 /// <param name="NodeProcesses">Ids of the processes of the cluster.</param>
 /// <param name="WarmUp">Load that is not measured.</param>
 /// <param name="Window">Load that is.</param>
-/// <param name="PerSecond">The rate of a paced case.</param>
+/// <param name="PerSecond">The rate of a paced case; else 0.</param>
 /// <param name="Fills">Every key is written first.</param>
 internal sealed record LoadOrder(LoadCase Case, string Endpoint, int[] NodeProcesses, TimeSpan WarmUp, TimeSpan Window, double PerSecond, bool Fills)
 {
+    /// <summary>How long the case may take on a slow machine.</summary>
+    [JsonIgnore]
+    public TimeSpan DurationMax => Case.Operation switch
+    {
+        Operation.Expiry => TimeSpan.FromMinutes(5),
+        Operation.Watches => 3 * (WarmUp + Window),
+        _ => WarmUp + Window,
+    };
+
     public async Task<Sample> RunAsync(IKeyValueClient? embedded)
     {
         if (Case.IsLocal) return LocalReads.Measure(this, embedded!);
         await using Callers callers = Case.IsEmbedded ? Callers.Embedded(embedded!) : Callers.Connect(Case.Api, Endpoint, Case.Callers);
-        int keys = Callers.Keys.Bytes.Length;
         string[] errors = [.. (await Task.WhenAll(Enumerable.Range(0, Case.Callers).Select(caller => PrepareAsync(callers, caller)))).OfType<string>()];
+        Sample sample;
+        try
+        {
+            sample = await (Case.Operation switch
+            {
+                Operation.Event => WatchCases.MeasureEventsAsync(this, callers),
+                Operation.Watches => WatchCases.MeasureIdleWatchesAsync(this, callers),
+                Operation.Expiry => ExpiryCase.MeasureAsync(this, callers),
+                Operation.Txn => MeasureAsync(callers.Transact),
+                Operation.Read => MeasureAsync(callers.Get),
+                _ => MeasureAsync(callers.Put),
+            });
+        }
+        catch (Exception error) when (error is DEngineException or RpcException or InvalidDataException or TimeoutException)
+        {
+            // The other cases of the run keep their results.
+            sample = new Sample(Case.Name, new Dictionary<string, double>(), OthersShare: 0) { Failed = 1, Error = $"{error.GetType().Name}: {error.Message}" };
+        }
 
+        return sample with { Failed = errors.Length + sample.Failed, Error = errors.FirstOrDefault() ?? sample.Error };
+    }
+
+    /// <summary>One window of requests: paced if the order has a rate, and else as fast as they are answered.</summary>
+    public async Task<Sample> MeasureAsync(Func<int, Request> requestOf)
+    {
         var generator = new LoadGenerator(WarmUp, Window, ReadClocks);
-        var scenario = new Scenario(Case.Name, Case.Callers, Case.Operation == Operation.Read ? callers.Get : callers.Put, keys);
-        LoadResult load = Case.Operation == Operation.Paced
+        var scenario = new Scenario(Case.Name, Case.Callers, requestOf, Callers.Keys.Bytes.Length);
+        LoadResult load = PerSecond > 0
             ? await generator.RunPacedAsync(scenario, PerSecond, CancellationToken.None)
             : await generator.RunAsync(scenario, CancellationToken.None);
 
@@ -38,7 +72,7 @@ internal sealed record LoadOrder(LoadCase Case, string Endpoint, int[] NodeProce
         }
 
         double others = OthersMeter.Share(Window, load.Processor.Aggregate(TimeSpan.Zero, (sum, time) => sum + time));
-        return new Sample(Case.Name, figures, others) { Failed = errors.Length + load.Failed, Error = errors.FirstOrDefault() ?? load.Error };
+        return new Sample(Case.Name, figures, others) { Failed = load.Failed, Error = load.Error };
     }
 
     public TimeSpan NodesTime() => NodeProcesses.Aggregate(TimeSpan.Zero, (sum, id) => sum + Linux.ProcessorTime(id));

@@ -5,13 +5,16 @@ using DEngine.Bench.Etcd.Systems;
 namespace DEngine.Bench.Etcd.Measuring;
 
 /// <summary>The cases of load. The clusters live through all rounds, so that they warm up once, and stand still (SIGSTOP) outside their turn.</summary>
-internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Results results)
+internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Results results, IReadOnlyList<LoadCase> loads)
 {
     /// <summary>Before each window, until the callers have left their common start behind.</summary>
     private static readonly TimeSpan RunUp = TimeSpan.FromMilliseconds(300);
 
     /// <summary>After a pause, until the nodes have noticed it.</summary>
     private static readonly TimeSpan WakeUp = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Each round begins with the case <see cref="Catalog.Machine"/>.</summary>
+    public bool MeasuresMachine { get; init; }
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -30,7 +33,7 @@ internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Result
 
             for (int round = 1; round <= options.Rounds; round++)
             {
-                if (options.Cases.Contains(Catalog.Machine)) results.Add(MachineLimit.Measure(data) with { Round = round });
+                if (MeasuresMachine) results.Add(MachineLimit.Measure(data) with { Round = round });
                 foreach (NodeGroup cluster in clusters) await TakeTurnAsync(cluster, generator, round, cancellationToken);
             }
         }
@@ -41,7 +44,7 @@ internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Result
     }
 
     private LoadCase[] CasesOf(Product product) =>
-        [.. Catalog.Loads.Where(load => options.Cases.Contains(load.Name) && (load.Api == Api.Http ? Api.Native : load.Api) == product.Api)];
+        [.. loads.Where(load => options.Cases.Contains(load.Name) && (load.Api == Api.Http ? Api.Native : load.Api) == product.Api)];
 
     private async Task WarmUpAsync(NodeGroup cluster, ServerProcess generator, CancellationToken cancellationToken)
     {
@@ -53,7 +56,8 @@ internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Result
         // etcd is compiled already, but the generator's gRPC client is not.
         LoadCase[] paths =
         [
-            .. CasesOf(cluster.Product).Where(load => load.Operation != Operation.Paced).Select(load => load with { Callers = 100 }).Distinct(),
+            .. CasesOf(cluster.Product).Where(load => load.Operation != Operation.Paced)
+                .Select(load => new LoadCase(load.Api, load.Operation is Operation.Watches or Operation.Expiry ? Operation.Put : load.Operation, 100)).Distinct(),
         ];
         double weights = 2 * paths.Sum(Weight), seconds = options.WarmUp * (cluster.Product.Api == Api.Etcd ? 0.4 : 1);
         foreach (LoadCase load in paths.Concat(paths).Where(_ => seconds > 0))

@@ -40,7 +40,7 @@ internal static class Page
     private static string RatioRow(Results results, Ratio ratio)
     {
         if (results.Of(ratio) is not { } spread) return "";
-        string colour = ratio.Theirs?.StartsWith("etcd", StringComparison.Ordinal) != true ? "other"
+        string colour = ratio.Ours == ratio.Theirs || ratio.Theirs?.StartsWith("etcd", StringComparison.Ordinal) != true ? "other"
             : spread.Median < 1 == ratio.LowerIsBetter ? "ours" : "etcd";
         return $"""
             <tr><td>{ratio.Label}{(ratio.LowerIsBetter ? " <small>lower is better</small>" : "")}<code>{ratio.Key}</code></td>
@@ -67,6 +67,12 @@ internal static class Page
             Compare("Puts, 1 caller", "a second", "put-1", Figure.PerSecond),
             Compare("Puts, 100 callers", "a second", "put-100", Figure.PerSecond),
             Compare("Puts, 1,000 callers", "a second", "put-1000", Figure.PerSecond),
+            Compare("Transactions, 100 callers", "a second", "txn-100", Figure.PerSecond),
+            Plot("Puts and 10,000 idle watches", "a second",
+            [
+                ("etcd, without", "etcd-watches", Figure.PerSecondWithout), ("etcd, with", "etcd-watches", Figure.PerSecond),
+                ("DEngine, without", "native-watches", Figure.PerSecondWithout), ("DEngine, with", "native-watches", Figure.PerSecond),
+            ]),
             Compare("Linearizable reads, 1 caller", "a second", "read-1", Figure.PerSecond),
             Compare("Linearizable reads, 100 callers", "a second", "read-100", Figure.PerSecond),
             Plot("Local reads, one thread", "a second", LocalRows.Select(row => (row.Label, row.Name, Figure.PerSecond))))
@@ -77,7 +83,10 @@ internal static class Page
             Compare("At half of etcd's rate", "p50, ms", "paced", Figure.P50Ms),
             Compare("1 caller", "p99, ms", "put-1", Figure.P99Ms),
             Compare("100 callers", "p99, ms", "put-100", Figure.P99Ms),
-            Compare("At half of etcd's rate", "p99, ms", "paced", Figure.P99Ms))
+            Compare("At half of etcd's rate", "p99, ms", "paced", Figure.P99Ms),
+            Compare("Until its event at a watcher", "p50, ms", "event", Figure.P50Ms),
+            Compare("Until its event at a watcher", "p99, ms", "event", Figure.P99Ms),
+            Plot("While 100,000 keys expire", "p99, ms", [("before", "native-expiry", Figure.P99MsWithout), ("meanwhile", "native-expiry", Figure.P99Ms)]))
         + Section(
             "CPU of the three nodes", "Shorter is better. Embedded nodes include their callers.",
             Compare("A put, 1 caller", "µs", "put-1", Figure.NodesCpuUs),

@@ -5,8 +5,8 @@ using Grpc.Net.Client;
 
 namespace DEngine.Bench.Etcd.Systems;
 
-/// <summary>The connections of a number of callers to one node, and the put and the linearizable read of each caller.</summary>
-internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Func<Task> close) : IAsyncDisposable
+/// <summary>The connections of a number of callers to one node, and the requests of each caller.</summary>
+internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Func<int, Request>? transact, Func<Task> close) : IAsyncDisposable
 {
     private const int CallersPerConnection = 10;
 
@@ -18,8 +18,7 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
         return api switch
         {
             Api.Etcd => Grpc([.. connections.Select(_ => OpenChannel(endpoint))]),
-            Api.Native => Native(
-                [.. connections.Select(_ => new DEngineClient(new DEngineClientOptions { Endpoints = [endpoint], DiscoversMembers = false }))]),
+            Api.Native => Native([.. connections.Select(_ => OpenClient(endpoint))]),
             Api.Http => Http(new HttpTarget([endpoint]) { Keys = Keys }),
             _ => throw new ArgumentOutOfRangeException(nameof(api), api, "Embedded callers have no connection."),
         };
@@ -28,26 +27,32 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
     public static Callers Embedded(IKeyValueClient client)
     {
         var target = new KeyValueTarget(client) { Keys = Keys };
-        return new Callers(target.Put, target.Get, () => Task.CompletedTask);
+        return new Callers(target.Put, target.Get, target.Transact, () => Task.CompletedTask);
     }
 
     /// <summary>One HTTP/2 connection, opened by the first call.</summary>
     public static GrpcChannel OpenChannel(string endpoint) => GrpcChannel.ForAddress(
         $"http://{endpoint}", new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false }, DisposeHttpClient = true });
 
+    /// <summary>A client that stays with one node.</summary>
+    public static DEngineClient OpenClient(string endpoint) => new(new DEngineClientOptions { Endpoints = [endpoint], DiscoversMembers = false });
+
     public Request Put(int caller) => put(caller);
 
     public Request Get(int caller) => get(caller);
+
+    /// <inheritdoc cref="KeyValueTarget.Transact"/>
+    public Request Transact(int caller) => transact?.Invoke(caller) ?? throw new NotSupportedException("These callers have no transactions.");
 
     public async ValueTask DisposeAsync() => await close();
 
     private static Callers Native(DEngineClient[] clients)
     {
         var target = new KeyValueTarget(clients) { Keys = Keys };
-        return new Callers(target.Put, target.Get, () => Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask())));
+        return new Callers(target.Put, target.Get, target.Transact, () => Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask())));
     }
 
-    private static Callers Http(HttpTarget target) => new(target.Put, target.Get, () => Task.Run(target.Dispose));
+    private static Callers Http(HttpTarget target) => new(target.Put, target.Get, transact: null, () => Task.Run(target.Dispose));
 
     private static Callers Grpc(GrpcChannel[] channels)
     {
@@ -60,7 +65,18 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
                 RangeResponse response = await clients[caller % clients.Length].RangeAsync(new RangeRequest { Key = KeyOf(key) });
                 Keys.CheckRead(response.Records is [Record record] ? record.Value.Length : null);
             },
+            caller => async key =>
+            {
+                var request = new TxnRequest
+                {
+                    Compares = { new Compare { Key = KeyOf(key), Target = Compare.Types.Target.Version, Result = Compare.Types.Result.Greater, Version = 0 } },
+                    Success = { PutOf(key), PutOf(Keys.PartnerOf(key)) },
+                };
+                KeyValueTarget.CheckTransaction((await clients[caller % clients.Length].TxnAsync(request)).Succeeded);
+            },
             () => Task.Run(() => Array.ForEach(channels, channel => channel.Dispose())));
+
+        Step PutOf(int key) => new() { Put = new PutRequest { Key = KeyOf(key), Value = value } };
 
         static ByteString KeyOf(int key) => UnsafeByteOperations.UnsafeWrap(Keys.Bytes[key]);
     }
