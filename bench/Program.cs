@@ -24,6 +24,8 @@ switch (args)
         return await ClusterCommand.UntilInterruptedAsync(stop => EtcdCommand.RunAsync(executable, directory, options, stop));
     case [Worker.Command, .. string[] configPath] when configPath.Length <= 1:
         return Worker.Serve(configPath.FirstOrDefault());
+    case ["flat", string executable, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration >= 3:
+        return await ClusterCommand.UntilInterruptedAsync(stop => FlatCommand.RunAsync(executable, TimeSpan.FromSeconds(duration), stop));
     case ["snapshot", string executable, .. string[] options] when SnapshotPlan.Parse(executable, options) is { } plan:
         return await ClusterCommand.UntilInterruptedAsync(stop => SnapshotCommand.RunAsync(plan, stop));
     case ["join", string executable, .. string[] options] when SnapshotPlan.Parse(executable, options) is { } plan:
@@ -49,6 +51,7 @@ switch (args)
             stalled EXECUTABLE [SECONDS]  of those only: writers with and without a follower that stands still, and its catching up
             etcd EXECUTABLE DIRECTORY [--rounds N] [--window SECONDS] [--warm-up SECONDS] [--cases A,B] [--etcd PATH] [--data DIRECTORY]
                                           three nodes beside three of etcd, by turns; writes ratios.json, results.json and index.html
+            flat EXECUTABLE SECONDS       puts at full speed over 20,000 keys, for 3 s or more; fails if memory or disk of a node grows
             snapshot EXECUTABLE [--keys N] [--value-bytes N] [--writes-per-second N] [--seconds N]
                                           writers, memory and bytes while 1 GiB is saved, and installed on a follower; fails beyond its bounds
             join EXECUTABLE [OPTIONS]     writers while a fourth node joins and fetches 1 GiB; options as for snapshot; fails beyond its bounds

@@ -8,6 +8,7 @@ internal sealed class ServerCluster : IDisposable
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-bench-");
     private readonly List<ServerProcess> _servers = [];
+    private readonly Dictionary<ServerProcess, DirectoryInfo> _data = [];
 
     private ServerCluster()
     {
@@ -18,6 +19,9 @@ internal sealed class ServerCluster : IDisposable
 
     /// <summary>Of each, the leader first.</summary>
     public IEnumerable<int> ProcessIds => _servers.Select(server => server.Id);
+
+    /// <summary>The leader first.</summary>
+    public IReadOnlyList<ServerProcess> Servers => _servers;
 
     /// <summary>A follower, the same at every call; the last of <see cref="Endpoints"/>.</summary>
     public ServerProcess LastFollower => _servers[^1];
@@ -40,6 +44,9 @@ internal sealed class ServerCluster : IDisposable
 
     /// <summary>Of each, the leader first.</summary>
     public IReadOnlyList<TimeSpan> ProcessorTimes() => [.. _servers.Select(server => server.ProcessorTime)];
+
+    /// <summary>Of the files in a server's data directory. One may be deleted while they are listed.</summary>
+    public long DiskBytesOf(ServerProcess server) => _data[server].EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);
 
     public void Dispose()
     {
@@ -68,7 +75,11 @@ internal sealed class ServerCluster : IDisposable
     private void StartServers(string executable)
     {
         string[] endpoints = [.. FreePorts.Take(Nodes).Select(port => $"127.0.0.1:{port}")];
-        for (int i = 0; i < Nodes; i++) _servers.Add(new ServerProcess(executable, WriteConfig(_directory.FullName, endpoints, i), endpoints[i]));
+        for (int i = 0; i < Nodes; i++)
+        {
+            _servers.Add(new ServerProcess(executable, WriteConfig(_directory.FullName, endpoints, i), endpoints[i]));
+            _data.Add(_servers[i], new DirectoryInfo(Path.Combine(_directory.FullName, "db", $"{i + 1}")));
+        }
     }
 
     private async Task PutLeaderFirstAsync(CancellationToken cancellationToken)
