@@ -70,6 +70,7 @@ public sealed partial class DEngineClient
                 write.TrySetException(new UnknownOutcomeException("The client has failed: the write may have happened, or may still.", failure));
             foreach (RemoteRead read in _reads.Values) read.Result.TrySetException(Failed(failure));
             _writes.Clear();
+            FailStreams(() => Failed(failure));
         }
     }
 
@@ -95,6 +96,7 @@ public sealed partial class DEngineClient
                     _lastWords[endpoint.Address] = isOwn
                         ? $"node {connection.Node.Value} took the connection"
                         : $"node {connection.Node.Value} is not of the cluster that this client has worked with, and may have lost its data directory";
+                    if (_router.Uses(wire.Id)) SendStreams(connection);
                 }
 
                 await wire.Closed.ConfigureAwait(false);
@@ -111,6 +113,7 @@ public sealed partial class DEngineClient
         {
             _wires.Remove(wire.Id);
             _router.OnClosed(wire.Id, _clock.Now);
+            EndStreams(wire.Connection);
         }
 
         Wake();
@@ -126,7 +129,7 @@ public sealed partial class DEngineClient
     }
 
     /// <summary>A connection, or what may become one, under its number.</summary>
-    private sealed class Wire(DEngineClient client, long id, string address) : INativeReceiver
+    private sealed partial class Wire(DEngineClient client, long id, string address) : INativeReceiver
     {
         private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -198,6 +201,7 @@ public sealed partial class DEngineClient
         public bool TrySendRead(long connection, ulong read)
         {
             if (ConnectionOf(connection) is not { } open || !client._reads.TryGetValue(read, out RemoteRead? asked)) return false;
+            if (!asked.Query.IsEmpty) return TrySendQuery(open, asked);
             return asked.Limit > 0
                 ? open.TrySendScan(new ClientScan(read, asked.Consistency, asked.Limit), asked.Key.Span, asked.After.Span)
                 : open.TrySendGet(read, asked.Consistency, asked.Key.Span);
@@ -207,8 +211,8 @@ public sealed partial class DEngineClient
         {
             if (!client._writes.Remove(operation, out TaskCompletionSource<WriteResult>? result)) return;
             var read = default(KeyValueReply);
-            if (outcome == OperationOutcome.Applied && !KeyValueReply.TryRead(reply, out read)) outcome = OperationOutcome.Unknown;
-            result.TrySetResult(new WriteResult(outcome, read));
+            bool isOther = outcome == OperationOutcome.Applied && !KeyValueReply.TryRead(reply, out read);
+            result.TrySetResult(new WriteResult(outcome, read) { OtherReply = isOther ? reply.ToArray() : null });
         }
 
         public void FailRead(ulong read, ReadStatus status)
@@ -219,11 +223,18 @@ public sealed partial class DEngineClient
                 ReadStatus.Overloaded => new OverloadedException("Too many reads are waiting, on the node or in this client."),
                 ReadStatus.Stopping => client._isDisposed ? Disposed() : client.NoLeader(),
                 ReadStatus.NoLeader => client.NoLeader(),
-                ReadStatus.TooLarge => new InvalidRequestException("The key or its value is beyond the limits of the node (raft.limits).", ErrorCodes.TooLarge),
+                ReadStatus.TooLarge => BeyondLimits(),
                 ReadStatus.Unreadable => new NotReadyException("The node cannot read this value from its disk; its log says why. Ask another node."),
                 ReadStatus.NoStore => new InvalidRequestException("The node has no key-value store: storage.state_machine is \"none\"."),
                 _ => new InvariantViolationException($"unknown end of a read {status}"),
             });
+        }
+
+        private static bool TrySendQuery(NativeConnection connection, RemoteRead read)
+        {
+            if (connection.RefusalOf(read.Query.Length) is not { } refusal) return connection.TrySend(new ClientQuery(read.Id, read.Consistency), read.Query.Span);
+            read.Result.TrySetException(refusal);
+            return false;
         }
 
         private NativeConnection? ConnectionOf(long connection) => client._wires.GetValueOrDefault(connection)?.Connection;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using DEngine.Connection;
 using DEngine.Protocol.Client;
@@ -46,6 +47,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
             [.. options.Endpoints.Select(given => new MemberEndpoint(default, Parse(given).ToString()))], static (one, other) => one.Address == other.Address);
         if (_endpoints.Count == 0) throw new ArgumentException("At least one endpoint is needed.", nameof(options));
         _requests = new KeyValueRequests(options.KeyBytesMax, options.ValueBytesMax);
+        _calls = new StoreCalls(this, _requests.Rules);
 
         // As long as any node sends: what a cluster holds can be read, whatever this client may write.
         _transport = new ConnectionOptions { ClientFrameBytesMax = FrameFormat.PeerFrameBytesMax };
@@ -106,7 +108,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     {
         _requests.CheckKey(key.Span);
         var read = new RemoteRead { Key = key.ToArray(), Consistency = consistency ?? _options.DefaultConsistency };
-        ScanPage page = await ReadAsync(read, cancellationToken).ConfigureAwait(false);
+        ScanPage page = await ReadAsync(read, _options.RequestTimeout, cancellationToken).ConfigureAwait(false);
         return page.Entries.Count == 0 ? null : page.Entries[0];
     }
 
@@ -126,7 +128,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
             Limit = limit,
             Consistency = consistency ?? _options.DefaultConsistency,
         };
-        return await ReadAsync(read, cancellationToken).ConfigureAwait(false);
+        return await ReadAsync(read, _options.RequestTimeout, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Closes the session and the connection; what waits ends as it stands. Later calls wait for the first.</summary>
@@ -135,6 +137,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         lock (_gate)
         {
             _isDisposed = true;
+            FailStreams(Disposed);
             _router.Stop(_clock.Now);
             _closing ??= Task.Run(CloseAsync);
         }
@@ -148,7 +151,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private async Task CloseAsync()
     {
         await _disposing.CancelAsync().ConfigureAwait(false);
-        await _ticking.ConfigureAwait(false);
+        await Task.WhenAll(_ticking, _probing ?? Task.CompletedTask).ConfigureAwait(false);
         await Task.WhenAll(OpenWires()).ConfigureAwait(false);
         _disposing.Dispose();
         _work.Dispose();
@@ -159,6 +162,19 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         : address;
 
     private async ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellationToken)
+    {
+        WriteResult written = await SubmitAsync(command, cancellationToken).ConfigureAwait(false);
+        return written switch
+        {
+            { OtherReply: not null } => throw ErrorOf(OperationOutcome.Unknown),
+            { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.Ok } => written.Reply,
+            { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.QuotaExceeded } => throw StoreErrors.QuotaExceeded(),
+            _ => throw ErrorOf(written.Outcome),
+        };
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<WriteResult> SubmitAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var result = new TaskCompletionSource<WriteResult>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -191,22 +207,22 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
                 throw new UnknownOutcomeException("The caller stopped waiting: the write may have happened, or may still.", error);
         }
 
-        return written.Outcome switch
-        {
-            OperationOutcome.Applied when written.Reply.Status == KeyValueStatus.Ok => written.Reply,
-            OperationOutcome.Applied when written.Reply.Status == KeyValueStatus.QuotaExceeded => throw StoreErrors.QuotaExceeded(),
-            OperationOutcome.Applied or OperationOutcome.Malformed =>
-                throw new InvalidRequestException("The cluster does not take this write: its key or value is beyond the cluster's limits, or the cluster has no key-value store."),
-            OperationOutcome.NoLeader => throw (_isDisposed ? Disposed() : NoLeader()),
-            OperationOutcome.Overloaded => throw new OverloadedException("Too many writes are waiting in the cluster, or in this client."),
-            OperationOutcome.StorageFull => throw new StorageFullException(StorageFullException.WhatToDo),
-            OperationOutcome.Unknown => throw new UnknownOutcomeException(
-                $"{(_isDisposed ? "The client has been disposed of" : "No answer came")}: the write may have happened, or may still."),
-            _ => throw new InvariantViolationException($"unknown outcome {written.Outcome}"),
-        };
+        return written;
     }
 
-    private async ValueTask<ScanPage> ReadAsync(RemoteRead read, CancellationToken cancellationToken)
+    private Exception ErrorOf(OperationOutcome outcome) => outcome switch
+    {
+        OperationOutcome.Applied or OperationOutcome.Malformed =>
+            new InvalidRequestException("The cluster does not take this write: its key or value is beyond the cluster's limits, or the cluster has no key-value store."),
+        OperationOutcome.NoLeader => _isDisposed ? Disposed() : NoLeader(),
+        OperationOutcome.Overloaded => new OverloadedException("Too many writes are waiting in the cluster, or in this client."),
+        OperationOutcome.StorageFull => new StorageFullException(StorageFullException.WhatToDo),
+        OperationOutcome.Unknown => new UnknownOutcomeException(
+            $"{(_isDisposed ? "The client has been disposed of" : "No answer came")}: the write may have happened, or may still."),
+        _ => new InvariantViolationException($"unknown outcome {outcome}"),
+    };
+
+    private async ValueTask<ScanPage> ReadAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         lock (_gate)
@@ -215,7 +231,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
             read.Id = ++_nextId;
             TimeSpan now = _clock.Now;
             _reads.Add(read.Id, read);
-            _router.Read(read.Id, read.Consistency, now + _options.RequestTimeout, now);
+            _router.Read(read.Id, read.Consistency, now + timeout, now);
         }
 
         Wake();
@@ -267,6 +283,12 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
 
         /// <summary>Of a scan; 0 for a get.</summary>
         public int Limit { get; init; }
+
+        /// <summary>An encoded <see cref="StoreQuery"/>; empty for a get or a scan.</summary>
+        public ReadOnlyMemory<byte> Query { get; init; }
+
+        /// <summary>Of a query, once <see cref="Result"/> is there.</summary>
+        public StoreAnswer? Answer { get; set; }
 
         public ReadConsistency Consistency { get; init; }
 

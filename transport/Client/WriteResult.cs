@@ -4,4 +4,8 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine;
 
 /// <summary>What came of a write.</summary>
-internal readonly record struct WriteResult(OperationOutcome Outcome, KeyValueReply Reply, bool IsCancelled = false);
+internal readonly record struct WriteResult(OperationOutcome Outcome, KeyValueReply Reply, bool IsCancelled = false)
+{
+    /// <summary>In a remote client, the bytes of a reply that is no <see cref="KeyValueReply"/>.</summary>
+    public byte[]? OtherReply { get; init; }
+}

@@ -64,7 +64,8 @@ public sealed class TcpPort : IAsyncDisposable
         _places = new ConnectionPlaces(options.ConnectionsMax, options.SparePlaces);
         _memory = new ByteBudget(options.ClientBytesMax);
         _readMemory = new ByteBudget(options.ClientBytesMax / 2);
-        _identity = services.Identity with { VersionMax = Math.Max(services.Identity.VersionMax, Receipt.WireVersion) };
+        ushort version = services.Clients.StoreService is null ? Receipt.WireVersion : Handshake.StoreVersion;
+        _identity = services.Identity with { VersionMax = Math.Max(services.Identity.VersionMax, version) };
     }
 
     /// <summary>Accepted connections at the moment, HTTP that was handed on not counted.</summary>
@@ -292,7 +293,11 @@ public sealed class TcpPort : IAsyncDisposable
     private Task<string?> RunAcceptedAsync(Socket socket, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received) =>
         hello.Role != ConnectionRole.Client
             ? RunPeerAsync(socket, source, hello, received)
-            : new ClientConnection(socket, _services.Clients, _options, _memory, _readMemory, hello.FrameBytesMax).RunAsync(received);
+            : new ClientConnection(socket, _services.Clients, _options, _memory, _readMemory, hello.FrameBytesMax)
+            {
+                Store = hello.VersionMax >= Handshake.StoreVersion ? _services.Clients.StoreService : null,
+                History = () => _identity.Directory.History,
+            }.RunAsync(received);
 
     private async Task<string?> RunPeerAsync(Socket socket, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received)
     {

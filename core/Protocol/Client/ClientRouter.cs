@@ -49,6 +49,9 @@ public sealed partial class ClientRouter
     /// <summary>The node at the other end of the connection; none while there is no connection.</summary>
     public NodeId Node { get; private set; }
 
+    /// <summary>The connection that the client works over; 0: none.</summary>
+    internal long Connection => _connection;
+
     /// <summary>Requests under way or waiting.</summary>
     public int Count => _session.Count + _reads.Count;
 
@@ -135,6 +138,12 @@ public sealed partial class ClientRouter
         if (!isOutsider || _endpoints == 1) return true;
         Leave(now);
         return false;
+    }
+
+    /// <summary>A node has ended a watch because it stops or is cut off. It is left, unless it is the only endpoint.</summary>
+    internal void OnUnfit(long connection, TimeSpan now)
+    {
+        if (connection == _connection && _endpoints > 1) Leave(now);
     }
 
     /// <summary>Whether the client works over this connection.</summary>

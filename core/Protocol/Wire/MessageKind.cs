@@ -102,6 +102,18 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.ClientWatchMembers"/>, client to node.</summary>
     ClientWatchMembers = 67,
 
+    /// <summary><see cref="Messages.ClientQuery"/> with the query, client to node; from wire version 3.</summary>
+    ClientQuery = 68,
+
+    /// <summary><see cref="Messages.ClientWatch"/> with the request, client to node; from wire version 3.</summary>
+    ClientWatch = 69,
+
+    /// <summary><see cref="Messages.ClientWatchCredit"/>, client to node; from wire version 3.</summary>
+    ClientWatchCredit = 70,
+
+    /// <summary><see cref="Messages.ClientWatchCancel"/>, client to node; from wire version 3.</summary>
+    ClientWatchCancel = 71,
+
     /// <summary><see cref="Messages.ClientResult"/> with the reply, node to client.</summary>
     ClientResult = 80,
 
@@ -113,6 +125,21 @@ public enum MessageKind : byte
 
     /// <summary><see cref="Messages.ClientMembers"/>, node to client.</summary>
     ClientMembers = 83,
+
+    /// <summary><see cref="Messages.ClientEntry"/> with the value, node to client; from wire version 3.</summary>
+    ClientEntry = 84,
+
+    /// <summary><see cref="Messages.ClientAnswer"/> with the answer, node to client; from wire version 3.</summary>
+    ClientAnswer = 85,
+
+    /// <summary><see cref="Messages.ClientWatchHistory"/>, node to client; from wire version 3.</summary>
+    ClientWatchHistory = 86,
+
+    /// <summary><see cref="Messages.ClientWatchBatch"/> with the batch, node to client; from wire version 3.</summary>
+    ClientWatchBatch = 87,
+
+    /// <summary><see cref="Messages.ClientWatchEnd"/> with its text, node to client; from wire version 3.</summary>
+    ClientWatchEnd = 88,
 }
 
 /// <summary>What a node must know of a message before it reads it.</summary>

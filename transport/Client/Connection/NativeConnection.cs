@@ -7,6 +7,7 @@ using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Protocol.Wire.Greeting;
+using DEngine.Store;
 using DEngine.Threads;
 
 namespace DEngine.Connection;
@@ -41,6 +42,7 @@ internal sealed class NativeConnection : IAsyncDisposable
 
     private readonly Socket _socket;
     private readonly INativeReceiver _receiver;
+    private readonly IStoreResponseHandler? _store;
     private readonly ConnectionOptions _options;
     private readonly Lock _gate = new();
     private readonly AsyncSignal<RealThreads> _work = new();
@@ -55,6 +57,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     {
         _socket = socket;
         _receiver = receiver;
+        _store = answer.Version >= Handshake.StoreVersion ? receiver as IStoreResponseHandler : null;
         _options = options;
         Node = answer.Node;
         Directory = answer.Directory.Directory;
@@ -80,7 +83,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     /// <param name="host">A name or an address.</param>
     /// <param name="port">The node's port.</param>
     /// <param name="clusterId">The cluster that is meant; empty for any.</param>
-    /// <param name="receiver">Gets answers.</param>
+    /// <param name="receiver">Gets answers. If it is an <see cref="IStoreResponseHandler"/> too, the node is offered wire version 3.</param>
     /// <param name="options">Limits; frames may be as large as they say.</param>
     /// <param name="cancellationToken">Ends the attempt.</param>
     /// <exception cref="SocketException">There is no answer.</exception>
@@ -91,7 +94,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         var hello = new ClientHello
         {
             VersionMin = Handshake.WireVersion,
-            VersionMax = Handshake.WireVersion,
+            VersionMax = receiver is IStoreResponseHandler ? Handshake.StoreVersion : Handshake.WireVersion,
             Role = ConnectionRole.Client,
             ClusterId = clusterId,
             Sender = NodeId.None,
@@ -113,25 +116,19 @@ internal sealed class NativeConnection : IAsyncDisposable
     }
 
     /// <summary>False when the connection is over or too much waits; the request has not been sent then.</summary>
-    public bool TrySendCommand(ulong id, EntryKind kind, ReadOnlySpan<byte> payload)
-    {
-        lock (_gate)
-        {
-            if (!MaySend(payload.Length)) return false;
-            MessageEncoder.Write(_pending, new ClientCommand(id, kind), new(payload));
-        }
-
-        _work.Set();
-        return true;
-    }
+    public bool TrySendCommand(ulong id, EntryKind kind, ReadOnlySpan<byte> payload) => TrySend(new ClientCommand(id, kind), payload);
 
     /// <inheritdoc cref="TrySendCommand"/>
-    public bool TrySendGet(ulong id, ReadConsistency consistency, ReadOnlySpan<byte> key)
+    public bool TrySendGet(ulong id, ReadConsistency consistency, ReadOnlySpan<byte> key) => TrySend(new ClientGet(id, consistency), key);
+
+    /// <inheritdoc cref="TrySendCommand"/>
+    public bool TrySend<TMessage>(in TMessage message, ReadOnlySpan<byte> attached)
+        where TMessage : struct, IMessage<TMessage>
     {
         lock (_gate)
         {
-            if (!MaySend(key.Length)) return false;
-            MessageEncoder.Write(_pending, new ClientGet(id, consistency), new(key));
+            if (!MaySend(attached.Length)) return false;
+            MessageEncoder.Write(_pending, message, new(attached));
         }
 
         _work.Set();
@@ -151,9 +148,20 @@ internal sealed class NativeConnection : IAsyncDisposable
         return true;
     }
 
-    public void WatchMembers()
+    /// <summary>Why the node can never take a query or a watch of so many bytes; null: it can.</summary>
+    public InvalidRequestException? RefusalOf(int bytes) =>
+        _store is null ? StoreErrors.UpgradeRequired()
+        : bytes <= FrameFormat.PayloadBytesMax(FrameBytesMax) ? null
+        : new InvalidRequestException($"The request has {bytes} bytes, which is beyond the limits of the node (raft.limits).", ErrorCodes.TooLarge);
+
+    public void WatchMembers() => Send(default(ClientWatchMembers));
+
+    /// <summary>Sends a short message that must not be dropped, however much waits.</summary>
+    public void Send<TMessage>(in TMessage message)
+        where TMessage : struct, IMessage<TMessage>
     {
-        lock (_gate) MessageEncoder.Write(_pending, default(ClientWatchMembers));
+        if (_isClosed) return;
+        lock (_gate) MessageEncoder.Write(_pending, message);
         _work.Set();
     }
 
@@ -245,6 +253,7 @@ internal sealed class NativeConnection : IAsyncDisposable
             int whole = FrameWalk.LengthAt(reader.Buffer, at);
             var handler = new ResponseHandler(_receiver);
             DecodeError refused = MessageDecoder.DecodeClientResponse(reader.Buffer.AsSpan(at, whole), ref handler);
+            if (refused == DecodeError.UnexpectedKind && _store is not null) refused = MessageDecoder.DecodeStoreResponse(reader.Buffer.AsSpan(at, whole), _store);
             if (refused != DecodeError.None) return $"an answer could not be read ({refused})";
             at += whole;
         }

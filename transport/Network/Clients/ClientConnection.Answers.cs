@@ -46,8 +46,12 @@ internal sealed partial class ClientConnection
             return;
         }
 
-        ClientRead read = RentRead(id, limit, key, after);
-        ReadConsistency consistency = _services.ConsistencyOf(asked);
+        Confirm(RentRead(id, limit, key, after), _services.ConsistencyOf(asked));
+    }
+
+    private void Confirm(ClientRead read, ReadConsistency consistency)
+    {
+        read.Consistency = consistency;
         if (_services.Loop.Admits(consistency))
             DecideHere(read, ReadStatus.Ready);
         else if (_services.Loop.TrySubmitRead(read, consistency) is not PostResult.Accepted and var result)
@@ -113,8 +117,9 @@ internal sealed partial class ClientConnection
             MessageEncoder.Write(frames, new ClientMembers(_toldMembers = members));
         while (frames.Length < ByteBudget.FreeBytes && _answers.TryTakeRead(out ClientRead? read))
         {
-            ReadStatus status = read.Status == ReadStatus.Ready ? Serve(read, frames) : read.Status;
-            if (status != ReadStatus.Ready && read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);
+            if ((read.Status == ReadStatus.Ready ? Serve(read, frames) : read.Status) is not { } status) continue;
+            if (status != ReadStatus.Ready && read.IsQuery) MessageEncoder.Write(frames, new ClientAnswer(read.Id, status));
+            else if (status != ReadStatus.Ready && read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);
             else if (status != ReadStatus.Ready) MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
             answers++;
             TryHoldReads(-ReadBytes - read.Clear());
@@ -123,15 +128,20 @@ internal sealed partial class ClientConnection
             if (wasInVain) break;
         }
 
+        if (_watches is { } watches) answers += watches.Gather(frames, _writeBatch);
         return frames;
     }
 
-    /// <summary>Writes the answer, or says why there is none: that costs this read alone.</summary>
-    private ReadStatus Serve(ClientRead read, FrameBuffer frames)
+    /// <summary>Writes the answer, or says why there is none: that costs this read alone. Null: the read waits again.</summary>
+    private ReadStatus? Serve(ClientRead read, FrameBuffer frames)
     {
         try
         {
-            return read.IsScan ? ServeScan(read, frames) : ServeGet(read, frames);
+            return read.IsQuery ? ServeQuery(read, frames) : read.IsScan ? ServeScan(read, frames) : ServeGet(read, frames);
+        }
+        catch (NotReadyException)
+        {
+            return ReadStatus.Stopping;
         }
         catch (IOException error)
         {
@@ -150,7 +160,8 @@ internal sealed partial class ClientConnection
         ReadOnlySpan<byte> value = found ? record!.Value.Span : default;
         if (value.Length > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
         if (!_memory.TryHold(ref _answerShare, value.Length)) return ReadStatus.Overloaded;
-        MessageEncoder.Write(frames, new ClientGetResult(read.Id, ReadStatus.Ready, found, found ? record!.ModifyRevision : 0), new(value));
+        if (found && Store is not null) MessageEncoder.Write(frames, new ClientEntry(read.Id, record!.ModifyRevision, record.CreateRevision, record.Version, record.Lease), new(value));
+        else MessageEncoder.Write(frames, new ClientGetResult(read.Id, ReadStatus.Ready, found, found ? record!.ModifyRevision : 0), new(value));
         return ReadStatus.Ready;
     }
 
@@ -161,6 +172,9 @@ internal sealed partial class ClientConnection
         int bytesMax = Math.Min(KeyValueRequests.ScanBytesMax, _answerBytesMax);
         (long appliedIndex, bool more) = _services.Store.Scan(read.Key, read.After, limit, bytesMax, _scanned);
         if (_scanned is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
+
+        // The older form can be cut to fit a small frame.
+        if (Store is not null && WritePage(frames, read.Id, _scanned, appliedIndex, more) is not ReadStatus.TooLarge and var status) return status;
         if (!_memory.TryHold(ref _answerShare, _scanned.Sum(BytesOf) + (RecordHeaderBytes * _scanned.Count))) return ReadStatus.Overloaded;
         ScanResultWriter writer = MessageEncoder.BeginScanResult(frames, read.Id);
         foreach (KeyValueRecord record in _scanned)
@@ -177,6 +191,9 @@ internal sealed partial class ClientConnection
     /// <summary>A read under way; reused by its connection.</summary>
     private sealed class ClientRead(ClientConnection connection) : IReadReceiver
     {
+        /// <summary>The <see cref="Limit"/> of a query.</summary>
+        public const int QueryLimit = -1;
+
         private const int BytesKept = 128;
 
         private byte[] _bytes = [];
@@ -187,10 +204,16 @@ internal sealed partial class ClientConnection
 
         public ReadStatus Status { get; set; }
 
+        public ReadConsistency Consistency { get; set; }
+
         /// <summary>Of a scan; 0 for a get.</summary>
         public int Limit { get; private set; }
 
         public bool IsScan => Limit > 0;
+
+        public bool IsQuery => Limit == QueryLimit;
+
+        public ReadOnlyMemory<byte> Query => _bytes.AsMemory(0, _length);
 
         /// <summary>The key, or a scan's prefix.</summary>
         public ReadOnlySpan<byte> Key => _bytes.AsSpan(0, _keyLength);

@@ -25,14 +25,23 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     /// <summary>What a read holds beside its keys.</summary>
     private const int ReadBytes = 128;
 
+    /// <summary>A <see cref="ClientResult"/> without its reply.</summary>
+    private const int ResultOverheadBytes = FrameFormat.OverheadBytes + sizeof(ulong) + sizeof(byte) + sizeof(uint);
+
     /// <summary>Calls of a busy socket complete at once. After so many the thread goes back to the pool, which also serves the peers.</summary>
     private const int TurnsMax = 16;
 
     private readonly Socket _socket;
     private readonly ClientServices _services;
     private readonly TransportOptions _options;
+
+    /// <summary>Largest whole frame that the client accepts. A full page of a query or a watch exceeds the node's own limit.</summary>
+    private readonly int _frameBytesMax;
+
+    /// <summary>The same, within the node's own limit: for gets and scans.</summary>
     private readonly int _answerBytesMax;
     private readonly AnswerExchange<ClientRead, RealThreads> _answers;
+    private readonly ClientWatches.BatchWriter _writeBatch;
     private readonly ByteBudget _memory;
     private readonly ByteBudget _readMemory;
     private long _requestShare;
@@ -52,8 +61,10 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         _socket = socket;
         _services = services;
         _options = options;
+        _frameBytesMax = answerBytesMax;
+        _writeBatch = WriteBatch;
         _answerBytesMax = Math.Min(answerBytesMax, options.ClientFrameBytesMax);
-        _answers = new AnswerExchange<ClientRead, RealThreads>(_answerBytesMax, options.ClientRequestsInFlightMax);
+        _answers = new AnswerExchange<ClientRead, RealThreads>(_frameBytesMax, options.ClientRequestsInFlightMax);
     }
 
     /// <summary>The reading task. Where memory is short, a client has fewer reads under way.</summary>
@@ -73,7 +84,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
             _memory.Release(ref _requestShare);
             _answers.Close();
             _socket.Dispose();
-            await writing.ConfigureAwait(false);
+            await Task.WhenAll(writing, _watches?.CloseAsync() ?? Task.CompletedTask).ConfigureAwait(false);
             _readMemory.Release(ref _readShare);
         }
     }
@@ -116,12 +127,15 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         var kind = (MessageKind)reader.Buffer[FrameFormat.HeaderBytes];
         ulong id = BinaryPrimitives.ReadUInt64LittleEndian(reader.Buffer.AsSpan(FrameFormat.OverheadBytes));
         _memory.Release(ref _requestShare);
-        if (kind is not (MessageKind.ClientCommand or MessageKind.ClientGet or MessageKind.ClientScan)) return false;
+        bool isOfStore = Store is not null && kind is MessageKind.ClientQuery or MessageKind.ClientWatch;
+        if (!isOfStore && kind is not (MessageKind.ClientCommand or MessageKind.ClientGet or MessageKind.ClientScan)) return false;
         using var slow = new CancellationTokenSource(_options.LongFrameTimeout);
         if (!await reader.SkipAsync(slow.Token).ConfigureAwait(false)) return false;
         while (MustWait) await _answers.WaitForRoomAsync().ConfigureAwait(false);
         _answers.OnRequest();
         if (kind == MessageKind.ClientCommand) AnswerHere(id, CommandStatus.Overloaded);
+        else if (kind == MessageKind.ClientWatch) Watches.Refuse(id, WatchEnd.Again);
+        else if (kind == MessageKind.ClientQuery) DecideHere(RentRead(id, ClientRead.QueryLimit, default, default), ReadStatus.Overloaded);
         else DecideHere(RentRead(id, limit: kind == MessageKind.ClientScan ? 1 : 0, default, default), ReadStatus.Overloaded);
         return true;
     }
@@ -129,7 +143,8 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     private DecodeError Handle(ReadOnlySpan<byte> frame)
     {
         var handler = new RequestHandler(this);
-        return MessageDecoder.DecodeClientRequest(frame, ref handler);
+        DecodeError error = MessageDecoder.DecodeClientRequest(frame, ref handler);
+        return error == DecodeError.UnexpectedKind && Store is not null ? MessageDecoder.DecodeStoreRequest(frame, this) : error;
     }
 
     private void OnCommand(ulong id, EntryKind kind, ReadOnlySpan<byte> payload)
@@ -149,7 +164,9 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     /// <summary>On the loop's thread.</summary>
     void ICommandReceiver.OnCommandResult(ulong id, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
-        _answers.Add(new ClientResult(id, status, leader), reply);
+        // A transaction's reply can exceed the smallest frame that a client may name, and the loop must not fail over that.
+        bool fits = reply.Length <= _frameBytesMax - ResultOverheadBytes;
+        _answers.Add(new ClientResult(id, fits ? status : CommandStatus.Unknown, leader), fits ? reply : default);
         if (_isDirty) return;
         _isDirty = true;
         _services.Loop.FlushAfterPass(this);
@@ -208,6 +225,9 @@ public sealed record ClientServices(
 
     /// <summary>Told why a value cannot be read from the store. Any thread.</summary>
     public Action<IOException>? OnUnreadable { get; init; }
+
+    /// <summary>Null: clients get no wire version with queries and watches.</summary>
+    internal ClientStore? StoreService { get; init; }
 }
 
 /// <summary>Whether a client's command may enter the log. Any thread.</summary>

@@ -48,6 +48,9 @@ public static class Handshake
     /// <summary>Longest cluster id, in bytes of UTF-8.</summary>
     public const int ClusterIdBytesMax = 255;
 
+    /// <summary>The version from which clients have queries and watches.</summary>
+    internal const ushort StoreVersion = 3;
+
     private const int PrefixBytes = 6;
     private const int ChecksumBytes = 4;
     private const byte ClientHelloType = 1;

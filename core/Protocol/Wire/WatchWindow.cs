@@ -1,0 +1,21 @@
+namespace DEngine.Protocol.Wire;
+
+/// <summary>Flow control of one watch. Node and client must weigh alike, so these numbers belong to the wire format.</summary>
+internal static class WatchWindow
+{
+    /// <summary>A node begins no batch while batches of this weight wait for credit.</summary>
+    public const int Weight = 256 << 10;
+
+    /// <summary>What a batch, and each of its events, weighs beside keys and values.</summary>
+    private const int ItemWeight = 128;
+
+    /// <summary>About the bytes of memory that a batch holds.</summary>
+    public static int WeightOf(WatchBatch batch)
+    {
+        int weight = ItemWeight;
+        foreach (KeyEvent change in batch.Events) weight += ItemWeight + BytesOf(change.Entry) + BytesOf(change.Previous.GetValueOrDefault());
+        return weight;
+    }
+
+    private static int BytesOf(in KeyValueEntry entry) => entry.Key.Length + entry.Value.Length;
+}

@@ -1,0 +1,87 @@
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Wire.Bodies;
+using DEngine.Store;
+
+namespace DEngine;
+
+/// <content>History, transactions, leases and watches. A class does not show the default members of its interface, so it has them again.</content>
+public sealed partial class DEngineClient : IStoreClient, IStoreChannel
+{
+    private readonly StoreCalls _calls;
+
+    StoreCalls IStoreClient.Calls => _calls;
+
+    /// <inheritdoc/>
+    public ValueTask<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options = null, CancellationToken cancellationToken = default) =>
+        _calls.GetRangeAsync(keys, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
+        _calls.CommitAsync(transaction, consistency, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<long> CompactAsync(long revision, CancellationToken cancellationToken = default) => _calls.CompactAsync(revision, cancellationToken);
+
+    /// <inheritdoc/>
+    /// <remarks>While no node can be reached, the watch waits for one. A restore or recovery of the cluster ends it with <see cref="ErrorCodes.HistoryChanged"/>.</remarks>
+    public IAsyncEnumerable<WatchBatch> WatchAsync(KeyRange keys, KeyWatchOptions? options = null, CancellationToken cancellationToken = default) =>
+        _calls.WatchAsync(keys, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<LeaseInfo> GrantLeaseAsync(TimeSpan timeToLive, long id = 0, CancellationToken cancellationToken = default) =>
+        _calls.GrantLeaseAsync(timeToLive, id, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<LeaseInfo?> RenewLeaseAsync(long id, CancellationToken cancellationToken = default) => _calls.RenewLeaseAsync(id, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<bool> RevokeLeaseAsync(long id, CancellationToken cancellationToken = default) => _calls.RevokeLeaseAsync(id, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<LeaseInfo?> GetLeaseAsync(long id, bool withKeys = false, CancellationToken cancellationToken = default) =>
+        _calls.GetLeaseAsync(id, withKeys, cancellationToken);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<LeaseInfo> ListLeasesAsync(CancellationToken cancellationToken = default) => _calls.ListLeasesAsync(cancellationToken);
+
+    async ValueTask<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
+    {
+        WriteResult written = await SubmitAsync(command, cancellationToken).ConfigureAwait(false);
+        return written.Outcome is OperationOutcome.Applied or OperationOutcome.Malformed ? written.OtherReply : throw ErrorOf(written.Outcome);
+    }
+
+    async ValueTask<StoreAnswer> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
+    {
+        var read = new RemoteRead { Query = StoreCodec.Encode(query), Consistency = consistency ?? _options.DefaultConsistency };
+        await ReadAsync(read, _options.RequestTimeout, cancellationToken).ConfigureAwait(false);
+        return read.Answer!;
+    }
+
+    IAsyncEnumerable<WatchBatch> IStoreChannel.WatchAsync(WatchRequest request, CancellationToken cancellationToken) => FollowAsync(request, cancellationToken);
+
+    private static InvalidRequestException BeyondLimits() => new("The key or its value is beyond the limits of the node (raft.limits).", ErrorCodes.TooLarge);
+
+    /// <content>Answers to reads, from wire version 3 on.</content>
+    private sealed partial class Wire
+    {
+        public void OnEntry(in ClientEntry message, ReadOnlySpan<byte> value)
+        {
+            var entry = new KeyValueEntry(default, value.ToArray(), message.Revision) { CreateRevision = message.CreateRevision, Version = message.Version, Lease = message.Lease };
+            client.OnReadAnswer(Id, message.Id, ReadStatus.Ready, read => new ScanPage([entry with { Key = read.Key }], entry.Revision, false));
+        }
+
+        public bool OnAnswer(in ClientAnswer message, ReadOnlySpan<byte> answer)
+        {
+            StoreAnswer? served = StoreCodec.TryReadAnswer(answer.ToArray());
+            if (served is null && message.Status == ReadStatus.Ready) return false;
+            client.OnReadAnswer(Id, message.Id, message.Status, read =>
+            {
+                read.Answer = served;
+                return served!.Pages is [var page, ..] ? new ScanPage(page.Entries, page.Revision, page.More) : new ScanPage([], served.AppliedIndex, false);
+            });
+            return true;
+        }
+    }
+}

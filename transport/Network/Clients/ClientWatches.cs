@@ -1,0 +1,212 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.ExceptionServices;
+using System.Text;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Wire;
+using DEngine.Protocol.Wire.Frames;
+using DEngine.Threads;
+
+namespace DEngine.Network.Clients;
+
+/// <summary>
+/// The watches of one native connection. Each has a task that queues its batches for the writing task. A watch takes no further batch from the store while
+/// its client owes credit or the queue is long, so what a slow reader has not got stays in history.
+/// </summary>
+/// <param name="history">The node's, as it is now.</param>
+/// <param name="frameBytesMax">Largest whole frame that the client accepts.</param>
+/// <param name="wake">Has the writing task look.</param>
+/// <param name="close">Closes the connection.</param>
+/// <param name="onUnreadable">Told why a value cannot be read from the store.</param>
+internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, Action wake, Action close, Action<IOException>? onUnreadable)
+{
+    /// <summary>While the queue weighs more, each watch has one batch in it at most.</summary>
+    private const int QueuedWeightMax = 256 << 10;
+
+    /// <summary>Bytes after which other answers have their turn.</summary>
+    private const int TurnBytes = 16 << 10;
+
+    private readonly ConcurrentDictionary<ulong, Watch> _watches = new();
+    private readonly ConcurrentQueue<Output> _queue = new();
+    private long _queuedWeight;
+    private HistoryId _toldHistory = history();
+    private volatile ExceptionDispatchInfo? _failure;
+
+    /// <summary>Writes one batch as a frame, or says why it cannot.</summary>
+    public delegate ReadStatus BatchWriter(FrameBuffer frames, ulong id, WatchBatch batch);
+
+    /// <summary>The reading task. The watch's first message counts as the request's answer. False: the id is in use.</summary>
+    public bool TryBegin(ulong id, Func<CancellationToken, IAsyncEnumerable<WatchBatch>> batches)
+    {
+        var watch = new Watch(id);
+        if (!_watches.TryAdd(id, watch)) return false;
+        Enqueue(new Output(watch));
+        watch.Running = Task.Run(() => RunAsync(watch, batches));
+        return true;
+    }
+
+    /// <summary>The reading task. Answers a request for a watch that does not begin.</summary>
+    public void Refuse(ulong id, WatchEnd reason)
+    {
+        var watch = new Watch(id);
+        Enqueue(new Output(watch));
+        Enqueue(new Output(watch, End: new Ending(reason)));
+    }
+
+    /// <summary>The reading task. Credit for what has not been sent does not count.</summary>
+    public void Credit(ulong id, int weight)
+    {
+        if (!_watches.TryGetValue(id, out Watch? watch)) return;
+        Interlocked.Add(ref watch.SentWeight, -Math.Min(weight, Interlocked.Read(ref watch.SentWeight)));
+        watch.Signal.Set();
+    }
+
+    /// <summary>The reading task.</summary>
+    public void Cancel(ulong id) => _watches.GetValueOrDefault(id)?.Stop();
+
+    /// <summary>Frees all watches, and throws what one of them has failed with unexpectedly.</summary>
+    public async Task CloseAsync()
+    {
+        Watch[] open = [.. _watches.Values];
+        foreach (Watch watch in open) watch.Stop();
+        await Task.WhenAll(open.Select(static watch => watch.Running)).ConfigureAwait(false);
+        _failure?.Throw();
+    }
+
+    /// <summary>The writing task. Adds what is next in the queue.</summary>
+    /// <returns>How many requests that answers.</returns>
+    public int Gather(FrameBuffer frames, BatchWriter write)
+    {
+        if (history() is var now && now != _toldHistory)
+        {
+            _toldHistory = now;
+            foreach (ulong id in _watches.Keys) MessageEncoder.Write(frames, new ClientWatchHistory(id, now));
+        }
+
+        int answers = 0;
+        for (int before = frames.Length; frames.Length - before < TurnBytes && _queue.TryDequeue(out Output next);)
+        {
+            if (next.Batch is not null)
+            {
+                WriteBatch(frames, next.Watch, next.Batch, next.Weight, write);
+            }
+            else if (next.End is not null)
+            {
+                WriteEnd(frames, next.Watch, next.End);
+            }
+            else
+            {
+                MessageEncoder.Write(frames, new ClientWatchHistory(next.Watch.Id, _toldHistory));
+                answers++;
+            }
+        }
+
+        return answers;
+    }
+
+    private static Ending EndingOf(Exception error) => error switch
+    {
+        RevisionCompactedException compacted => new(WatchEnd.Compacted, CompactRevision: compacted.CompactRevision),
+        OverloadedException => new(WatchEnd.Overloaded, error.Message),
+        InvalidRequestException { Code: ErrorCodes.UpgradeRequired } => new(WatchEnd.UpgradeRequired),
+        InvalidRequestException { Code: ErrorCodes.HistoryChanged } => new(WatchEnd.HistoryChanged),
+        InvalidRequestException { Code: ErrorCodes.TooLarge } => new(WatchEnd.TooLarge),
+        InvalidRequestException => new(WatchEnd.Invalid, error.Message),
+        _ => new(WatchEnd.Elsewhere),
+    };
+
+    private void WriteBatch(FrameBuffer frames, Watch watch, WatchBatch batch, int weight, BatchWriter write)
+    {
+        if (!watch.IsStopped && write(frames, watch.Id, batch) is not ReadStatus.Ready and var status)
+            WriteEnd(frames, watch, new Ending(status == ReadStatus.TooLarge ? WatchEnd.TooLarge : WatchEnd.Again));
+        Interlocked.Add(ref watch.SentWeight, weight);
+        Interlocked.Add(ref watch.QueuedWeight, -weight);
+        Interlocked.Add(ref _queuedWeight, -weight);
+        watch.Signal.Set();
+    }
+
+    private void WriteEnd(FrameBuffer frames, Watch watch, Ending end)
+    {
+        if (watch.IsStopped) return;
+        watch.Stop();
+        ReadOnlySpan<byte> text = Encoding.UTF8.GetBytes(end.Text);
+        text = text[..Math.Min(text.Length, FrameFormat.PayloadBytesMax(frameBytesMax))];
+        MessageEncoder.Write(frames, new ClientWatchEnd(watch.Id, end.Reason, end.CompactRevision), new(text));
+    }
+
+    private void Enqueue(Output output)
+    {
+        Interlocked.Add(ref output.Watch.QueuedWeight, output.Weight);
+        Interlocked.Add(ref _queuedWeight, output.Weight);
+        _queue.Enqueue(output);
+        wake();
+    }
+
+    private bool MustWait(Watch watch)
+    {
+        long queued = Interlocked.Read(ref watch.QueuedWeight);
+        return queued + Interlocked.Read(ref watch.SentWeight) >= WatchWindow.Weight || (queued > 0 && Interlocked.Read(ref _queuedWeight) > QueuedWeightMax);
+    }
+
+    [SuppressMessage("Design", "CA1031", Justification = "What is unexpected ends the connection, whose task throws it.")]
+    private async Task RunAsync(Watch watch, Func<CancellationToken, IAsyncEnumerable<WatchBatch>> batches)
+    {
+        try
+        {
+            await foreach (WatchBatch batch in batches(watch.Stopping.Token).ConfigureAwait(false))
+            {
+                Enqueue(new Output(watch, batch, WatchWindow.WeightOf(batch)));
+                while (!watch.IsStopped && MustWait(watch)) await watch.Signal.WaitAsync().ConfigureAwait(false);
+                if (watch.IsStopped) return;
+            }
+
+            Enqueue(new Output(watch, End: new Ending(WatchEnd.Elsewhere)));
+        }
+        catch (Exception error) when (error is DEngineException or IOException or ObjectDisposedException or OperationCanceledException)
+        {
+            if (error is IOException unreadable) onUnreadable?.Invoke(unreadable);
+            if (!watch.IsStopped) Enqueue(new Output(watch, End: EndingOf(error)));
+        }
+        catch (Exception error)
+        {
+            _failure = ExceptionDispatchInfo.Capture(error);
+            close();
+        }
+        finally
+        {
+            _watches.TryRemove(watch.Id, out _);
+        }
+    }
+
+    /// <summary>A batch, or the end, or with neither the beginning.</summary>
+    private readonly record struct Output(Watch Watch, WatchBatch? Batch = null, int Weight = 0, Ending? End = null);
+
+    private sealed record Ending(WatchEnd Reason, string Text = "", long CompactRevision = 0);
+
+    private sealed class Watch(ulong id)
+    {
+        /// <summary>Of its batches in the queue.</summary>
+        public long QueuedWeight;
+
+        /// <summary>Of its batches that have left the queue, and wait for credit.</summary>
+        public long SentWeight;
+
+        public ulong Id => id;
+
+        public Task Running { get; set; } = Task.CompletedTask;
+
+        public AsyncSignal<RealThreads> Signal { get; } = new();
+
+        /// <summary>It has no timer, and so needs no disposal.</summary>
+        public CancellationTokenSource Stopping { get; } = new();
+
+        public bool IsStopped => Stopping.IsCancellationRequested;
+
+        public void Stop()
+        {
+            _ = Stopping.CancelAsync();
+            Signal.Set();
+        }
+    }
+}
