@@ -75,6 +75,7 @@ public sealed partial class EmbeddedEngine
                 HasStore = _client.HasStore,
                 KeyBytesMax = options.Limits.MaxKeyBytes,
                 OnUnreadable = observer.OnUnreadable,
+                StoreService = _client.Service.ForNativeClients(requests.Rules),
             },
             IsMember = (peer, directory) => _loop.Counters.Members.Find(peer) is { Identity: var known } && (known.IsNone || known == directory),
             Observer = observer,

@@ -1,0 +1,137 @@
+using DEngine.Hosting.Tests.Engine;
+using DEngine.Network.Tests;
+using static DEngine.Hosting.Tests.Store.RemoteStoreTests;
+
+namespace DEngine.Hosting.Tests.Store;
+
+/// <summary>Watches through <see cref="DEngineClient"/>.</summary>
+public sealed class RemoteWatchTests
+{
+    [Fact]
+    public async Task A_watch_goes_on_across_a_stopped_leader_also_from_inside_a_revision()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        EmbeddedEngine leader = await cluster.LeaderAsync();
+        IKeyValueClient store = cluster.Running.First(engine => engine != leader).Client;
+        string[] keys = [.. Enumerable.Range(10, 10).Select(number => $"big/{number}")];
+        foreach (string key in keys) await store.PutAsync(key, new string('v', 1 << 20));
+        await using DEngineClient remote = Connect(cluster.EndpointOf((int)leader.NodeId));
+        await using IAsyncEnumerator<WatchBatch> idle = await BeginAsync(remote, "late");
+        await using IAsyncEnumerator<WatchBatch> split = await BeginAsync(remote, KeyRange.Prefix("big/"), withPrevious: true);
+
+        // A node sends the third batch only when the second has been taken.
+        long deleted = (await store.DeleteRangeAsync(KeyRange.Prefix("big/"))).Revision;
+        List<WatchBatch> batches = [await NextEventsAsync(split)];
+        await cluster.StopNodeAsync((int)remote.ConnectedNode.GetValueOrDefault(leader.NodeId));
+        long late = await remote.PutAsync("late", "1");
+        while (batches[^1].More) batches.Add(await NextEventsAsync(split));
+
+        Assert.True(batches.Count > 2);
+        Assert.All(batches, batch => Assert.Equal(deleted, batch.Revision));
+        Assert.Equal(keys, batches.SelectMany(batch => batch.Events).Select(change => change.Previous?.KeyText));
+        Assert.Equal(late, (await NextEventsAsync(idle)).Revision);
+    }
+
+    [Fact]
+    public async Task A_stalled_reader_holds_up_nothing_else_and_is_told_of_the_compaction_after_what_it_was_sent()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        await using DEngineClient remote = Connect(cluster.EndpointOf(1));
+        await using IAsyncEnumerator<WatchBatch> stalled = await BeginAsync(remote, "key");
+        await using IAsyncEnumerator<WatchBatch> reading = await BeginAsync(remote, "key");
+        List<long> written = [];
+        while (written.Count < 40)
+        {
+            written.Add(await remote.PutAsync("key", new string('v', 100_000)));
+            Assert.Equal(written[^1], (await NextEventsAsync(reading)).Revision);
+        }
+
+        await remote.CompactAsync(written[^1]);
+        List<long> got = [];
+        RevisionCompactedException end = await Assert.ThrowsAsync<RevisionCompactedException>(async () =>
+        {
+            while (got.Count < written.Count) got.Add((await NextEventsAsync(stalled)).Revision);
+        });
+        Assert.Equal(written[^1], end.CompactRevision);
+        Assert.Equal(written[..got.Count], got);
+        Assert.InRange(got.Count, 1, 8);
+    }
+
+    [Fact]
+    public async Task A_watch_leaves_a_connection_that_has_fallen_silent()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        using var proxy = new LoopbackProxy(cluster.PortOf(1));
+        await using var remote = new DEngineClient(new() { Endpoints = [proxy.Address], DiscoversMembers = false, SilenceTimeout = TimeSpan.FromMilliseconds(300) });
+        await using IAsyncEnumerator<WatchBatch> watch = await BeginAsync(remote, "key");
+        proxy.Pipes[^1].Stall();
+        long written = await cluster.Any.Client.PutAsync("key", "1");
+        Assert.Equal(written, (await NextEventsAsync(watch)).Revision);
+    }
+
+    [Fact]
+    public async Task A_watch_outlasts_a_restart_and_ends_at_a_restore()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        await using DEngineClient remote = Connect(cluster.EndpointOf(1));
+        using var backup = new MemoryStream();
+        await cluster.Any.WriteSnapshotAsync(backup);
+        await using IAsyncEnumerator<WatchBatch> watch = await BeginAsync(remote, "key");
+        await cluster.StopNodeAsync(1);
+        Task<WatchBatch> next = NextEventsAsync(watch);
+        await (await cluster.StartNodeAsync(1)).WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        Assert.Equal(await cluster.Any.Client.PutAsync("key", "1"), (await next).Revision);
+
+        await cluster.StopNodeAsync(1);
+        Directory.Delete(cluster.DirectoryOf(1), recursive: true);
+        backup.Position = 0;
+        await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
+        await cluster.StartNodeAsync(1);
+        Assert.Equal(ErrorCodes.HistoryChanged, await CodeOfAsync(NextEventsAsync(watch)));
+    }
+
+    [Fact]
+    public async Task A_cancellation_a_disposal_and_a_closed_connection_each_free_the_nodes_watch()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Watch.MaxWatcherCount = 1);
+        await using DEngineClient first = Connect(cluster.EndpointOf(1));
+        await using DEngineClient second = Connect(cluster.EndpointOf(1));
+        using var cancelling = new CancellationTokenSource();
+        await using IAsyncEnumerator<WatchBatch> cancelled = await BeginAsync(first, "key", cancellationToken: cancelling.Token);
+        Assert.Equal(ErrorCodes.Overloaded, await CodeOfAsync(BeginAsync(second, "key")));
+
+        await cancelling.CancelAsync();
+        await (await BeginWhenFreeAsync(first)).DisposeAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => NextEventsAsync(cancelled));
+        await using IAsyncEnumerator<WatchBatch> closed = await BeginWhenFreeAsync(first);
+        await first.DisposeAsync();
+        await (await BeginWhenFreeAsync(second)).DisposeAsync();
+        Assert.Equal(ErrorCodes.NotReady, await CodeOfAsync(NextEventsAsync(closed)));
+    }
+
+    private static async Task<IAsyncEnumerator<WatchBatch>> BeginWhenFreeAsync(DEngineClient client)
+    {
+        Task<IAsyncEnumerator<WatchBatch>>? begun = null;
+        await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => begun = BeginAsync(client, "key")) is not OverloadedException);
+        return await begun!;
+    }
+
+    /// <summary>A watch from now that has begun.</summary>
+    private static async Task<IAsyncEnumerator<WatchBatch>> BeginAsync(
+        DEngineClient client, KeyRange keys, bool withPrevious = false, CancellationToken cancellationToken = default)
+    {
+        var options = new KeyWatchOptions { WithProgress = true, WithPrevious = withPrevious };
+        IAsyncEnumerator<WatchBatch> watch = client.WatchAsync(keys, options, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(EngineCluster.Patience, CancellationToken.None));
+        Assert.Empty(watch.Current.Events);
+        return watch;
+    }
+
+    private static async Task<WatchBatch> NextEventsAsync(IAsyncEnumerator<WatchBatch> watch)
+    {
+        using var patience = new CancellationTokenSource(EngineCluster.Patience);
+        do Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(patience.Token));
+        while (watch.Current.Events.Count == 0);
+        return watch.Current;
+    }
+}
