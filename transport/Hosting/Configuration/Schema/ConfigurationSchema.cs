@@ -8,7 +8,7 @@ namespace DEngine.Configuration.Schema;
 /// </summary>
 internal static class ConfigurationSchema
 {
-    private const string NoWatch = "watches are not in it";
+    private const string NoQueue = "a watch reads from history, and has no queue";
     private const string NoTls = "TLS is not in it";
 
     public static IReadOnlyList<ConfigurationField<DEngineOptions>> Fields { get; } =
@@ -163,13 +163,13 @@ internal static class ConfigurationSchema
             o => o.Promotion.StaleLearnerThresholdSeconds, (o, v) => o.Promotion.StaleLearnerThresholdSeconds = v,
             "A promotable learner is removed after this long without progress, and reported at half."),
         Integer("raft.watch.event_queue_size", 1, 1_000_000, "events",
-            o => o.Watch.EventQueueSize, (o, v) => o.Watch.EventQueueSize = v, "Events that may wait for delivery.", NoWatch),
+            o => o.Watch.EventQueueSize, (o, v) => o.Watch.EventQueueSize = v, "Events that may wait for delivery.", NoQueue),
         Integer("raft.watch.watcher_buffer_size", 1, 1_000_000, "events",
-            o => o.Watch.WatcherBufferSize, (o, v) => o.Watch.WatcherBufferSize = v, "Events that may wait for one slow watcher.", NoWatch),
+            o => o.Watch.WatcherBufferSize, (o, v) => o.Watch.WatcherBufferSize = v, "Events that may wait for one slow watcher.", NoQueue),
         Integer("raft.watch.max_watcher_count", 1, 1_000_000, "watchers",
-            o => o.Watch.MaxWatcherCount, (o, v) => o.Watch.MaxWatcherCount = v, "Watchers on this node.", NoWatch),
+            o => o.Watch.MaxWatcherCount, (o, v) => o.Watch.MaxWatcherCount = v, "Open watches on this node; more are refused as overloaded."),
         Integer("raft.watch.heartbeat_interval_ms", 100, 3_600_000, "ms",
-            o => o.Watch.HeartbeatIntervalMs, (o, v) => o.Watch.HeartbeatIntervalMs = v, "The interval of messages that keep an idle watch alive.", NoWatch),
+            o => o.Watch.HeartbeatIntervalMs, (o, v) => o.Watch.HeartbeatIntervalMs = v, "An idle watch that asks for progress gets it this often."),
         Integer("raft.limits.max_key_bytes", 1, 65_536, "bytes",
             o => o.Limits.MaxKeyBytes, (o, v) => o.Limits.MaxKeyBytes = v, "The longest key."),
         Integer("raft.limits.max_value_bytes", 1, 16 << 20, "bytes",
