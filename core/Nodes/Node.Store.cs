@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
@@ -9,6 +10,9 @@ public sealed partial class Node
 {
     /// <summary>Null: the node has no key-value store.</summary>
     private readonly StoreKeeper? _storeKeeper;
+
+    /// <summary>For its numbers; null: the node has no key-value store.</summary>
+    internal StoreEngine? Store => _storeKeeper?.Engine;
 
     /// <summary>A command of feature level 0.2 stays out of a log that older programs may read.</summary>
     private bool NeedsUpgrade(ReadOnlySpan<byte> payload) => _raft.Membership.Level < FeatureLevel.Second && _storeKeeper is not null

@@ -34,6 +34,8 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     /// <summary>When a lease next needs an entry; null: never. Compaction is looked at in every pass, and a leader has one each second at least.</summary>
     public TimeSpan? NextDeadline { get; private set; }
 
+    public StoreEngine Engine => store.Engine;
+
     /// <summary>At the end of a pass.</summary>
     /// <param name="applied">The newest entry that the store has.</param>
     /// <param name="mayPropose">The node is not stopping, trusts its state, and has room on its disk.</param>

@@ -27,6 +27,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     /// <inheritdoc cref="IStateMachine.StateDigest"/>
     public ulong Digest => Keys.Digest + Leases.Digest + _header.Digest;
 
+    /// <summary>The last entry that the quota has refused; 0: none. Not replicated: it is for operators.</summary>
+    public long QuotaRefusalIndex { get; private set; }
+
     /// <summary>History is compacted, but some of it is still in memory.</summary>
     public bool HasChangesToDrop => Keys.Changes.FirstRevision < _header.CompactRevision;
 
@@ -141,7 +144,12 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         var other => Refused(other, _lastApplied - 1),
     };
 
-    private bool ExceedsQuota(long moreBytes) => _header.QuotaBytes > 0 && Keys.LiveBytes + moreBytes > _header.QuotaBytes;
+    private bool ExceedsQuota(long moreBytes)
+    {
+        bool exceeds = _header.QuotaBytes > 0 && Keys.LiveBytes + moreBytes > _header.QuotaBytes;
+        if (exceeds) QuotaRefusalIndex = _lastApplied;
+        return exceeds;
+    }
 
     private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, int step)
     {
