@@ -20,6 +20,7 @@ public sealed partial class EmbeddedEngine
     private async Task WatchDirectoryAsync()
     {
         using var timer = new PeriodicTimer(DirectoryCheckInterval);
+        var quota = new QuotaLog(_log, NodeId, _loop.Counters[NodeNumber.LastIndex]);
         try
         {
             while (await timer.WaitForNextTickAsync(_stopsWatching.Token).ConfigureAwait(false))
@@ -28,6 +29,7 @@ public sealed partial class EmbeddedEngine
                 {
                     if (await EndsForLostFileAsync().ConfigureAwait(false)) return;
                     EndOldPromises();
+                    quota.Check(_loop.Counters, _clock.Now);
                     continue;
                 }
 

@@ -81,6 +81,18 @@ public sealed record EngineStatus
 
     /// <summary>Reads that wait on this node.</summary>
     public int PendingReads => (int)Numbers[NodeNumber.PendingReads.Position];
+
+    /// <summary>The key-value store's numbers; all 0 at a node without one.</summary>
+    public KeyValueStoreStatus Store => new()
+    {
+        Revision = Numbers[NodeNumber.StoreRevision.Position],
+        CompactRevision = Numbers[NodeNumber.StoreCompactRevision.Position],
+        Keys = Numbers[NodeNumber.StoreKeys.Position],
+        LiveBytes = Numbers[NodeNumber.StoreLiveBytes.Position],
+        HistoryBytes = Numbers[NodeNumber.StoreHistoryBytes.Position],
+        QuotaBytes = Numbers[NodeNumber.StoreQuotaBytes.Position],
+        Leases = Numbers[NodeNumber.StoreLeases.Position],
+    };
 }
 
 /// <summary>A member of the cluster as one node sees it.</summary>

@@ -78,6 +78,28 @@ public sealed class NodeNumber
     public static readonly NodeNumber Learners = new(
         "learners", "Members without a vote", static node => node.Raft.Membership.Members.Length - node.Raft.Membership.Voters.Length);
 
+    internal static readonly NodeNumber StoreRevision = new(
+        "store_revision", "Revision of the store's last change; 0 below feature level 0.2", static node => node.Store?.Header.Revision ?? 0);
+
+    internal static readonly NodeNumber StoreCompactRevision = new(
+        "store_compact_revision", "Oldest revision that can be read or watched from", static node => node.Store?.Header.CompactRevision ?? 0);
+
+    internal static readonly NodeNumber StoreKeys = new("store_keys", "Keys that exist", static node => node.Store?.Keys.Live.Count ?? 0);
+
+    internal static readonly NodeNumber StoreLiveBytes = new(
+        "store_live_bytes", "Size of the keys and values that exist", static node => node.Store?.Keys.LiveBytes ?? 0, unit: "By");
+
+    internal static readonly NodeNumber StoreHistoryBytes = new(
+        "store_history_bytes", "Size of the old versions that are kept", static node => node.Store?.Keys.HistoryBytes ?? 0, unit: "By");
+
+    internal static readonly NodeNumber StoreQuotaBytes = new(
+        "store_quota_bytes", "The cluster's quota of keys and values; 0: none", static node => node.Store?.Header.QuotaBytes ?? 0, unit: "By");
+
+    internal static readonly NodeNumber StoreQuotaRefusalIndex = new(
+        "store_quota_refusal_index", "Last entry that the quota has refused; 0: none known", static node => node.Store?.QuotaRefusalIndex ?? 0);
+
+    internal static readonly NodeNumber StoreLeases = new("store_leases", "Leases of keys", static node => node.Store?.Leases.Count ?? 0);
+
     private readonly Func<Node, long> _read;
 
     private NodeNumber(string name, string help, Func<Node, long> read, string? unit = null, string? metric = null)
