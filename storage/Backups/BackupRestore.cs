@@ -25,13 +25,14 @@ internal static class BackupRestore
     /// <param name="disk">Empty; empty again after a failure.</param>
     /// <param name="directory">What people call the disk.</param>
     /// <param name="machine">Empty; judges the content.</param>
-    public static void Restore(Stream source, SnapshotId snapshot, IDisk disk, string directory, IStateMachine machine)
+    /// <param name="bump">Added to the backup's index: see <see cref="RevisionBump"/>.</param>
+    public static void Restore(Stream source, SnapshotId snapshot, IDisk disk, string directory, IStateMachine machine, long bump = 0)
     {
         if (disk.List().Count > 0)
             throw new IOException($"{directory} is not empty, and nothing was restored: a backup begins a new cluster, in new data directories.");
         try
         {
-            if (Receive(source, snapshot, disk, machine) is { } problem) throw new InvalidDataException($"Nothing was restored. {problem}");
+            if (Receive(source, snapshot, disk, machine, bump) is { } problem) throw new InvalidDataException($"Nothing was restored. {problem}");
         }
         catch
         {
@@ -41,11 +42,18 @@ internal static class BackupRestore
     }
 
     /// <returns>Why the backup is of no use; null: it is in place.</returns>
-    private static string? Receive(Stream source, SnapshotId snapshot, IDisk disk, IStateMachine machine)
+    private static string? Receive(Stream source, SnapshotId snapshot, IDisk disk, IStateMachine machine, long bump)
     {
         using SnapshotFiles files = new(disk);
         _ = files.Open();
         using SnapshotRestore restore = new Applier(machine, new SessionOptions()).BeginRestore();
+        if (bump != 0)
+        {
+            if (RevisionBump.Write(source, snapshot, bump, files) is not { } bumped) return Changed;
+            _ = files.Load(bumped, restore);
+            return restore.LacksData ? OfWitness : restore.Membership is null ? null : OfNode;
+        }
+
         if (IsOld(source))
         {
             _ = files.Load(OldSnapshot.Translate("the backup", (_, bytes) => source.Read(bytes), new OldContent(), files), restore);

@@ -96,8 +96,28 @@ public sealed partial class EmbeddedEngine
     /// <returns>Index of the last entry whose effect is in it.</returns>
     /// <exception cref="InvalidDataException">The backup is damaged, or is of level 0.1 and holds a state machine that is not given. Nothing was restored.</exception>
     /// <exception cref="IOException">The directory is not empty, or cannot be written.</exception>
+    public static Task<long> RestoreSnapshotAsync(
+        Stream backup, string dbRootDir, uint nodeId, EngineServices? services = null, CancellationToken cancellationToken = default) =>
+        RestoreSnapshotAsync(backup, dbRootDir, nodeId, services, bumpRevision: 0, cancellationToken);
+
+    /// <summary>
+    /// Restores a backup so that the new cluster's revisions go on above those that the old one has given out since. Fencing numbers then never fall, and
+    /// watchers of the old cluster are told that their revision is compacted.
+    /// </summary>
+    /// <param name="backup">Read to its end; stays the caller's. A copy is kept beside the directory meanwhile.</param>
+    /// <param name="dbRootDir">As in the node's configuration.</param>
+    /// <param name="nodeId">The node; its directory in there is empty or absent.</param>
+    /// <param name="services">With the state machines that the backup holds.</param>
+    /// <param name="bumpRevision">
+    /// Added to the backup's index; the same for every node, and more than the entries written since the backup. Unless it is 0, the backup's history is dropped.
+    /// </param>
+    /// <param name="cancellationToken">Gives up while the stream is read.</param>
+    /// <returns>The backup's index plus the bump.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">The bump is negative, or takes the index above 2^47. Nothing was restored.</exception>
+    /// <exception cref="InvalidDataException">The backup is damaged, or is of level 0.1 and holds a state machine that is not given. Nothing was restored.</exception>
+    /// <exception cref="IOException">The directory is not empty, or cannot be written.</exception>
     public static async Task<long> RestoreSnapshotAsync(
-        Stream backup, string dbRootDir, uint nodeId, EngineServices? services = null, CancellationToken cancellationToken = default)
+        Stream backup, string dbRootDir, uint nodeId, EngineServices? services, long bumpRevision, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(backup);
         string directory = Path.Combine(Directory.CreateDirectory(dbRootDir).FullName, $"{nodeId}");
@@ -114,10 +134,11 @@ public sealed partial class EmbeddedEngine
 
         verifier.Complete();
         if (!verifier.IsWhole) throw new InvalidDataException($"The backup is damaged, and nothing was restored: {verifier.Damage[0]}");
+        if (RevisionBump.RefusalOf(bumpRevision, verifier.Last.Index) is { } refusal) throw new ArgumentOutOfRangeException(nameof(bumpRevision), refusal);
         copy.Position = 0;
         using StateMachineSet machines = new HostedMachines(services).Beside(new KeyValueStore());
-        await Task.Run(() => StoppedDirectory.Restore(copy, verifier.Id, directory, machines), cancellationToken).ConfigureAwait(false);
-        return verifier.Last.Index;
+        await Task.Run(() => StoppedDirectory.Restore(copy, verifier.Id, directory, machines, bumpRevision), cancellationToken).ConfigureAwait(false);
+        return verifier.Last.Index + bumpRevision;
     }
 
     /// <summary>Writes all that the directory of a stopped node holds as a backup, for when a majority is lost. The directory stays as it is.</summary>

@@ -68,10 +68,10 @@ internal static class StoppedDirectory
     }
 
     /// <summary>Makes a directory from a backup, see <see cref="BackupRestore"/>. It is empty or absent before.</summary>
-    public static void Restore(Stream source, SnapshotId snapshot, string directory, IStateMachine machine)
+    public static void Restore(Stream source, SnapshotId snapshot, string directory, IStateMachine machine, long bump)
     {
         using RealDisk disk = new(directory);
-        BackupRestore.Restore(source, snapshot, disk, directory, machine);
+        BackupRestore.Restore(source, snapshot, disk, directory, machine, bump);
     }
 
     private static string Read(RealDisk disk, Action<ReadOnlyMemory<byte>> receive, EngineServices? services)

@@ -2,6 +2,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Storage.Backups;
 using DEngine.Storage.Migration;
 using DEngine.Storage.Snapshots;
 
@@ -26,6 +27,9 @@ internal sealed class SnapshotContent
 
     /// <summary>Null when it is damaged.</summary>
     public long? Keys { get; private set; }
+
+    /// <summary>Null when it is damaged, or below feature level 0.2.</summary>
+    public StoreSummary? Store { get; private set; }
 
     /// <summary>Null when it is damaged.</summary>
     public int? Sessions { get; private set; }
@@ -78,6 +82,7 @@ internal sealed class SnapshotContent
                 throw new InvalidDataException(wrong);
             applier.Restore(restore, Verifier.Last);
             Keys = store.View().Count;
+            Store = StoreSummary.Of(store);
             Sessions = applier.SessionCount;
             Digest = applier.Digest;
         }

@@ -46,6 +46,8 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
             terminal.Out.WriteLine($"{path}: everything up to entry {verifier.Last.Index} of term {verifier.Last.Term}, {verifier.Bytes} bytes, {verifier.Chunks} chunks");
         if (content.Digest is { } digest)
             terminal.Out.WriteLine($"{content.Keys} keys, {content.Sessions} sessions, digest {digest:x16}, checksum {verifier.Id.Checksum:x8}");
+        if (content.Store is { } store)
+            terminal.Out.WriteLine($"revision {store.Revision}, history from revision {store.CompactRevision} in {store.HistoryBytes} bytes, {store.Leases} leases");
         if (verifier.IsOld)
             terminal.Out.WriteLine("format 1, of release c70f3e9: a restore translates it, and its sessions end");
         SnapshotChunkFound[] listed = [.. content.Chunks.Where(chunk => all || !chunk.IsSound)];
@@ -72,6 +74,10 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
             json.WriteNumber("bytes", content.Verifier.Bytes);
             json.WriteNumber("chunk_count", content.Verifier.Chunks);
             WriteNumberOrNull(json, "keys", content.Keys);
+            WriteNumberOrNull(json, "revision", content.Store?.Revision);
+            WriteNumberOrNull(json, "compact_revision", content.Store?.CompactRevision);
+            WriteNumberOrNull(json, "history_bytes", content.Store?.HistoryBytes);
+            WriteNumberOrNull(json, "leases", content.Store?.Leases);
             WriteNumberOrNull(json, "sessions", content.Sessions);
             json.WriteString("digest", content.Digest?.ToString("x16", CultureInfo.InvariantCulture));
             json.WriteStartArray("damage");

@@ -3,6 +3,8 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Engine;
 using DEngine.Protocol.Log;
 using DEngine.Server.CommandLine.Directories;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Storage.Backups;
 using DEngine.Storage.Disk;
 
 namespace DEngine.Server.CommandLine.Snapshots;
@@ -13,15 +15,21 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
     private readonly Argument<string> _file = new("FILE") { Description = "A backup, the same for every node of the new cluster" };
     private readonly Option<string> _config = new("--config") { Description = "The node's configuration, which says where its data directory is", HelpName = "FILE" };
     private readonly Option<string> _directory = new("--data-dir") { Description = "The node's data directory itself: db_root_dir and its id, such as db/1", HelpName = "DIR" };
+    private readonly Option<long> _bump = new("--bump-revision")
+    {
+        Description = "Go on N revisions above the backup, and drop its history, so that revisions never fall; the same for every node",
+        HelpName = "N",
+        CustomParser = WholeNumber.From(0L),
+    };
 
     public Command Build()
     {
-        Command command = new("restore", "Make the data directory of a node of a new cluster from a backup; for each of its nodes") { _file, _config, _directory };
-        command.SetAction(parsed => Run(parsed.GetValue(_file)!, parsed.GetValue(_config), parsed.GetValue(_directory)));
+        Command command = new("restore", "Make the data directory of a node of a new cluster from a backup; for each of its nodes") { _file, _config, _directory, _bump };
+        command.SetAction(parsed => Run(parsed.GetValue(_file)!, parsed.GetValue(_config), parsed.GetValue(_directory), parsed.GetValue(_bump)));
         return command;
     }
 
-    private int Run(string file, string? config, string? directory)
+    private int Run(string file, string? config, string? directory, long bump)
     {
         if (config is null == directory is null)
             return terminal.Fail(ExitCode.WrongUse, "say where to restore, by --config FILE or by --data-dir DIR, one of the two");
@@ -35,11 +43,15 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             SnapshotContent content = SnapshotContent.Read(file);
             if (content.Damage.Count > 0)
                 return terminal.Fail(ExitCode.No, $"{file} is damaged or of no use here, and nothing was restored: {content.Damage[0]}. 'dengine snapshot inspect' says more");
+            if (RevisionBump.RefusalOf(bump, content.Verifier.Last.Index) is { } refusal)
+                return terminal.Fail(ExitCode.WrongUse, $"--bump-revision: {refusal}");
 
-            Restore(file, directory, content.Verifier.Id);
+            Restore(file, directory, content.Verifier.Id, bump);
+            string next = bump == 0 ? "Restore the same file"
+                : $"Revisions go on from {content.Verifier.Last.Index + bump}. Restore the same file with --bump-revision {bump}";
             terminal.Out.WriteLine(
                 $"restored everything up to entry {content.Verifier.Last.Index} of term {content.Verifier.Last.Term} to {directory}: "
-                + $"{content.Keys} keys, {content.Sessions} sessions. Restore the same file for every node of the new cluster, then start them");
+                + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them");
             return ExitCode.Done;
         }
         catch (CommandFailedException refused)
@@ -64,9 +76,9 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         }
     }
 
-    internal static void Restore(string file, string directory, SnapshotId snapshot)
+    internal static void Restore(string file, string directory, SnapshotId snapshot, long bump = 0)
     {
         using FileStream source = new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
-        StoppedDirectory.Restore(source, snapshot, directory, new KeyValueStore());
+        StoppedDirectory.Restore(source, snapshot, directory, new KeyValueStore(), bump);
     }
 }
