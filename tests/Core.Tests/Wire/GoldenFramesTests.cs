@@ -68,6 +68,15 @@ public sealed class GoldenFramesTests
         Sample.Of(80, ReadStatus.Ready, true, 44, [("prefix1"u8.ToArray(), "one"u8.ToArray(), 12), ("prefix2"u8.ToArray(), [], 13)]),
         Sample.Of(default(ClientWatchMembers)),
         Sample.Of(new ClientMembers([new MemberEndpoint(new(7), "node2:9082")])),
+        .. StoreCodecTests.Queries.Select(query => Sample.Of(new ClientQuery(81, ReadConsistency.Lease), StoreCodecTests.Bytes(query))),
+        Sample.Of(new ClientWatch(82), StoreCodecTests.Bytes(StoreCodecTests.Watch)),
+        Sample.Of(new ClientWatchCredit(82, 131_072)),
+        Sample.Of(new ClientWatchCancel(82)),
+        Sample.Of(new ClientEntry(79, 44, 12, 3, -5), "value"u8.ToArray()),
+        Sample.Of(new ClientAnswer(81, ReadStatus.Ready), StoreCodecTests.Bytes(StoreCodecTests.Answer)),
+        Sample.Of(new ClientWatchHistory(82, new HistoryId(4, 5, 6))),
+        Sample.Of(new ClientWatchBatch(82), StoreCodecTests.Bytes(StoreCodecTests.Batch)),
+        Sample.Of(new ClientWatchEnd(82, WatchEnd.Compacted, 40), "text"u8.ToArray()),
     ];
 
     private static string GoldenPath => Path.Combine(Root, "tests", "Core.Tests", "Wire", "golden-frames.txt");

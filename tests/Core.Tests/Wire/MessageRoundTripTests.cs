@@ -85,9 +85,11 @@ public sealed class MessageRoundTripTests
         bool request = AnyDecoder.IsClientRequest(kind);
         bool response = AnyDecoder.IsClientResponse(kind);
 
-        Assert.Equal(request || response ? DecodeError.UnexpectedKind : DecodeError.None, decoder.DecodePeerMessage(frame, ref handler));
+        Assert.Equal(kind >= MessageKind.ClientCommand ? DecodeError.UnexpectedKind : DecodeError.None, decoder.DecodePeerMessage(frame, ref handler));
         Assert.Equal(request ? DecodeError.None : DecodeError.UnexpectedKind, MessageDecoder.DecodeClientRequest(frame, ref handler));
         Assert.Equal(response ? DecodeError.None : DecodeError.UnexpectedKind, MessageDecoder.DecodeClientResponse(frame, ref handler));
+        Assert.Equal(AnyDecoder.IsStoreRequest(kind) ? DecodeError.None : DecodeError.UnexpectedKind, MessageDecoder.DecodeStoreRequest(frame, handler));
+        Assert.Equal(AnyDecoder.IsStoreResponse(kind) ? DecodeError.None : DecodeError.UnexpectedKind, MessageDecoder.DecodeStoreResponse(frame, handler));
         Assert.Single(handler.Calls);
     }
 
@@ -106,6 +108,7 @@ public sealed class MessageRoundTripTests
             Sample.Of(new ClientResult(1, CommandStatus.Applied, NodeId.None), payload),
             Sample.Of(new ClientGet(1, ReadConsistency.Lease), payload),
             Sample.Of(new ClientGetResult(1, ReadStatus.Ready, true, 1), payload),
+            Sample.Of(new ClientEntry(1, 1, 1, 1, 1), payload),
             Sample.Of(new ClientScan(1, ReadConsistency.Lease, 1), payload[..2000], payload[2000..]),
             Sample.Of(1, ReadStatus.Ready, false, 1, [(payload[..100], payload[100..], 1)]),
         ];

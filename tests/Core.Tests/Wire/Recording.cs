@@ -10,7 +10,7 @@ namespace DEngine.Core.Tests.Wire;
 internal sealed record Decoded(object Header, string Beside);
 
 /// <summary>Writes down every call of the decoder. Two calls for one frame would show as two records.</summary>
-internal readonly struct RecordingHandler() : IPeerMessageHandler, IClientRequestHandler, IClientResponseHandler
+internal readonly struct RecordingHandler() : IPeerMessageHandler, IClientRequestHandler, IClientResponseHandler, IStoreRequestHandler, IStoreResponseHandler
 {
     public List<Decoded> Calls { get; } = [];
 
@@ -59,10 +59,34 @@ internal readonly struct RecordingHandler() : IPeerMessageHandler, IClientReques
         Add(message, text);
     }
 
+    public bool OnQuery(in ClientQuery message, ReadOnlySpan<byte> query) => Take(message, query);
+
+    public bool OnWatch(in ClientWatch message, ReadOnlySpan<byte> request) => Take(message, request);
+
+    public void OnWatchCredit(in ClientWatchCredit message) => Add(message);
+
+    public void OnWatchCancel(in ClientWatchCancel message) => Add(message);
+
+    public void OnEntry(in ClientEntry message, ReadOnlySpan<byte> value) => Take(message, value);
+
+    public bool OnAnswer(in ClientAnswer message, ReadOnlySpan<byte> answer) => Take(message, answer);
+
+    public void OnWatchHistory(in ClientWatchHistory message) => Add(message);
+
+    public bool OnWatchBatch(in ClientWatchBatch message, ReadOnlySpan<byte> batch) => Take(message, batch);
+
+    public void OnWatchEnd(in ClientWatchEnd message, ReadOnlySpan<byte> text) => Take(message, text);
+
+    private bool Take(object header, ReadOnlySpan<byte> attached)
+    {
+        Add(header, Convert.ToHexString(attached));
+        return true;
+    }
+
     private void Add(object header, string beside = "") => Calls.Add(new Decoded(header, beside));
 }
 
-/// <summary>Decodes with whichever of the three methods the kind belongs to.</summary>
+/// <summary>Decodes with whichever method the kind belongs to.</summary>
 internal static class AnyDecoder
 {
     public static bool IsClientRequest(MessageKind kind) =>
@@ -71,9 +95,15 @@ internal static class AnyDecoder
     public static bool IsClientResponse(MessageKind kind) =>
         kind is MessageKind.ClientResult or MessageKind.ClientGetResult or MessageKind.ClientScanResult or MessageKind.ClientMembers;
 
+    public static bool IsStoreRequest(MessageKind kind) => kind is >= MessageKind.ClientQuery and <= MessageKind.ClientWatchCancel;
+
+    public static bool IsStoreResponse(MessageKind kind) => kind is >= MessageKind.ClientEntry and <= MessageKind.ClientWatchEnd;
+
     public static DecodeError Decode(this MessageDecoder decoder, ReadOnlySpan<byte> frame, ref RecordingHandler handler)
     {
         MessageKind kind = frame.Length > FrameFormat.KindOffset ? (MessageKind)frame[FrameFormat.KindOffset] : default;
+        if (IsStoreRequest(kind)) return MessageDecoder.DecodeStoreRequest(frame, handler);
+        if (IsStoreResponse(kind)) return MessageDecoder.DecodeStoreResponse(frame, handler);
         if (IsClientRequest(kind)) return MessageDecoder.DecodeClientRequest(frame, ref handler);
         return IsClientResponse(kind)
             ? MessageDecoder.DecodeClientResponse(frame, ref handler)

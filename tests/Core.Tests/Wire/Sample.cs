@@ -227,6 +227,23 @@ internal static class SampleGenerators
         [MessageKind.ClientMembers] =
             from count in Gen.Choose(0, ClientMembers.CountMax)
             select Sample.Of(new ClientMembers([.. Enumerable.Range(1, count).Select(i => new MemberEndpoint(new((ulong)i), $"node{i}:9081"))])),
+        [MessageKind.ClientQuery] =
+            from id in Id from consistency in Any<ReadConsistency>() from query in Bytes select Sample.Of(new ClientQuery(id, consistency), query),
+        [MessageKind.ClientWatch] = from id in Id from request in Bytes select Sample.Of(new ClientWatch(id), request),
+        [MessageKind.ClientWatchCredit] = from id in Id from weight in Gen.Choose(1, int.MaxValue - 1) select Sample.Of(new ClientWatchCredit(id, weight)),
+        [MessageKind.ClientWatchCancel] = from id in Id select Sample.Of(new ClientWatchCancel(id)),
+        [MessageKind.ClientEntry] =
+            from id in Id
+            from revision in Number
+            from created in Number
+            from version in Number
+            from value in Bytes
+            select Sample.Of(new ClientEntry(id, revision, created, version, (long)~id), value),
+        [MessageKind.ClientAnswer] = from id in Id from status in Any<ReadStatus>() from answer in Bytes select Sample.Of(new ClientAnswer(id, status), answer),
+        [MessageKind.ClientWatchHistory] = from id in Id from root in Id select Sample.Of(new ClientWatchHistory(id, new HistoryId(~id, root, ~root))),
+        [MessageKind.ClientWatchBatch] = from id in Id from batch in Bytes select Sample.Of(new ClientWatchBatch(id), batch),
+        [MessageKind.ClientWatchEnd] =
+            from id in Id from reason in Any<WatchEnd>() from revision in Number from text in Bytes select Sample.Of(new ClientWatchEnd(id, reason, revision), text),
     };
 
     public static readonly Gen<Sample> AnyKind = Gen.OneOf(ByKind.Values);
