@@ -36,6 +36,9 @@ public static class ErrorCodes
     /// <summary>A lease with that id exists; nothing has happened.</summary>
     public const string LeaseExists = "lease_exists";
 
+    /// <summary>A lock, a leadership or a place in the queue for one has ended with its lease or its key.</summary>
+    public const string LockLost = "lock_lost";
+
     /// <summary>A put was to keep the value or lease of a key that does not exist; nothing has happened.</summary>
     public const string KeyNotFound = "key_not_found";
 
