@@ -7,6 +7,10 @@ namespace DEngine.Store;
 /// <content>Leases.</content>
 internal sealed partial class StoreCalls
 {
+    private RenewalBatcher? _renewals;
+
+    private RenewalBatcher Renewals => _renewals ?? LazyInitializer.EnsureInitialized(ref _renewals, () => new RenewalBatcher(SendRenewalsAsync, TimeProvider.System));
+
     public async ValueTask<LeaseInfo> GrantLeaseAsync(TimeSpan timeToLive, long id, CancellationToken cancellationToken)
     {
         ThrowIf(TxnRules.MistakeOf(timeToLive));
@@ -17,8 +21,8 @@ internal sealed partial class StoreCalls
 
     public async ValueTask<LeaseInfo?> RenewLeaseAsync(long id, CancellationToken cancellationToken)
     {
-        StoreReply reply = await ExecuteAsync(new StoreCommand.Renew([id]).Encode(), cancellationToken).ConfigureAwait(false);
-        return reply.Detail == 0 ? null : Fresh(id, reply.Detail);
+        long timeToLiveMs = await Renewals.RenewAsync(id, cancellationToken).ConfigureAwait(false);
+        return timeToLiveMs == 0 ? null : Fresh(id, timeToLiveMs);
     }
 
     public async ValueTask<bool> RevokeLeaseAsync(long id, CancellationToken cancellationToken) =>
@@ -47,6 +51,9 @@ internal sealed partial class StoreCalls
             fromId = answer.Leases[^1].Id + 1;
         }
     }
+
+    private async Task<long[]> SendRenewalsAsync(long[] ids, CancellationToken cancellationToken) =>
+        (await ExecuteAsync(new StoreCommand.Renew(ids).Encode(), cancellationToken).ConfigureAwait(false)).Numbers;
 
     private static LeaseInfo Fresh(long id, long timeToLiveMs) => new(id, TimeSpan.FromMilliseconds(timeToLiveMs), TimeSpan.FromMilliseconds(timeToLiveMs));
 }
