@@ -1,0 +1,133 @@
+using System.Threading.Channels;
+using DEngine.Hosting.Tests.Engine;
+
+namespace DEngine.Hosting.Tests.Store;
+
+/// <summary>The client's clock is the test's here. The store's is real, and no lease expires by it unless a test says so.</summary>
+public sealed class KeyLeaseTests(CoordinationNode node) : IClassFixture<CoordinationNode>
+{
+    private static readonly TimeSpan TimeToLive = Seconds(300);
+
+    private readonly SteppedTime _time = new();
+    private readonly MeddlingClient _client = new(node.Store);
+
+    [Fact]
+    public async Task Disposing_of_a_lease_deletes_its_keys_and_cancels_its_token()
+    {
+        KeyLease lease = await node.Store.LeaseAsync(TimeSpan.FromDays(365));
+        await node.Store.PutAsync("disposed", "x", new PutOptions { Lease = lease.Id });
+        Assert.False(lease.Lost.IsCancellationRequested);
+
+        await lease.DisposeAsync();
+        await lease.DisposeAsync();
+
+        Assert.True(lease.Lost.IsCancellationRequested);
+        Assert.Null(await node.Store.GetAsync("disposed"));
+    }
+
+    [Fact]
+    public async Task A_lease_outlives_many_times_to_live_though_renewals_fail_and_hang()
+    {
+        int calls = 0;
+        _client.Renew = (id, _) => (Interlocked.Increment(ref calls) % 3) switch
+        {
+            1 => throw new NoLeaderException("An election is under way."),
+            2 => MeddlingClient.Hang<LeaseInfo?>(),
+            _ => ValueTask.FromResult<LeaseInfo?>(new(id, TimeToLive, TimeToLive)),
+        };
+        await using KeyLease lease = await GrantAsync();
+
+        while (_time.Now < TimeToLive * 10)
+        {
+            await _time.MoveToTimerAsync(_time.Now + Seconds(100));
+            await _time.MoveToTimerAsync(_time.Now + Seconds(0.25));
+            await _time.MoveToTimerAsync(_time.Now + Seconds(50));
+        }
+
+        Assert.False(lease.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task A_lease_counts_from_when_its_last_renewal_was_sent_even_while_the_next_ones_hang()
+    {
+        Channel<TaskCompletionSource<LeaseInfo?>> renewals = Channel.CreateUnbounded<TaskCompletionSource<LeaseInfo?>>();
+        _client.Renew = (_, _) =>
+        {
+            var answer = new TaskCompletionSource<LeaseInfo?>();
+            renewals.Writer.TryWrite(answer);
+            return new(answer.Task);
+        };
+        await using KeyLease lease = await GrantAsync();
+        await _time.MoveToTimerAsync(Seconds(100));
+        TaskCompletionSource<LeaseInfo?> slow = await renewals.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.Patience);
+        await EngineCluster.UntilAsync(() => _time.HasTimerAt(Seconds(150)));
+
+        _time.MoveTo(Seconds(250));
+        slow.SetResult(new LeaseInfo(lease.Id, TimeToLive, TimeToLive));
+        await EngineCluster.UntilAsync(() => !_time.HasTimerAt(Seconds(270)));
+
+        _time.MoveTo(Seconds(369));
+        Assert.False(lease.Lost.IsCancellationRequested);
+        _time.MoveTo(Seconds(370));
+        Assert.True(lease.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task A_lease_is_lost_as_soon_as_a_renewal_finds_it_revoked()
+    {
+        await using KeyLease lease = await GrantAsync();
+        await node.Store.RevokeLeaseAsync(lease.Id);
+
+        await _time.MoveToTimerAsync(Seconds(100));
+
+        await CoordinationNode.UntilCancelledAsync(lease.Lost);
+    }
+
+    [Fact]
+    public async Task Callbacks_that_block_or_throw_hold_up_neither_the_disposal_nor_the_locks_of_a_lease()
+    {
+        var mayReturn = new TaskCompletionSource();
+        KeyLease lease = await GrantAsync();
+        await using KeyLock held = await node.Store.LockAsync("callbacks", new KeyLockOptions { Lease = lease });
+        lease.Lost.Register(() => throw new InvalidOperationException("A mistake of the application."));
+        lease.Lost.Register(() => mayReturn.Task.Wait(EngineCluster.Patience * 2));
+
+        await Task.Run(async () => await lease.DisposeAsync()).WaitAsync(EngineCluster.Patience);
+
+        Assert.True(held.Lost.IsCancellationRequested);
+        mayReturn.SetResult();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_disposal_ends_quietly_when_the_revocation_hangs_or_fails(bool hangs)
+    {
+        _client.Revoke = (_, _) => hangs ? MeddlingClient.Hang<bool>() : throw new ObjectDisposedException("client");
+        KeyLease lease = await GrantAsync();
+
+        Task disposal = lease.DisposeAsync().AsTask();
+        _time.MoveTo(Seconds(5));
+
+        await disposal.WaitAsync(EngineCluster.Patience);
+        Assert.True(lease.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task A_client_that_cannot_renew_knows_of_the_loss_before_the_store_deletes_its_keys()
+    {
+        _client.Renew = (_, _) => MeddlingClient.Hang<LeaseInfo?>();
+        long began = TimeProvider.System.GetTimestamp();
+        await using KeyLease lease = await KeyLease.GrantAsync(_client, Seconds(0.5), _time, CancellationToken.None);
+
+        await EngineCluster.UntilAsync(async () => await node.Store.GetLeaseAsync(lease.Id) is null);
+
+        // The client's timers are set by real time, without the delay that a busy machine adds to real ones.
+        _time.MoveTo(TimeProvider.System.GetElapsedTime(began));
+        Assert.True(lease.Lost.IsCancellationRequested);
+    }
+
+    private static TimeSpan Seconds(double count) => TimeSpan.FromSeconds(count);
+
+    private Task<KeyLease> GrantAsync() => KeyLease.GrantAsync(_client, TimeToLive, _time, CancellationToken.None);
+}

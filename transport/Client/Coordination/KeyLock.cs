@@ -1,0 +1,31 @@
+namespace DEngine;
+
+/// <summary>A lock that is held until it is disposed of or lost. Any thread.</summary>
+/// <remarks>
+/// A process can stand still for longer than its lease, and go on before it sees <see cref="Lost"/>. So guard writes to the store with <see cref="IsHeld"/>,
+/// and give other systems the <see cref="FencingNumber"/>.
+/// </remarks>
+public sealed class KeyLock : IAsyncDisposable
+{
+    private readonly LockContender _owner;
+
+    internal KeyLock(LockContender owner) => _owner = owner;
+
+    /// <summary>The name, a slash, and the lease's id in hexadecimal.</summary>
+    public string Key => _owner.Key;
+
+    /// <summary>Higher than that of every earlier holder: the revision that created <see cref="Key"/>.</summary>
+    public long FencingNumber => _owner.CreateRevision;
+
+    /// <summary>The lease of <see cref="Key"/>.</summary>
+    public long LeaseId => _owner.LeaseId;
+
+    /// <summary>Cancelled when the lease is lost, the key is deleted, or the lock is disposed of.</summary>
+    public CancellationToken Lost => _owner.Lost;
+
+    /// <summary>For <see cref="Txn.If"/>: holds only while this holder has the lock.</summary>
+    public TxnCondition IsHeld => _owner.HasKey;
+
+    /// <summary>Releases the lock. Never throws, and waits 5 s at most: the lock ends with its lease at the latest.</summary>
+    public ValueTask DisposeAsync() => _owner.DisposeAsync();
+}

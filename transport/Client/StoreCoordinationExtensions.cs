@@ -1,0 +1,76 @@
+namespace DEngine;
+
+/// <summary>Leases that renew themselves, locks and elections.</summary>
+/// <remarks>
+/// A lock or an election has all keys under its name and a slash, as in etcd's recipes. Keep other keys out of there, and let no name continue another after a
+/// slash: "jobs" would wait for "jobs/7".
+/// </remarks>
+public static class StoreCoordinationExtensions
+{
+    private static readonly KeyLockOptions Defaults = new();
+
+    /// <summary>Grants a lease that is renewed at each third of its time to live, until it is disposed of or lost.</summary>
+    /// <param name="client">The store.</param>
+    /// <param name="timeToLive">100 ms and up. To outlast a failover it needs to be twice as long as one.</param>
+    /// <param name="cancellationToken">Stops the waiting for the grant, and has no effect afterwards.</param>
+    /// <exception cref="DEngineException">No lease could be granted; asking again is always safe.</exception>
+    public static async ValueTask<KeyLease> LeaseAsync(this IKeyValueClient client, TimeSpan timeToLive, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return await KeyLease.GrantAsync(client, timeToLive, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Waits for a lock. Callers get it in the order in which they asked, and a wait that is cancelled or fails leaves the queue. It is not reentrant: a second
+    /// call waits for the first, also in the same process.
+    /// </summary>
+    /// <exception cref="KeyLockLostException">The waiter's own lease or key has ended.</exception>
+    /// <exception cref="DEngineException">The lock is not held; asking again is always safe.</exception>
+    public static ValueTask<KeyLock> LockAsync(this IKeyValueClient client, string name, CancellationToken cancellationToken = default) =>
+        client.LockAsync(name, Defaults, cancellationToken);
+
+    /// <inheritdoc cref="LockAsync(IKeyValueClient, string, CancellationToken)"/>
+    public static async ValueTask<KeyLock> LockAsync(this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
+        new((await LockContender.AcquireAsync(client, name, default, options, waits: true, cancellationToken).ConfigureAwait(false))!);
+
+    /// <summary>Takes a lock if it is free.</summary>
+    /// <returns>Null: another caller holds it or waits for it.</returns>
+    /// <exception cref="DEngineException">The lock is not held; asking again is always safe.</exception>
+    public static ValueTask<KeyLock?> TryLockAsync(this IKeyValueClient client, string name, CancellationToken cancellationToken = default) =>
+        client.TryLockAsync(name, Defaults, cancellationToken);
+
+    /// <inheritdoc cref="TryLockAsync(IKeyValueClient, string, CancellationToken)"/>
+    public static async ValueTask<KeyLock?> TryLockAsync(this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
+        await LockContender.AcquireAsync(client, name, default, options, waits: false, cancellationToken).ConfigureAwait(false) is { } owner ? new KeyLock(owner) : null;
+
+    /// <summary>Waits to lead an election, with a value for others to read, such as an address. Candidates lead in the order in which they asked.</summary>
+    /// <exception cref="KeyLockLostException">The candidate's own lease or key has ended.</exception>
+    /// <exception cref="DEngineException">The caller does not lead; asking again is always safe.</exception>
+    public static ValueTask<KeyLeadership> CampaignAsync(this IKeyValueClient client, string name, StoreBytes value, CancellationToken cancellationToken = default) =>
+        client.CampaignAsync(name, value, Defaults, cancellationToken);
+
+    /// <inheritdoc cref="CampaignAsync(IKeyValueClient, string, StoreBytes, CancellationToken)"/>
+    public static async ValueTask<KeyLeadership> CampaignAsync(
+        this IKeyValueClient client, string name, StoreBytes value, KeyLockOptions options, CancellationToken cancellationToken = default) =>
+        new((await LockContender.AcquireAsync(client, name, value, options, waits: true, cancellationToken).ConfigureAwait(false))!);
+
+    /// <summary>The key and value of an election's leader. Its <see cref="KeyValueEntry.CreateRevision"/> is the leader's fencing number.</summary>
+    /// <returns>Null: there is no candidate.</returns>
+    /// <exception cref="DEngineException">It could not be read; reading again is always safe.</exception>
+    public static ValueTask<KeyValueEntry?> GetElectionLeaderAsync(this IKeyValueClient client, string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return new ElectionObserver(client, new LockQueue(name)).GetLeaderAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// The leader of an election now, then each new leader and each proclaimed value; null while there is no candidate. A reader that has fallen behind a
+    /// compaction goes on with the present leader.
+    /// </summary>
+    /// <exception cref="DEngineException">It cannot go on; the message says why.</exception>
+    public static IAsyncEnumerable<KeyValueEntry?> ObserveElectionAsync(this IKeyValueClient client, string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return new ElectionObserver(client, new LockQueue(name)).ObserveAsync(cancellationToken);
+    }
+}
