@@ -61,13 +61,27 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
         return new ClusterClient(endpoints!, TimeSpan.FromSeconds(parsed.GetValue(_timeout)), terminal.Warn) { Waits = parsed.GetValue(_wait) };
     }
 
+    /// <summary>The timeout, unless it was left out.</summary>
+    public TimeSpan? GivenTimeout(ParseResult parsed) => parsed.GetResult(_timeout) is { Implicit: false } ? TimeSpan.FromSeconds(parsed.GetValue(_timeout)) : null;
+
+    /// <summary>The same cluster over the native protocol.</summary>
+    public DEngineClient Connect(ParseResult parsed)
+    {
+        _ = ConnectionString.TryParseEndpoints(EndpointsOf(parsed.CommandResult).Text, out IReadOnlyList<NodeAddress>? endpoints, out _);
+        return new DEngineClient(new DEngineClientOptions
+        {
+            Endpoints = [.. endpoints!.Select(endpoint => endpoint.ToString())],
+            RequestTimeout = TimeSpan.FromSeconds(parsed.GetValue(_timeout)),
+        });
+    }
+
     private (string Source, string Text) EndpointsOf(CommandResult command) =>
         command.GetResult(_endpoints) is { Tokens: [var given, ..] } ? (_endpoints.Name, given.Value)
         : terminal.Variable(EndpointsVariable) is { Length: > 0 } variable ? (EndpointsVariable, variable)
         : (_endpoints.Name, EndpointsDefault);
 
     /// <summary>A comma is refused: 1,500 is a second and a half in some countries, and 25 minutes in others.</summary>
-    private static double ParseSeconds(ArgumentResult given)
+    public static double ParseSeconds(ArgumentResult given)
     {
         string text = given.Tokens[0].Value;
         (string number, double unit) = text switch
@@ -81,7 +95,8 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
             return count * unit;
 
         string hint = text.Contains(',', StringComparison.Ordinal) ? "; write a decimal point, and no comma" : "";
-        given.AddError($"--timeout: found {ScreenText.Quote(text)}, allowed: more than 0, at most {SecondsMax} seconds, such as 10, 0.5 or 500ms{hint}");
+        string name = ((OptionResult)given.Parent!).Option.Name;
+        given.AddError($"{name}: found {ScreenText.Quote(text)}, allowed: more than 0, at most {SecondsMax} seconds, such as 10, 0.5 or 500ms{hint}");
         return SecondsDefault;
     }
 }

@@ -1,0 +1,133 @@
+using System.CommandLine;
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Globalization;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using DEngine.Server.CommandLine.Cluster;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Server.Running;
+
+namespace DEngine.Server.CommandLine.Locks;
+
+/// <summary>Holds a lock while another program runs. It handles signals itself, for it has to outlive that program.</summary>
+internal sealed class LockCommand(Terminal terminal)
+{
+    /// <summary>As shells have them.</summary>
+    private const int CannotRun = 126, NotFound = 127;
+
+    private const int NoSuchFile = 2;
+
+    private const string Description = """
+        Run a command while holding a lock
+        The command gets DENGINE_LOCK_KEY and DENGINE_LOCK_FENCING_NUMBER, and its exit code is passed on. If the lock is lost, it is killed (exit code 3).
+        The wait for the lock has no limit unless --timeout is given (exit code 1).
+        """;
+
+    private readonly ClientOptions _options = new(terminal, oneNode: false);
+    private readonly Argument<string> _name = new("NAME") { Description = "The lock; its keys begin with NAME/" };
+
+    private readonly Argument<string[]> _command = new("COMMAND")
+    {
+        Description = "A program and its arguments; write -- before it if it has options",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
+    private readonly Option<double> _timeToLive = new("--ttl")
+    {
+        Description = "How long the lock outlives this process if it dies",
+        HelpName = "SECONDS",
+        DefaultValueFactory = _ => 10,
+        CustomParser = ClientOptions.ParseSeconds,
+    };
+
+    public Command Build()
+    {
+        Command command = new("lock", Description) { _name, _command, _timeToLive };
+        _options.AddTo(command);
+        command.SetAction((parsed, _) => RunAsync(parsed));
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed)
+    {
+        string name = parsed.GetRequiredValue(_name);
+        if (parsed.GetRequiredValue(_command)[0].Length == 0)
+            return Fail(parsed, ExitCode.WrongUse, ErrorCodes.InvalidRequest, "lock: COMMAND is empty; name a program to run");
+
+        using StopSignal stop = new();
+        DEngineClient client = _options.Connect(parsed);
+        await using (client.ConfigureAwait(false))
+        {
+            using CancellationTokenSource giveUp = new();
+            Task<int> running = LockAndRunAsync(client, name, parsed, stop.Arrived, giveUp.Token);
+            if (await Task.WhenAny(running, stop.Arrived).ConfigureAwait(false) != running)
+                await giveUp.CancelAsync().ConfigureAwait(false);
+            try
+            {
+                return await running.ConfigureAwait(false);
+            }
+            catch (OperationCanceledException)
+            {
+                return giveUp.IsCancellationRequested
+                    ? Fail(parsed, ExitCode.Unreachable, "interrupted", $"interrupted while waiting for the lock {ScreenText.Quote(name)}. The command was not run.")
+                    : Fail(parsed, ExitCode.No, "timeout", $"the lock {ScreenText.Quote(name)} was not free within --timeout. The command was not run.");
+            }
+            catch (DEngineException e)
+            {
+                int exitCode = e.Code == ErrorCodes.UpgradeRequired ? ExitCode.No : e is InvalidRequestException ? ExitCode.WrongUse : ExitCode.Unreachable;
+                return Fail(parsed, exitCode, e.Code, $"{e.Message} The command was not run.");
+            }
+        }
+    }
+
+    private async Task<int> LockAndRunAsync(DEngineClient client, string name, ParseResult parsed, Task<PosixSignal> signal, CancellationToken cancellationToken)
+    {
+        // The lease comes first, so that a cluster that does not answer is not reported as a lock that is taken.
+        KeyLease lease = await client.LeaseAsync(TimeSpan.FromSeconds(parsed.GetValue(_timeToLive)), cancellationToken).ConfigureAwait(false);
+        await using (lease.ConfigureAwait(false))
+        {
+            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            waiting.CancelAfter(_options.GivenTimeout(parsed) ?? Timeout.InfiniteTimeSpan);
+
+            // The lease's revocation releases it.
+            KeyLock held = await client.LockAsync(name, new KeyLockOptions { Lease = lease }, waiting.Token).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+            return await RunCommandAsync(held, parsed, signal).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<int> RunCommandAsync(KeyLock held, ParseResult parsed, Task<PosixSignal> signal)
+    {
+        string[] words = parsed.GetRequiredValue(_command);
+        using Process command = new() { StartInfo = new ProcessStartInfo(words[0], words[1..]) };
+        command.StartInfo.Environment["DENGINE_LOCK_KEY"] = held.Key;
+        command.StartInfo.Environment["DENGINE_LOCK_FENCING_NUMBER"] = held.FencingNumber.ToString(CultureInfo.InvariantCulture);
+        try
+        {
+            _ = command.Start();
+        }
+        catch (Win32Exception e)
+        {
+            string reason = e.NativeErrorCode == 0 ? e.Message : Marshal.GetPInvokeErrorMessage(e.NativeErrorCode);
+            return Fail(parsed, e.NativeErrorCode == NoSuchFile ? NotFound : CannotRun, "failed", $"{ScreenText.Quote(words[0])} cannot be run: {reason}");
+        }
+
+        Task exited = command.WaitForExitAsync(held.Lost);
+        if (await Task.WhenAny(exited, signal).ConfigureAwait(false) == signal)
+            await ProcessTree.StopAsync(command, await signal.ConfigureAwait(false), held.Lost).ConfigureAwait(false);
+        else if (!exited.IsCompletedSuccessfully)
+            ProcessTree.Kill(command);
+        await command.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+        return !held.Lost.IsCancellationRequested ? command.ExitCode : Fail(parsed, ExitCode.Unreachable, ErrorCodes.LockLost,
+            $"the lock {ScreenText.Quote(parsed.GetRequiredValue(_name))} was lost, and the command has been ended: the key was deleted, "
+            + "or the cluster did not answer within --ttl. Check how far the command came before you run it again.");
+    }
+
+    private int Fail(ParseResult parsed, int exitCode, string code, string message)
+    {
+        if (_options.IsJson(parsed))
+            terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorAnswer(code, message, null), ApiJson.Default.ErrorAnswer));
+        return terminal.Fail(exitCode, message);
+    }
+}
