@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using DEngine.Configuration;
 using DEngine.Hosting.Tests.Engine;
 
@@ -69,6 +70,30 @@ public sealed class WatchClusterTests
         await cluster.Any.RemoveMemberAsync(2);
 
         Assert.Contains("is not a member", (await Assert.ThrowsAsync<NotReadyException>(() => next)).Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>A reader is given the store's own memory, so the test can flip a bit in it. The digests differ once that version is dropped.</summary>
+    [Fact]
+    public async Task A_node_whose_state_is_in_doubt_ends_its_watches()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(2);
+        IKeyValueClient store = (await cluster.LeaderAsync()).Client;
+        await store.PutAsync("damaged", "1");
+        await using Watcher watcher = await Watcher.BeginAsync(store, "key");
+        Task<WatchBatch> next = watcher.NextChangeAsync();
+
+        MemoryMarshal.AsMemory((await store.GetAsync("damaged"))!.Value.Value).Span[0] ^= 1;
+        Task writing = ReplaceAndCompactAsync();
+
+        await Assert.ThrowsAsync<NotReadyException>(() => next);
+        await EngineCluster.UntilAsync(() => cluster.Running.Any(engine => engine.Metrics.DoubtIndex > 0));
+        await Task.WhenAny(writing);
+
+        async Task ReplaceAndCompactAsync()
+        {
+            await store.PutAsync("damaged", "2");
+            await store.CompactAsync(await store.PutAsync("other", "1"));
+        }
     }
 
     [Fact]
