@@ -13,7 +13,7 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
         Answer put = await node.Post("/put", """{"key": "test-key", "value": "grüß ☺"}""");
         Assert.Equal(200, put.Code);
         long revision = put.Field("revision").GetInt64();
-        Assert.Equal($$"""{"key":"test-key","value":"grüß ☺","revision":{{revision}}}""" + "\n", (await node.Get("/get?key=test-key")).Body);
+        Assert.Equal($$"""{"key":"test-key","value":"grüß ☺","revision":{{revision}},"create_revision":{{revision}},"version":1}""" + "\n", (await node.Get("/get?key=test-key")).Body);
     }
 
     [Theory]
@@ -90,7 +90,7 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
     [InlineData("""{"key":"k" "value":"v"}""", "line 1, byte 12")]
     [InlineData("{\"key\":\"k\",\n\"value\":v}", "line 2, byte 9")]
     [InlineData("""{"key":"k","value":"v"}x""", "line 1")]
-    [InlineData("""{"key":"k","vale":"v"}""", "\"vale\" is not a field of this request; expected {\"key\", \"value\", \"encoding\"}")]
+    [InlineData("""{"key":"k","vale":"v"}""", "\"vale\" is not a field of this request; expected {\"key\", \"value\", \"encoding\", \"ttl_secs\", \"lease\"}")]
     [InlineData("""{"key":"k"}""", "value is missing")]
     [InlineData("""{"value":"v"}""", "key is missing")]
     [InlineData("""{"key":"","value":"v"}""", "key is empty")]
@@ -100,7 +100,6 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
     [InlineData("""{"key":"\ud800","value":"v"}""", "not well-formed")]
     [InlineData("""{"key":"k","value":"*","encoding":"base64"}""", "not base64")]
     [InlineData("""{"key":"k","value":"v","encoding":"hex"}""", "encoding must be")]
-    [InlineData("""{"key":"k","value":"v","ttl_secs":60}""", "not in this version")]
     public async Task A_body_that_is_wrong_is_told_what_is_wrong(string body, string expected)
     {
         Answer answer = await node.Post("/put", body);

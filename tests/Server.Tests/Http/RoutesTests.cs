@@ -20,19 +20,16 @@ public sealed class RoutesTests(ServedNode node) : IClassFixture<ServedNode>
         {
             using HttpRequestMessage request = new(new HttpMethod(method), new Uri(path + query, UriKind.Relative));
             if (body is not null) request.Content = new StringContent(body, Encoding.UTF8, "application/json");
-            using HttpResponseMessage response = await node.Client.SendAsync(request);
+            using HttpResponseMessage response = await node.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
             string? type = response.Content.Headers.ContentType?.MediaType;
-            if (type == "application/octet-stream" && response.StatusCode == HttpStatusCode.OK) continue;
+            if (type is "application/octet-stream" or "text/event-stream" && response.StatusCode == HttpStatusCode.OK) continue;
             string text = await response.Content.ReadAsStringAsync();
             Assert.True(text.EndsWith('\n') && !text.EndsWith("\n\n", StringComparison.Ordinal), $"{method} {path}{query}: {(int)response.StatusCode} {type} {text}");
         }
     }
 
     [Theory]
-    [InlineData("/txn", "transactions")]
-    [InlineData("/lease", "expire")]
     [InlineData("/lock", "locks")]
-    [InlineData("/watch", "watching")]
     [InlineData("/v3/kv/put", "etcd")]
     public async Task A_feature_of_a_later_version_is_refused_with_the_reason(string path, string reason)
     {

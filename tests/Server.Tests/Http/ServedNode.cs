@@ -27,6 +27,11 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
     /// <summary>Every path that is answered.</summary>
     public IReadOnlyList<string> Paths { get; private set; } = [];
 
+    /// <summary>What long requests and answers share.</summary>
+    public ByteBudget Memory { get; } = new(new DEngineOptions().Backpressure.MaxPendingWriteBytes);
+
+    public Action<DEngineOptions>? Configure { get; init; }
+
     public async Task InitializeAsync()
     {
         string address = $"127.0.0.1:{Port}";
@@ -44,11 +49,12 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
             Replication = { HeartbeatIntervalMs = 100 },
             ReadConsistency = { LeaseDurationMs = 300 },
         };
-        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(options.Backpressure.MaxPendingWriteBytes));
+        Configure?.Invoke(options);
+        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, Memory);
         HandedOverConnections connections = new(NullLogger.Instance);
         Dictionary<string, HttpRoute> routes = Routes.Api(_node, limits, options.ReadConsistency);
         Paths = [.. routes.Keys];
-        _http = await HttpServer.StartAsync(connections, routes, limits.SwapBodyBytesMax, NullLoggerFactory.Instance);
+        _http = await HttpServer.StartAsync(connections, routes, limits.TxnBodyBytesMax, NullLoggerFactory.Instance);
         _engine = await EmbeddedEngine.StartAsync(options, new EngineServices { HttpConnections = connections.Offer });
         _node.Set(_engine);
         _ = await _engine.WaitReadyAsync().WaitAsync(TimeSpan.FromSeconds(60));

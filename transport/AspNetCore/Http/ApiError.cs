@@ -8,6 +8,9 @@ namespace DEngine.Server.Http;
 /// <param name="Leader">The leader to ask instead, where it is known.</param>
 internal sealed record ApiError(int Status, string Code, string Message, LeaderInfo? Leader = null)
 {
+    /// <summary>Of the code <c>compacted</c>: the oldest revision that is kept.</summary>
+    public long? CompactRevision { get; init; }
+
     /// <summary>Whether the same request may well succeed a moment later.</summary>
     public bool IsWorthRetrying => Status == StatusCodes.Status429TooManyRequests;
 
@@ -54,7 +57,7 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
         ErrorCodes.UpgradeRequired => new ApiError(StatusCodes.Status409Conflict, e.Code, e.Message),
         ErrorCodes.LeaseNotFound or ErrorCodes.KeyNotFound => new ApiError(StatusCodes.Status404NotFound, e.Code, e.Message),
         ErrorCodes.LeaseExists => new ApiError(StatusCodes.Status409Conflict, e.Code, e.Message),
-        ErrorCodes.Compacted => new ApiError(StatusCodes.Status410Gone, e.Code, e.Message),
+        ErrorCodes.Compacted or ErrorCodes.HistoryChanged => new ApiError(StatusCodes.Status410Gone, e.Code, e.Message) { CompactRevision = (e as RevisionCompactedException)?.CompactRevision },
         ErrorCodes.StorageFull => new ApiError(StatusCodes.Status507InsufficientStorage, e.Code, e.Message),
         ErrorCodes.UnknownOutcome => new ApiError(StatusCodes.Status504GatewayTimeout, e.Code, e.Message),
 

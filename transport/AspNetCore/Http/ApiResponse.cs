@@ -31,13 +31,17 @@ internal static class ApiResponse
     {
         if (error.IsWorthRetrying)
             context.Response.Headers.RetryAfter = "1";
-        return WriteAsync(context, error.Status, error, static (json, error) =>
-        {
-            json.WriteString("error"u8, error.Code);
-            json.WriteString("message"u8, error.Message);
-            if (error.Leader is { } leader)
-                WriteLeader(json, leader.NodeId, leader.Address);
-        });
+        return WriteAsync(context, error.Status, error, WriteError);
+    }
+
+    public static void WriteError(Utf8JsonWriter json, ApiError error)
+    {
+        json.WriteString("error"u8, error.Code);
+        json.WriteString("message"u8, error.Message);
+        if (error.Leader is { } leader)
+            WriteLeader(json, leader.NodeId, leader.Address);
+        if (error.CompactRevision is { } revision)
+            json.WriteNumber("compact_revision"u8, revision);
     }
 
     public static Task WriteTextAsync(HttpContext context, string contentType, ReadOnlyMemory<byte> text) =>

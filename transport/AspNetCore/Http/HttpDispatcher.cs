@@ -63,7 +63,9 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
             }
             await ApiResponse.WriteErrorAsync(context, error).ConfigureAwait(false);
         }
-        HttpMetrics.Count(context.Response.StatusCode, Stopwatch.GetElapsedTime(start));
+
+        // The hours of a watch would drown the time of all other requests.
+        HttpMetrics.Count(context.Response.StatusCode, context.Response.ContentType == WatchStream.ContentType ? TimeSpan.Zero : Stopwatch.GetElapsedTime(start));
         await unread.AfterAnswerAsync(context).ConfigureAwait(false);
     }
 

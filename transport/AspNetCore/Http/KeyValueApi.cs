@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using DEngine.Configuration;
 using DEngine.Protocol.Messages;
 
@@ -8,23 +7,56 @@ namespace DEngine.Server.Http;
 internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadConsistencyOptions reads)
 {
     private const int ScanLimitDefault = 100;
-    private const int ScanLimitMax = 10_000;
+
+    private static readonly string[] ScanNames = ["prefix", "start", "end", "after", "consistency", "encoding", .. NamedFields.RangeOptionNames];
 
     public async Task PutAsync(HttpContext context)
     {
         const RequestFields required = RequestFields.Key | RequestFields.Value;
-        const RequestFields optional = RequestFields.Encoding | RequestFields.TtlSecs;
+        const RequestFields optional = RequestFields.Encoding | RequestFields.TtlSecs | RequestFields.Lease;
         RequestBody body = await RequestReader.ReadAsync(context, required, optional, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        long revision = await node.Require().Client.PutAsync(body.Key, body.Value, context.RequestAborted).ConfigureAwait(false);
+        IKeyValueClient client = node.Require().Client;
+        long revision = body is { Lease: 0, TimeToLive: null }
+            ? await client.PutAsync(body.Key, body.Value, context.RequestAborted).ConfigureAwait(false)
+            : await client.PutAsync(body.Key, body.Value, new PutOptions { Lease = body.Lease, TimeToLive = body.TimeToLive }, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, revision, static (json, revision) => json.WriteNumber("revision"u8, revision)).ConfigureAwait(false);
     }
 
     public async Task DeleteAsync(HttpContext context)
     {
         RequestBody body = await RequestReader.ReadAsync(
-            context, RequestFields.Key, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        ConditionalResult result = await node.Require().Client.DeleteAsync(body.Key, context.RequestAborted).ConfigureAwait(false);
-        await WriteAsync(context, result).ConfigureAwait(false);
+            context, RequestFields.None, RequestFields.Key | RequestFields.Prefix, limits, limits.BodyBytesMax).ConfigureAwait(false);
+        DeleteResult result = body.Given switch
+        {
+            RequestFields.Key => Counted(await node.Require().Client.DeleteAsync(body.Key, context.RequestAborted).ConfigureAwait(false)),
+            RequestFields.Prefix => await node.Require().Client.DeleteRangeAsync(KeyRange.Prefix(body.Key), context.RequestAborted).ConfigureAwait(false),
+            RequestFields.None => throw Invalid("""key is missing; expected {"key"} or {"prefix"}"""),
+            _ => throw Invalid("give key or prefix, not both"),
+        };
+        await ApiResponse.WriteAsync(context, result, static (json, result) =>
+        {
+            json.WriteBoolean("succeeded"u8, result.Deleted > 0);
+            json.WriteNumber("revision"u8, result.Revision);
+            json.WriteNumber("deleted"u8, result.Deleted);
+        }).ConfigureAwait(false);
+
+        static DeleteResult Counted(ConditionalResult one) => new(one.Succeeded ? 1 : 0, one.Revision);
+    }
+
+    public async Task TransactAsync(HttpContext context)
+    {
+        ReadConsistency? consistency = Consistency(new QueryText(context.Request.QueryString.Value, "consistency"));
+        TxnRequest request = await RequestReader.ReadTxnAsync(context, limits).ConfigureAwait(false);
+        TxnResult result = await node.Require().Client.CommitAsync(request.Transaction, consistency, context.RequestAborted).ConfigureAwait(false);
+        node.TellStanding(context);
+        await TxnResponseWriter.WriteAsync(context, request, result, limits.Memory).ConfigureAwait(false);
+    }
+
+    public async Task CompactAsync(HttpContext context)
+    {
+        RequestBody body = await RequestReader.ReadAsync(context, RequestFields.Revision, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
+        long oldest = await node.Require().Client.CompactAsync(body.Index, context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, oldest, static (json, oldest) => json.WriteNumber("compact_revision"u8, oldest)).ConfigureAwait(false);
     }
 
     public async Task SwapAsync(HttpContext context)
@@ -38,11 +70,13 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
 
     public async Task GetAsync(HttpContext context)
     {
-        QueryText query = new(context.Request.QueryString.Value, "key", "consistency", "encoding");
+        QueryText query = new(context.Request.QueryString.Value, "key", "consistency", "encoding", "revision");
         byte[] key = query.Require("key");
         RequestReader.JudgeKey(key.Length, limits);
-        bool wantsBase64 = WantsBase64(query);
-        KeyValueEntry? found = await node.Require().Client.GetAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
+        bool wantsBase64 = query.IsBase64() ?? false;
+        KeyValueEntry? found = query.FindNumber("revision") is { } revision
+            ? await GetAtAsync(key, new RangeOptions { Revision = revision, Consistency = Consistency(query) }, context.RequestAborted).ConfigureAwait(false)
+            : await node.Require().Client.GetAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
         node.TellStanding(context);
         if (found is not { } entry)
             throw new ApiException(ApiError.KeyNotFound());
@@ -52,19 +86,42 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
 
     public async Task ScanAsync(HttpContext context)
     {
-        QueryText query = new(context.Request.QueryString.Value, "prefix", "limit", "after", "consistency", "encoding");
-        int limit = Limit(query);
+        QueryText query = new(context.Request.QueryString.Value, ScanNames);
+        RangeOptions options = query.RangeOptionsOr(ScanLimitDefault) with { Consistency = Consistency(query) };
 
         // Where memory is short, the page is.
         if (!limits.Memory.HasRoomFor(limits.BodyBytesMax))
-            limit = 1;
-        bool wantsBase64 = WantsBase64(query);
-        byte[] prefix = query.Find("prefix") ?? [];
-        ReadOnlyMemory<byte>? after = query.Find("after") is { } key ? new ReadOnlyMemory<byte>(key) : null;
-        ScanPage page = await node.Require().Client.ScanAsync(prefix, after, limit, Consistency(query), context.RequestAborted).ConfigureAwait(false);
+            options = options with { Limit = 1 };
+        bool wantsBase64 = query.IsBase64() ?? false;
+        RangeResult page = await ReadPageAsync(query, options, context.RequestAborted).ConfigureAwait(false);
         node.TellStanding(context);
-        await EntriesResponse.WriteAsync(context, page, wantsBase64, limits.Memory).ConfigureAwait(false);
+        await EntriesResponse.WriteAsync(context, page, withValues: !options.KeysOnly, wantsBase64, limits.Memory).ConfigureAwait(false);
     }
+
+    /// <summary>What is left of a range behind the last key of the page before.</summary>
+    private static KeyRange Behind(KeyRange keys, byte[] after, RangeOptions options)
+    {
+        if (options.OrderBy != RangeOrder.Key)
+            throw Invalid("after continues a scan in the order of keys; for another order raise limit, or filter by revision");
+        bool cutsNothing = options.Descending ? !keys.End.IsEmpty && keys.End.Span.SequenceCompareTo(after) <= 0 : keys.Start.Span.SequenceCompareTo(after) > 0;
+        return cutsNothing ? keys : keys.Behind(after, options.Descending);
+    }
+
+    private async ValueTask<RangeResult> ReadPageAsync(QueryText query, RangeOptions options, CancellationToken cancellationToken)
+    {
+        byte[] after = query.Find("after") ?? [];
+        KeyRange keys = query.FindKeys() ?? KeyRange.All;
+        IKeyValueClient client = node.Require().Client;
+        if (query.Names.Any(static name => name is not ("prefix" or "limit" or "after" or "consistency" or "encoding")))
+            return await client.GetRangeAsync(after.Length == 0 ? keys : Behind(keys, after, options), options, cancellationToken).ConfigureAwait(false);
+
+        // A range counts the bytes of its page otherwise, and a plain scan keeps the pages that it has always had.
+        ScanPage page = await client.ScanAsync(keys.Start, after, options.Limit, options.Consistency, cancellationToken).ConfigureAwait(false);
+        return new RangeResult(page.Entries, page.More, Count: null, page.Revision);
+    }
+
+    private async ValueTask<KeyValueEntry?> GetAtAsync(byte[] key, RangeOptions options, CancellationToken cancellationToken) =>
+        (await node.Require().Client.GetRangeAsync(key, options, cancellationToken).ConfigureAwait(false)).Entries is [var entry] ? entry : null;
 
     private static Task WriteAsync(HttpContext context, ConditionalResult result) =>
         ApiResponse.WriteAsync(context, result, static (json, result) =>
@@ -90,22 +147,6 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         ReadPolicy.EventualConsistency => ReadConsistency.Eventual,
         _ => throw new ArgumentOutOfRangeException(nameof(policy), policy, "no such policy"),
     };
-
-    private static bool WantsBase64(QueryText query) => query.FindText("encoding") switch
-    {
-        null or "utf8" => false,
-        "base64" => true,
-        { } other => throw Invalid($"encoding must be utf8 or base64, not \"{other}\""),
-    };
-
-    private static int Limit(QueryText query)
-    {
-        if (query.Find("limit") is not { } text)
-            return ScanLimitDefault;
-        return Utf8Parser.TryParse(text, out int limit, out int read) && read == text.Length && limit is >= 1 and <= ScanLimitMax
-            ? limit
-            : throw Invalid($"limit must be a number from 1 to {ScanLimitMax}");
-    }
 
     private static ApiException Invalid(string message) => new(ApiError.InvalidRequest(message));
 }

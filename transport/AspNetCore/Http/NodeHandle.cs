@@ -7,9 +7,11 @@ internal sealed class NodeHandle : IDisposable
 {
     public const string StandingHeader = "DEngine-Standing";
 
+    /// <summary>Not disposed of: an application may still say that it stops when the node has stopped.</summary>
+    private readonly CancellationTokenSource _stopping = new();
+
     private volatile EmbeddedEngine? _engine;
     private volatile MetricsCollector? _metrics;
-    private volatile bool _isStopping;
 
     /// <summary>Null while it is starting.</summary>
     public EmbeddedEngine? Engine => _engine;
@@ -17,13 +19,16 @@ internal sealed class NodeHandle : IDisposable
     /// <summary>Null while it is starting.</summary>
     public MetricsCollector? Metrics => _metrics;
 
+    /// <summary>Ends the requests that would never end by themselves.</summary>
+    public CancellationToken Stopping => _stopping.Token;
+
     /// <summary>Once.</summary>
     public void Set(EmbeddedEngine engine) => (_metrics, _engine) = (new MetricsCollector(engine.Metrics), engine);
 
     public void Dispose() => _metrics?.Dispose();
 
     /// <summary>From now on this node is not ready, so that load balancers turn away before connections are cut.</summary>
-    public void SetStopping() => _isStopping = true;
+    public void SetStopping() => _ = _stopping.CancelAsync();
 
     /// <summary>A node that does not count still answers eventual reads, for what can be rescued from it, and says so.</summary>
     public void TellStanding(HttpContext context)
@@ -36,5 +41,5 @@ internal sealed class NodeHandle : IDisposable
 
     /// <exception cref="ApiException">The node is starting or stopping.</exception>
     public EmbeddedEngine RequireReady() =>
-        _isStopping ? throw new ApiException(ApiError.NotReady("this node is stopping; ask another one")) : Require();
+        _stopping.IsCancellationRequested ? throw new ApiException(ApiError.NotReady("this node is stopping; ask another one")) : Require();
 }

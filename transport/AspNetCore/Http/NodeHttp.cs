@@ -28,7 +28,7 @@ internal sealed partial class NodeHttp : IHttpApi
         {
             RequestLimits limits = RequestLimits.Of(options);
             http._api = await HttpServer.StartAsync(
-                http._connections, Routes.Api(http._node, limits, options.ReadConsistency), limits.SwapBodyBytesMax, loggers).ConfigureAwait(false);
+                http._connections, Routes.Api(http._node, limits, options.ReadConsistency), limits.TxnBodyBytesMax, loggers).ConfigureAwait(false);
             if (!options.Monitoring.PrometheusEnabled)
                 return http;
 

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Text;
 using System.Text.Unicode;
 
@@ -7,7 +8,7 @@ namespace DEngine.Server.Http;
 /// The parameters behind the question mark, decoded to bytes: a key need not be text (<c>key=%FF</c>). An unknown or repeated parameter is a mistake, as in
 /// bodies.
 /// </summary>
-internal sealed class QueryText
+internal sealed class QueryText : NamedFields
 {
     private readonly List<(string Name, byte[] Value)> _parameters = [];
 
@@ -26,15 +27,16 @@ internal sealed class QueryText
             int equals = pair.IndexOf('=');
             string name = Encoding.UTF8.GetString(Decode(equals < 0 ? pair : pair[..equals]));
             if (!allowed.Contains(name))
-                throw Invalid($"\"{name}\" is not a parameter of this request; there are: {string.Join(", ", allowed.ToArray())}");
+                throw Invalid($"\"{name}\" is not a parameter of this request; there are: {(allowed.IsEmpty ? "none" : string.Join(", ", allowed.ToArray()))}");
             if (Find(name) is not null)
                 throw Invalid($"{name} is given twice");
             _parameters.Add((name, Decode(equals < 0 ? [] : pair[(equals + 1)..])));
         }
     }
 
-    /// <summary>Null when it is not given.</summary>
-    public byte[]? Find(string name)
+    public IEnumerable<string> Names => _parameters.Select(static parameter => parameter.Name);
+
+    public override byte[]? Find(string name)
     {
         foreach ((string known, byte[] value) in _parameters)
         {
@@ -46,7 +48,12 @@ internal sealed class QueryText
 
     public byte[] Require(string name) => Find(name) ?? throw Invalid($"{name} is missing: add {name}=… to the query");
 
-    public string? FindText(string name) => Find(name) is { } value ? Encoding.UTF8.GetString(value) : null;
+    public override bool Flag(string name) => FindText(name) is { } text && (bool.TryParse(text, out bool flag) ? flag : throw Invalid($"{name} must be true or false"));
+
+    protected override bool Has(string name) => Find(name) is not null;
+
+    protected override long? WholeNumberOf(string name) =>
+        Find(name) is { } text && Utf8Parser.TryParse(text, out long number, out int read) && read == text.Length ? number : null;
 
     private static byte[] Decode(ReadOnlySpan<char> text)
     {
@@ -75,6 +82,4 @@ internal sealed class QueryText
         }
         return bytes[..length];
     }
-
-    private static ApiException Invalid(string message) => new(ApiError.InvalidRequest(message));
 }

@@ -1,5 +1,6 @@
 using DEngine.Configuration;
 using DEngine.Network.Limits;
+using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
 
@@ -20,6 +21,10 @@ internal enum RequestFields
     Remove = 512,
     Name = 1024,
     Index = 2048,
+    Lease = 4096,
+    Id = 8192,
+    Prefix = 16384,
+    Revision = 32768,
 }
 
 /// <summary>What a body said. Only the fields that were <see cref="Given"/> mean anything.</summary>
@@ -27,6 +32,7 @@ internal sealed class RequestBody
 {
     public RequestFields Given { get; set; }
 
+    /// <summary>The key, or the prefix.</summary>
     public ReadOnlyMemory<byte> Key { get; set; }
 
     public ReadOnlyMemory<byte> Value { get; set; }
@@ -40,7 +46,13 @@ internal sealed class RequestBody
 
     public string Name { get; set; } = "";
 
+    /// <summary>The index of an entry, or a revision.</summary>
     public long Index { get; set; }
+
+    /// <summary>The id of a lease; 0: none.</summary>
+    public long Lease { get; set; }
+
+    public TimeSpan? TimeToLive { get; set; }
 
     public IReadOnlyList<uint> NodeIds { get; set; } = [];
 
@@ -66,6 +78,9 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
 
     /// <summary>The same with two values.</summary>
     public long SwapBodyBytesMax => BodyBytesMax + (2L * ValueBytesMax);
+
+    /// <summary>The same for the longest transaction, which is at least as long as a swap.</summary>
+    public long TxnBodyBytesMax { get; } = (2 * new TxnRules(KeyBytesMax, ValueBytesMax).TransactionBytesMax) + (StoreLimits.PartsMax * 256L);
 
     public static RequestLimits Of(DEngineOptions options) =>
         new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(2 * options.Backpressure.MaxPendingWriteBytes));

@@ -14,10 +14,14 @@ internal static class RequestReader
     private static readonly (RequestFields Field, string Name)[] Names =
     [
         (RequestFields.Key, "key"),
+        (RequestFields.Prefix, "prefix"),
         (RequestFields.Value, "value"),
         (RequestFields.Expected, "expected"),
         (RequestFields.Encoding, "encoding"),
         (RequestFields.TtlSecs, "ttl_secs"),
+        (RequestFields.Lease, "lease"),
+        (RequestFields.Id, "id"),
+        (RequestFields.Revision, "revision"),
         (RequestFields.NodeId, "node_id"),
         (RequestFields.Address, "address"),
         (RequestFields.GiveUp, "give_up"),
@@ -28,8 +32,15 @@ internal static class RequestReader
     ];
 
     /// <exception cref="ApiException">The body is not what the request needs; nothing was done.</exception>
-    public static async ValueTask<RequestBody> ReadAsync(
-        HttpContext context, RequestFields required, RequestFields optional, RequestLimits limits, long bytesMax)
+    public static ValueTask<RequestBody> ReadAsync(HttpContext context, RequestFields required, RequestFields optional, RequestLimits limits, long bytesMax) =>
+        ReadAsync(context, limits, bytesMax, (required, optional), static (json, limits, fields) => Parse(json, fields.required, fields.required | fields.optional, limits));
+
+    /// <exception cref="ApiException">The body is no transaction; nothing was done.</exception>
+    public static ValueTask<TxnRequest> ReadTxnAsync(HttpContext context, RequestLimits limits) =>
+        ReadAsync(context, limits, limits.TxnBodyBytesMax, 0, static (json, _, _) => TxnReader.Parse(json));
+
+    private static async ValueTask<TBody> ReadAsync<TState, TBody>(
+        HttpContext context, RequestLimits limits, long bytesMax, TState state, Func<ReadOnlySequence<byte>, RequestLimits, TState, TBody> parse)
     {
         if (context.Request.ContentLength > bytesMax)
             throw TooLarge(bytesMax);
@@ -54,7 +65,7 @@ internal static class RequestReader
 
             try
             {
-                return read.Buffer.Length > bytesMax ? throw TooLarge(bytesMax) : Parse(read.Buffer, required, required | optional, limits);
+                return read.Buffer.Length > bytesMax ? throw TooLarge(bytesMax) : parse(read.Buffer, limits, state);
             }
             finally
             {
@@ -70,10 +81,7 @@ internal static class RequestReader
     /// <summary>The same for bytes at hand. The result keeps nothing of the buffer.</summary>
     public static RequestBody Parse(ReadOnlySequence<byte> json, RequestFields required, RequestFields allowed, RequestLimits limits)
     {
-        // Editors on Windows begin a file with a byte order mark.
-        SequenceReader<byte> start = new(json);
-        if (start.IsNext("\uFEFF"u8, advancePast: true))
-            json = start.UnreadSequence;
+        json = WithoutMark(json);
         if (json.IsEmpty)
         {
             return required == RequestFields.None
@@ -86,14 +94,9 @@ internal static class RequestReader
         {
             body = ParseObject(json, allowed);
         }
-        catch (JsonException e)
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            throw Invalid($"the body is not JSON at line {(e.LineNumber ?? 0) + 1}, byte {(e.BytePositionInLine ?? 0) + 1}: {FirstSentence(e.Message)}; "
-                + $"expected {Show(allowed)}");
-        }
-        catch (InvalidOperationException)
-        {
-            throw Invalid("the body is not well-formed Unicode");
+            throw Malformed(e, Show(allowed));
         }
 
         RequestFields missing = required & ~body.Given;
@@ -102,6 +105,18 @@ internal static class RequestReader
         Judge(body, limits);
         return body;
     }
+
+    /// <summary>Editors on Windows begin a file with a byte order mark.</summary>
+    public static ReadOnlySequence<byte> WithoutMark(ReadOnlySequence<byte> json)
+    {
+        SequenceReader<byte> start = new(json);
+        return start.IsNext("\uFEFF"u8, advancePast: true) ? start.UnreadSequence : json;
+    }
+
+    /// <summary>The refusal for what the JSON reader has thrown.</summary>
+    public static ApiException Malformed(Exception error, string expected) => Invalid(error is JsonException e
+        ? $"the body is not JSON at line {(e.LineNumber ?? 0) + 1}, byte {(e.BytePositionInLine ?? 0) + 1}: {FirstSentence(e.Message)}; expected {expected}"
+        : "the body is not well-formed Unicode");
 
     private static RequestBody ParseObject(ReadOnlySequence<byte> json, RequestFields allowed)
     {
@@ -113,34 +128,34 @@ internal static class RequestReader
         TextSlots texts = default;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            RequestFields field = FieldOf(ref reader, allowed);
+            (RequestFields field, string name) = FieldOf(ref reader, allowed);
             if (body.Has(field))
-                throw Invalid($"{NameOf(field)} is given twice");
+                throw Invalid($"{name} is given twice");
             body.Given |= field;
             _ = reader.Read();
-            ReadField(ref reader, field, body, ref texts);
+            ReadField(ref reader, field, name, body, ref texts);
         }
         _ = reader.Read();
 
-        body.Value = Decode(texts.Value, RequestFields.Value, body.IsBase64);
+        body.Value = Decode(texts.Value, "value", body.IsBase64);
         // Not as one expression: a null array would turn into an empty, and present, expectation.
         if (texts.Expected is { } expected)
-            body.Expected = Decode(expected, RequestFields.Expected, body.IsBase64);
+            body.Expected = Decode(expected, "expected", body.IsBase64);
         return body;
     }
 
-    private static void ReadField(ref Utf8JsonReader reader, RequestFields field, RequestBody body, ref TextSlots texts)
+    private static void ReadField(ref Utf8JsonReader reader, RequestFields field, string name, RequestBody body, ref TextSlots texts)
     {
         switch (field)
         {
-            case RequestFields.Key:
-                body.Key = Text(ref reader, field);
+            case RequestFields.Key or RequestFields.Prefix:
+                body.Key = Text(ref reader, name);
                 break;
             case RequestFields.Value:
-                texts.Value = Text(ref reader, field);
+                texts.Value = Text(ref reader, name);
                 break;
             case RequestFields.Expected:
-                texts.Expected = reader.TokenType == JsonTokenType.Null ? null : Text(ref reader, field);
+                texts.Expected = reader.TokenType == JsonTokenType.Null ? null : Text(ref reader, name);
                 break;
             case RequestFields.Encoding:
                 body.IsBase64 = ReadEncoding(ref reader);
@@ -152,18 +167,22 @@ internal static class RequestReader
                 body.GiveUp = NodeNumbers(ref reader, field);
                 break;
             case RequestFields.TtlSecs:
-                throw Invalid("ttl_secs: keys that expire are not in this version; leave it out and delete the key yourself");
+                body.TimeToLive = LeaseFields.ReadTimeToLive(ref reader, name);
+                break;
+            case RequestFields.Lease or RequestFields.Id:
+                body.Lease = LeaseFields.ReadId(ref reader, name);
+                break;
             case RequestFields.Address:
-                body.Address = System.Text.Encoding.UTF8.GetString(Text(ref reader, field));
+                body.Address = System.Text.Encoding.UTF8.GetString(Text(ref reader, name));
                 if (!NodeAddress.TryParse(body.Address, out _)) throw Invalid("address must be HOST:PORT, such as 10.0.0.4:9081");
                 break;
             case RequestFields.Name:
-                body.Name = System.Text.Encoding.UTF8.GetString(Text(ref reader, field));
+                body.Name = System.Text.Encoding.UTF8.GetString(Text(ref reader, name));
                 break;
-            case RequestFields.Index:
+            case RequestFields.Index or RequestFields.Revision:
                 body.Index = reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out long index) && index > 0
                     ? index
-                    : throw Invalid("index must be the number of an entry, from 1");
+                    : throw Invalid($"{name} must be the number of an entry, from 1");
                 break;
             case RequestFields.NodeIds:
                 body.NodeIds = NodeNumbers(ref reader, field);
@@ -190,21 +209,21 @@ internal static class RequestReader
         return nodes;
     }
 
-    private static RequestFields FieldOf(ref Utf8JsonReader reader, RequestFields allowed)
+    private static (RequestFields Field, string Name) FieldOf(ref Utf8JsonReader reader, RequestFields allowed)
     {
         foreach ((RequestFields field, string name) in Names)
         {
             if ((allowed & field) != 0 && reader.ValueTextEquals(name))
-                return field;
+                return (field, name);
         }
         string given = System.Text.Encoding.UTF8.GetString(reader.HasValueSequence ? reader.ValueSequence.ToArray() : reader.ValueSpan);
-        throw Invalid($"\"{(given.Length > 64 ? given[..64] + "…" : given)}\" is not a field of this request; expected {Show(allowed)}");
+        throw Invalid($"\"{NamedFields.Shortened(given)}\" is not a field of this request; expected {Show(allowed)}");
     }
 
-    private static byte[] Text(ref Utf8JsonReader reader, RequestFields field)
+    public static byte[] Text(ref Utf8JsonReader reader, string name)
     {
         if (reader.TokenType != JsonTokenType.String)
-            throw Invalid($"{NameOf(field)} must be a string");
+            throw Invalid($"{name} must be a string");
 
         byte[] text = new byte[reader.HasValueSequence ? reader.ValueSequence.Length : reader.ValueSpan.Length];
         int length;
@@ -214,11 +233,11 @@ internal static class RequestReader
         }
         catch (InvalidOperationException)
         {
-            throw Invalid($"{NameOf(field)} is not well-formed Unicode");
+            throw Invalid($"{name} is not well-formed Unicode");
         }
 
         if (!Utf8.IsValid(text.AsSpan(0, length)))
-            throw Invalid($"{NameOf(field)} is not well-formed UTF-8; bytes travel as base64 with \"encoding\":\"base64\"");
+            throw Invalid($"{name} is not well-formed UTF-8; bytes travel as base64 with \"encoding\":\"base64\"");
         return length == text.Length ? text : text[..length];
     }
 
@@ -234,14 +253,14 @@ internal static class RequestReader
         throw Invalid("encoding must be \"utf8\" or \"base64\"");
     }
 
-    private static byte[] Decode(byte[]? text, RequestFields field, bool isBase64)
+    public static byte[] Decode(byte[]? text, string name, bool isBase64)
     {
         if (text is null || !isBase64)
             return text ?? [];
 
         byte[] bytes = new byte[System.Buffers.Text.Base64.GetMaxDecodedFromUtf8Length(text.Length)];
         if (System.Buffers.Text.Base64.DecodeFromUtf8(text, bytes, out int read, out int written) != OperationStatus.Done || read != text.Length)
-            throw Invalid($"{NameOf(field)} is not base64");
+            throw Invalid($"{name} is not base64");
         return written == bytes.Length ? bytes : bytes[..written];
     }
 
@@ -264,7 +283,7 @@ internal static class RequestReader
     }
 
     private static string Show(RequestFields fields) =>
-        "{" + string.Join(", ", Names.Where(n => (fields & n.Field) != 0 && n.Field != RequestFields.TtlSecs).Select(n => $"\"{n.Name}\"")) + "}";
+        "{" + string.Join(", ", Names.Where(n => (fields & n.Field) != 0).Select(n => $"\"{n.Name}\"")) + "}";
 
     /// <summary>Of several, the first.</summary>
     private static string NameOf(RequestFields fields) => Names.First(n => (fields & n.Field) != 0).Name;

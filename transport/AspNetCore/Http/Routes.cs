@@ -10,6 +10,7 @@ internal static class Routes
     public static Dictionary<string, HttpRoute> Api(NodeHandle node, RequestLimits limits, ReadConsistencyOptions reads)
     {
         KeyValueApi keys = new(node, limits, reads);
+        LeaseApi leases = new(node, limits);
         ClusterApi cluster = new(node, limits);
         MachinesApi machines = new(node, limits);
         bool IsCrowded() => node.Engine?.Metrics is { } numbers && numbers.ClientConnections >= numbers.ClientConnectionsMax / 2;
@@ -19,6 +20,14 @@ internal static class Routes
         routes.Add("/delete", Post(keys.DeleteAsync));
         routes.Add("/cas", Post(keys.SwapAsync));
         routes.Add("/scan", Get(keys.ScanAsync));
+        routes.Add("/txn", Post(keys.TransactAsync));
+        routes.Add("/compact", Post(keys.CompactAsync));
+        routes.Add("/watch", Get(new WatchApi(node, limits).WatchAsync));
+        routes.Add("/lease", Get(leases.ShowAsync));
+        routes.Add("/leases", Get(leases.ListAsync));
+        routes.Add("/lease/grant", Post(leases.GrantAsync));
+        routes.Add("/lease/keepalive", Post(leases.KeepAliveAsync));
+        routes.Add("/lease/revoke", Post(leases.RevokeAsync));
         routes.Add("/cluster", Check(cluster.ClusterAsync, IsCrowded));
         routes.Add("/transfer", Order(cluster.TransferAsync));
         routes.Add("/snapshot", Get(new SnapshotApi(node).SnapshotAsync));
@@ -32,10 +41,7 @@ internal static class Routes
         routes.Add("/machines/raise", Order(machines.RaiseAsync));
         routes.Add("/machines/skip", Order(machines.SkipAsync));
         routes.Add("/machines/adopt", Order(machines.AdoptAsync));
-        routes.Add("/watch", Later("watching keys is not in this version; read them again with /get or /scan"));
-        routes.Add("/txn", Later("transactions are not in this version; /cas changes one key on a condition"));
-        routes.Add("/lease", Later("leases and keys that expire are not in this version; delete the key yourself"));
-        routes.Add("/lock", Later("locks are not in this version; /cas with \"expected\":null creates a key only if it is absent"));
+        routes.Add("/lock", Later("there are no locks over HTTP; use 'dengine lock', or a /txn that puts an absent key with a lease"));
         return routes;
     }
 

@@ -1,0 +1,37 @@
+using System.Net.ServerSentEvents;
+using System.Text.Json;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Store;
+
+/// <summary>An open <c>/watch</c>, read by the framework's parser of server-sent events.</summary>
+internal sealed class EventSource(HttpResponseMessage response, IAsyncEnumerator<SseItem<string>> items) : IDisposable
+{
+    public HttpResponseMessage Response => response;
+
+    public static async Task<EventSource> OpenAsync(HttpClient client, string query, long? lastEventId = null)
+    {
+        using HttpRequestMessage request = new(HttpMethod.Get, new Uri($"/watch?{query}", UriKind.Relative));
+        if (lastEventId is not null) request.Headers.Add("Last-Event-ID", $"{lastEventId}");
+        HttpResponseMessage response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        if (!response.IsSuccessStatusCode) await response.Content.LoadIntoBufferAsync();
+        return new EventSource(response, SseParser.Create(await response.Content.ReadAsStreamAsync()).EnumerateAsync().GetAsyncEnumerator());
+    }
+
+    public async Task<SseItem<string>> NextAsync()
+    {
+        Assert.True(await items.MoveNextAsync().AsTask().WaitAsync(RealCluster.Patience), "the stream has ended");
+        return items.Current;
+    }
+
+    /// <summary>The next event that is no progress.</summary>
+    public async Task<SseItem<string>> NextChangeAsync()
+    {
+        SseItem<string> item = await NextAsync();
+        return item.Data.EndsWith("\"events\":[]}", StringComparison.Ordinal) ? await NextChangeAsync() : item;
+    }
+
+    public async Task<JsonElement[]> NextEventsAsync() => [.. JsonDocument.Parse((await NextChangeAsync()).Data).RootElement.GetProperty("events").EnumerateArray()];
+
+    public void Dispose() => response.Dispose();
+}

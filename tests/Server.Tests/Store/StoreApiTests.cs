@@ -1,0 +1,217 @@
+using System.Text.Json;
+using DEngine.Server.Tests.Http;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Store;
+
+[Collection(nameof(StoreNode))]
+public sealed class StoreApiTests(ServedNode node)
+{
+    [Fact]
+    public async Task A_key_is_read_at_a_revision_until_that_is_compacted()
+    {
+        long first = await node.Put("past/a", "1");
+        long second = await node.Put("past/a", "2");
+        await node.Put("past/b", "1");
+
+        Assert.Equal($"{{'key':'past/a','value':'2','revision':{second},'create_revision':{first},'version':2}}", (await node.Get("/get?key=past/a")).Text());
+        Assert.Equal("1", (await node.Get($"/get?key=past/a&revision={first}")).Field("value").GetString());
+        Assert.Equal((404, "key_not_found"), (await node.Get($"/get?key=past/b&revision={second}")).Error());
+        Assert.Equal((400, "future_revision"), (await node.Get("/get?key=past/a&revision=9000000000")).Error());
+
+        Assert.Equal(200, (await node.Send("/compact", $"{{'revision':{second}}}")).Code);
+        Assert.Equal("past/a", (await node.Get($"/scan?prefix=past/&revision={second}")).Keys());
+        foreach (string path in new[] { "/get?key=past/a&revision=", "/scan?revision=", "/watch?key=past/a&from_revision=" })
+        {
+            Answer gone = await node.Get($"{path}{first}");
+            Assert.Equal(((410, "compacted"), second), (gone.Error(), gone.Field("compact_revision").GetInt64()));
+        }
+    }
+
+    [Fact]
+    public async Task A_scan_takes_bounds_order_filters_and_a_count()
+    {
+        await node.Put("r/c", "1");
+        long b = await node.Put("r/b", "3");
+        await node.Put("r/a", "2");
+        await node.Put("s", "outside");
+        (string Query, string Keys)[] cases =
+        [
+            ("start=r/b&end=s", "r/b r/c"), ("start=r/c&end=r/a", ""), ("prefix=r/&descending=true", "r/c r/b r/a"),
+            ("prefix=r/&descending=true&after=r/c", "r/b r/a"), ("prefix=r/&descending=true&after=z", "r/c r/b r/a"), ("prefix=r/&descending=true&after=a", ""),
+            ("start=r/&end=s&after=r/a", "r/b r/c"), ("start=r/&end=s&after=a", "r/a r/b r/c"), ("prefix=r/&order=value", "r/c r/a r/b"),
+            ("prefix=r/&order=create_revision&descending=true&limit=2", "r/a r/b"), ($"prefix=r/&min_revision={b}", "r/a r/b"), ($"prefix=r/&max_create_revision={b}", "r/b r/c"),
+        ];
+        foreach ((string query, string keys) in cases) Assert.Equal((query, keys), (query, (await node.Get($"/scan?{query}")).Keys()));
+
+        Answer counted = await node.Get("/scan?prefix=r/&count=true&keys_only=true&limit=1");
+        Assert.Equal(("r/a", 3, true), (counted.Keys(), counted.Field("count").GetInt32(), counted.Field("more").GetBoolean()));
+        Assert.False(counted.Field("entries")[0].TryGetProperty("value", out _));
+        Assert.Equal("", (await node.Get("/scan?prefix=r/&count_only=true")).Keys());
+
+        Answer deleted = await node.Send("/delete", "{'prefix':'r/'}");
+        Assert.Equal((true, 3), (deleted.Field("succeeded").GetBoolean(), deleted.Field("deleted").GetInt32()));
+        Assert.False((await node.Send("/delete", "{'prefix':'r/'}")).Field("succeeded").GetBoolean());
+        Assert.Equal(200, (await node.Get("/get?key=s")).Code);
+    }
+
+    [Fact]
+    public async Task A_transaction_answers_for_each_operation_of_the_branch_that_it_took()
+    {
+        long put = await node.Put("t/a", "1");
+        const string body = """
+            {'compare':[{'key':'t/a','target':'value','op':'=','value':'1'},{'prefix':'t/none/','target':'version','op':'<','value':1}],
+             'success':[{'get':{'prefix':'t/'}},{'put':{'key':'t/b','value':'2'}},
+                        {'txn':{'compare':[{'key':'t/a','target':'lease','op':'!=','value':'0'}],'failure':[{'delete':{'key':'t/a'}}]}}],
+             'failure':[{'get':{'key':'t/a'}}]}
+            """;
+
+        Answer done = await node.Send("/txn", body);
+        Answer again = await node.Send("/txn", body);
+
+        long revision = done.Field("revision").GetInt64();
+        Assert.Equal(
+            $$$"""{'succeeded':true,'revision':{{{revision}}},'responses':[{'get':{'entries':[{'key':'t/a','value':'1','revision':{{{put}}},'create_revision':{{{put}}},'version':1}]}},"""
+                + $$$"""{'put':{}},{'txn':{'succeeded':false,'revision':{{{revision}}},'responses':[{'delete':{'deleted':1}}]}}]}""",
+            done.Text());
+        Assert.Matches("""^{'succeeded':false,'revision':\d+,'responses':\[{'get':{'entries':\[]}}]}$""", again.Text());
+        Assert.Equal("t/b", (await node.Get("/scan?prefix=t/")).Keys());
+    }
+
+    [Fact]
+    public async Task Keys_and_values_of_a_transaction_may_be_bytes()
+    {
+        await node.Send("/txn", "{'success':[{'put':{'key':'/wE=','key_encoding':'base64','value':'/g=='}}],'encoding':'base64'}");
+
+        Answer replaced = await node.Send("/txn", """
+            {'key_encoding':'base64','compare':[{'key':'/wE=','target':'value','op':'=','value':'/g==','encoding':'base64'}],
+             'success':[{'put':{'key':'/wE=','value':'text','previous':true}}]}
+            """);
+
+        Assert.Contains("{'put':{'previous':{'key':'/wE=','key_encoding':'base64','value':'/g==','encoding':'base64',", replaced.Text(), StringComparison.Ordinal);
+        Assert.Equal("text", (await node.Get("/get?key=%FF%01")).Field("value").GetString());
+    }
+
+    [Fact]
+    public async Task Without_room_for_its_entries_a_transaction_that_wrote_says_that_it_is_done()
+    {
+        await node.Put("long", new string('v', 20_000));
+        long held = 0;
+        await RealCluster.UntilAsync(() => Task.FromResult(node.Memory.TryHold(ref held, 1L << 40)));
+
+        Answer wrote = await node.Send("/txn", "{'success':[{'put':{'key':'beside','value':'v'}},{'get':{'key':'long'}}]}");
+        Answer read = await node.Send("/txn", "{'success':[{'get':{'key':'long'}}]}");
+        node.Memory.Release(ref held);
+
+        Assert.Matches("""^{'values_unavailable':true,'succeeded':true,'revision':\d+,'responses':\[{'put':{}},{'get':{'values_unavailable':true}}]}$""", wrote.Text());
+        Assert.Equal(200, (await node.Get("/get?key=beside")).Code);
+        Assert.Equal((429, "overloaded"), read.Error());
+    }
+
+    [Fact]
+    public async Task A_lease_is_granted_shown_renewed_and_revoked_with_its_keys()
+    {
+        Answer granted = await node.Send("/lease/grant", "{'ttl_secs':600}");
+        string id = granted.Field("id").GetString()!;
+        Assert.Equal($"{{'id':'{id}','ttl_secs':600}}", granted.Text());
+        await node.Send("/put", $"{{'key':'held/1','value':'v','lease':'{id}'}}");
+        await node.Send("/txn", $"{{'success':[{{'put':{{'key':'held/2','value':'v','lease':{id}}}}}]}}");
+
+        Assert.Equal(id, (await node.Get("/get?key=held/1")).Field("lease").GetString());
+        Answer shown = await node.Get($"/lease?id={id}&keys=true");
+        Assert.InRange(shown.Field("ttl_secs").GetDouble(), 1, 600);
+        Assert.EndsWith("'granted_ttl_secs':600,'key_count':2,'keys':[{'key':'held/1'},{'key':'held/2'}]}", shown.Text(), StringComparison.Ordinal);
+        Assert.Contains((await node.Get("/leases")).Field("leases").EnumerateArray(), lease => lease.GetProperty("id").GetString() == id);
+        Assert.Equal(granted.Body, (await node.Send("/lease/keepalive", $"{{'id':{id}}}")).Body);
+
+        Assert.Equal($"{{'id':'{id}','ttl_secs':0}}", (await node.Send("/lease/revoke", $"{{'id':'{id}'}}")).Text());
+        Assert.Equal("", (await node.Get("/scan?prefix=held/")).Keys());
+        Answer[] late =
+        [
+            await node.Get($"/lease?id={id}"), await node.Send("/lease/keepalive", $"{{'id':'{id}'}}"), await node.Send("/lease/revoke", $"{{'id':'{id}'}}"),
+            await node.Send("/put", $"{{'key':'held/3','value':'v','lease':'{id}'}}"),
+        ];
+        Assert.All(late, answer => Assert.Equal((404, "lease_not_found"), answer.Error()));
+    }
+
+    [Theory]
+    [InlineData("0.1", 0.1)]
+    [InlineData("1.5", 1.5)]
+    [InlineData("9000000000", 9e9)]
+    public async Task A_time_to_live_within_the_limits_is_kept_as_it_is(string text, double seconds) =>
+        Assert.Equal(seconds, (await node.Send("/lease/grant", $"{{'ttl_secs':{text}}}")).Field("ttl_secs").GetDouble());
+
+    [Theory]
+    [InlineData("0")]
+    [InlineData("-1")]
+    [InlineData("1e400")]
+    [InlineData("9223372036854775808")]
+    [InlineData("9000000001")]
+    [InlineData("'5'")]
+    [InlineData("null")]
+    public async Task Another_time_to_live_is_refused_with_the_limits(string text)
+    {
+        string put = $"{{'key':'never','value':'v','ttl_secs':{text}}}";
+        await AssertRefused("/put", put, "ttl_secs must be a number of seconds from 0.1 to 9000000000");
+        await AssertRefused("/txn", $"{{'success':[{{'put':{put}}}]}}", "success[0].put.ttl_secs must be");
+        await AssertRefused("/lease/grant", $"{{'ttl_secs':{text}}}", "ttl_secs must be");
+    }
+
+    [Theory]
+    [InlineData("/put", "{'key':'never','value':'v','lease':1e3}", "lease must be the id of a lease")]
+    [InlineData("/put", "{'key':'never','value':'v','lease':'1','ttl_secs':5}", "only one of these")]
+    [InlineData("/delete", "{}", "key is missing")]
+    [InlineData("/delete", "{'key':'a','prefix':'a'}", "not both")]
+    [InlineData("/compact", "{'revision':0}", "revision must be")]
+    [InlineData("/lease/revoke", "{'id':'9223372036854775808'}", "id must be the id of a lease")]
+    [InlineData("/txn", "", "empty")]
+    [InlineData("/txn", "[]", "the body is not a JSON object")]
+    [InlineData("/txn", "{'success':[}", "line 1, byte 13")]
+    [InlineData("/txn", "{'then':[]}", "\"then\" is not a field of the body")]
+    [InlineData("/txn", "{'\\ud800':[]}", "not well-formed")]
+    [InlineData("/txn", "{'success':[],'success':[]}", "success is given twice")]
+    [InlineData("/txn", "{'success':{}}", "success must be a list")]
+    [InlineData("/txn", "{'success':[{}]}", "success[0] must have exactly one of")]
+    [InlineData("/txn", "{'failure':[{'txn':{'success':[{'put':{'key':'never'}}]}}]}", "failure[0].txn.success[0].put.value is missing")]
+    [InlineData("/txn", "{'success':[{'delete':{}}]}", "success[0].delete.key is missing")]
+    [InlineData("/txn", "{'success':[{'get':{'key':'a','prefix':'a'}}]}", "only one of")]
+    [InlineData("/txn", "{'success':[{'put':{'key':'never','value':'1'}},{'put':{'key':'never','value':'2'}}]}", "puts a key twice")]
+    [InlineData("/txn", "{'compare':[{'key':'a','target':'version','op':'==','value':1}]}", "compare[0].op must be =, !=, < or >")]
+    [InlineData("/txn", "{'compare':[{'key':'a','target':'version','op':'=','value':1.5}]}", "compare[0].value must be a whole number")]
+    [InlineData("/txn", "{'compare':[{'key':'a','target':'value','op':'='}]}", "compare[0].value is missing")]
+    public Task A_wrong_body_is_refused_with_the_field(string path, string body, string reason) => AssertRefused(path, body, reason);
+
+    [Theory]
+    [InlineData("/get?key=k&revision=-1", "revision must be")]
+    [InlineData("/scan?prefix=a&start=a", "only one of")]
+    [InlineData("/scan?order=value&after=a", "order of keys")]
+    [InlineData("/scan?descending=yes", "true or false")]
+    [InlineData("/watch", "key is missing")]
+    [InlineData("/watch?key=k&from_revision=now", "from_revision must be")]
+    [InlineData("/lease?id=abc", "id of a lease")]
+    public async Task A_wrong_query_is_refused_with_the_parameter(string query, string reason) => AssertRefused(await node.Get(query), reason);
+
+    [Fact]
+    public async Task A_transaction_is_taken_up_to_its_limits_and_refused_beyond_them()
+    {
+        static string Nested(int depth) => string.Concat(Enumerable.Repeat("{'success':[{'txn':", depth - 1))
+            + "{'success':[{'put':{'key':'deep','value':'v'}}]}" + string.Concat(Enumerable.Repeat("}]}", depth - 1));
+        static string Gets(int count) => JsonSerializer.Serialize(new { success = Enumerable.Repeat(new { get = new { key = "k" } }, count) });
+
+        Assert.Equal((200, 200), ((await node.Send("/txn", Nested(16))).Code, (await node.Send("/txn", Gets(128))).Code));
+        foreach (int depth in new[] { 17, 50_000 }) await AssertRefused("/txn", Nested(depth), "nested 16 deep");
+        foreach (int count in new[] { 129, 50_000 }) await AssertRefused("/txn", Gets(count), "128");
+    }
+
+    private static void AssertRefused(Answer answer, string reason)
+    {
+        Assert.Equal((400, "invalid_request"), answer.Error());
+        Assert.Contains(reason, answer.Field("message").GetString(), StringComparison.Ordinal);
+    }
+
+    private async Task AssertRefused(string path, string body, string reason)
+    {
+        AssertRefused(await node.Send(path, body), reason);
+        Assert.Equal(404, (await node.Get("/get?key=never")).Code);
+    }
+}

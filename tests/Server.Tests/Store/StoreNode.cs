@@ -1,0 +1,24 @@
+using DEngine.Server.Tests.Http;
+
+namespace DEngine.Server.Tests.Store;
+
+/// <summary>The tests of transactions, leases and watches share one node, and run one after the other, for some of them compact its history.</summary>
+[CollectionDefinition(nameof(StoreNode))]
+public sealed class StoreNode : ICollectionFixture<ServedNode>;
+
+internal static class StoreRequests
+{
+    /// <summary>Posts JSON that is written with single quotes.</summary>
+    public static Task<Answer> Send(this ServedNode node, string path, string json) => node.Post(path, json.Replace('\'', '"'));
+
+    /// <returns>The revision.</returns>
+    public static async Task<long> Put(this ServedNode node, string key, string value) =>
+        (await node.Send("/put", $"{{'key':'{key}','value':'{value}'}}")).Field("revision").GetInt64();
+
+    /// <summary>The body with single quotes, and without its newline.</summary>
+    public static string Text(this Answer answer) => answer.Body.Replace('"', '\'').TrimEnd();
+
+    public static string Keys(this Answer scan) => string.Join(' ', scan.Field("entries").EnumerateArray().Select(entry => entry.GetProperty("key").GetString()));
+
+    public static (int, string?) Error(this Answer answer) => (answer.Code, answer.Field("error").GetString());
+}

@@ -1,0 +1,107 @@
+using System.Net;
+using System.Net.ServerSentEvents;
+using System.Text.Json;
+using DEngine.Server.Tests.Http;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Store;
+
+[Collection(nameof(StoreNode))]
+public sealed class WatchApiTests(ServedNode node)
+{
+    [Fact]
+    public async Task A_watch_begins_with_progress_and_sees_a_key_come_and_expire()
+    {
+        await node.Put("w/before", "v");
+        using EventSource watch = await EventSource.OpenAsync(node.Client, "prefix=w/&previous=true");
+        SseItem<string> begun = await watch.NextAsync();
+        Assert.Equal("text/event-stream", watch.Response.Content.Headers.ContentType?.MediaType);
+        Assert.Equal($$"""{"revision":{{begun.EventId}},"events":[]}""", begun.Data);
+
+        long put = (await node.Send("/put", "{'key':'w/a','value':'1\\n\\n2','ttl_secs':0.1}")).Field("revision").GetInt64();
+
+        SseItem<string> came = await watch.NextChangeAsync();
+        Assert.Equal($"{put}", came.EventId);
+        Assert.StartsWith($$"""{"revision":{{put}},"events":[{"type":"put","key":"w/a","value":"1\n\n2",""", came.Data, StringComparison.Ordinal);
+        Assert.StartsWith("""{"type":"delete","key":"w/a","previous":{"key":"w/a","value":"1\n\n2",""", Assert.Single(await watch.NextEventsAsync()).GetRawText(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_last_event_id_wins_over_the_first_revision()
+    {
+        long first = await node.Put("resumed", "1");
+        long second = await node.Put("resumed", "2");
+        await node.Send("/delete", "{'key':'resumed'}");
+
+        using EventSource fresh = await EventSource.OpenAsync(node.Client, $"key=resumed&from_revision={first}");
+        using EventSource resumed = await EventSource.OpenAsync(node.Client, $"key=resumed&from_revision={first}", lastEventId: first);
+        using EventSource deletes = await EventSource.OpenAsync(node.Client, $"key=resumed&from_revision={first}&skip_puts=true");
+
+        Assert.Equal(($"{first}", $"{second}"), ((await fresh.NextChangeAsync()).EventId, (await resumed.NextChangeAsync()).EventId));
+        Assert.Equal("delete", Assert.Single(await deletes.NextEventsAsync()).GetProperty("type").GetString());
+    }
+
+    [Fact]
+    public async Task A_watch_may_begin_in_the_future_but_cannot_have_seen_it()
+    {
+        long from = await node.Put("later", "0") + 5;
+        using EventSource waiting = await EventSource.OpenAsync(node.Client, $"key=later&from_revision={from}");
+        using EventSource stranger = await EventSource.OpenAsync(node.Client, "key=later", lastEventId: from + 1_000);
+        long reached;
+        do reached = await node.Put("later", "1");
+        while (reached < from);
+
+        Assert.Equal($"{reached}", (await waiting.NextChangeAsync()).EventId);
+        Assert.Equal((410, "history_changed"), (await Answer.Of(stranger.Response)).Error());
+    }
+
+    [Fact]
+    public async Task A_revision_of_several_batches_is_one_event_and_waits_for_room()
+    {
+        string value = new('v', 1 << 20);
+        for (int i = 0; i < 5; i++) await node.Put($"wide/{i}", value);
+        using EventSource watch = await EventSource.OpenAsync(node.Client, "prefix=wide/&previous=true");
+        long held = 0;
+        await RealCluster.UntilAsync(() => Task.FromResult(node.Memory.TryHold(ref held, 1L << 40)));
+
+        await node.Send("/delete", "{'prefix':'wide/'}");
+        await node.Put("wide/last", "v");
+        node.Memory.Release(ref held);
+
+        Assert.Equal(
+            Enumerable.Range(0, 5).Select(i => ($"wide/{i}", value.Length)),
+            (await watch.NextEventsAsync()).Select(change => (change.GetProperty("key").GetString()!, change.GetProperty("previous").GetProperty("value").GetString()!.Length)));
+        Assert.Equal("wide/last", Assert.Single(await watch.NextEventsAsync()).GetProperty("key").GetString());
+        await RealCluster.UntilAsync(() => Task.FromResult(node.Memory.Held == 0));
+    }
+
+    [Fact]
+    public async Task Watches_leave_connections_for_others_and_a_client_that_goes_frees_its_place()
+    {
+        using ServedNode small = new() { Configure = options => (options.Limits.MaxConnections, options.Store.MaxBytes) = (8, 1 << 20) };
+        await small.InitializeAsync();
+        using HttpClient client = new(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 }) { BaseAddress = small.Client.BaseAddress };
+        List<EventSource> watches = [];
+        try
+        {
+            for (int i = 0; i < 7; i++) watches.Add(await EventSource.OpenAsync(client, "key=k"));
+            Assert.Equal([200, 200, 200, 200, 200, 200, 429], watches.Select(watch => (int)watch.Response.StatusCode));
+            await small.Put("k", "v");
+            watches[0].Dispose();
+            await RealCluster.UntilAsync(async () =>
+            {
+                using EventSource next = await EventSource.OpenAsync(client, "key=k");
+                return next.Response.StatusCode == HttpStatusCode.OK;
+            });
+
+            // This node has a quota too.
+            string full = JsonSerializer.Serialize(new { key = "full", value = new string('v', 1 << 20), ttl_secs = 60 });
+            await RealCluster.UntilAsync(async () => (await small.Post("/put", full)).Code == 507);
+        }
+        finally
+        {
+            watches.ForEach(watch => watch.Dispose());
+            await small.DisposeAsync();
+        }
+    }
+}

@@ -1,0 +1,147 @@
+using System.IO.Pipelines;
+using System.Text.Json;
+using DEngine.Network.Limits;
+
+namespace DEngine.Server.Http;
+
+/// <summary>An answer that may be long. As JSON, values may be six times as long as they are, so it is written piece by piece, as the client takes it.</summary>
+/// <param name="context">Of the request.</param>
+/// <param name="wantsBase64">Whether values that are text are base64 too.</param>
+/// <param name="memory">Has the answer's share until it is disposed of.</param>
+/// <param name="cancellationToken">Ends the wait for the client.</param>
+internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudget memory, CancellationToken cancellationToken) : IDisposable
+{
+    private const int PieceBytes = 8 << 10;
+    private const int FlushBytes = 32 << 10;
+
+    /// <summary>What an entry takes in memory beside its key and value.</summary>
+    private const int FramingBytes = 48;
+
+    private readonly PipeWriter _body = context.Response.BodyWriter;
+    private long _held;
+
+    public Utf8JsonWriter Json { get; } = new(context.Response.BodyWriter, ApiResponse.WriterOptions);
+
+    public static long BytesOf(KeyValueEntry entry) => entry.Key.Length + entry.Value.Length + FramingBytes;
+
+    /// <summary>A key that is no text is base64, and says so.</summary>
+    public static void WriteKey(Utf8JsonWriter json, ReadOnlySpan<byte> key)
+    {
+        bool isText = ApiResponse.IsText(key);
+        ApiResponse.WriteBytes(json, "key"u8, key, asBase64: !isText);
+        if (!isText)
+            json.WriteString("key_encoding"u8, "base64"u8);
+    }
+
+    /// <summary>What follows an entry's value.</summary>
+    public static void WriteFacts(Utf8JsonWriter json, in KeyValueEntry entry, bool isBase64)
+    {
+        if (isBase64)
+            json.WriteString("encoding"u8, "base64"u8);
+        json.WriteNumber("revision"u8, entry.Revision);
+        json.WriteNumber("create_revision"u8, entry.CreateRevision);
+        json.WriteNumber("version"u8, entry.Version);
+        if (entry.Lease != 0)
+            LeaseFields.WriteId(json, "lease"u8, entry.Lease);
+    }
+
+    /// <summary>Changes the answer's share of the memory. False: there is no room.</summary>
+    public bool TryHold(long bytes) => memory.TryHold(ref _held, bytes);
+
+    /// <summary>Takes a share of the memory, and opens the answer's object.</summary>
+    /// <returns>False: the request is HEAD, and has its answer.</returns>
+    /// <exception cref="ApiException">There is no room, and nothing was sent.</exception>
+    public bool Begin(long bytes)
+    {
+        if (!TryHold(bytes))
+            throw new ApiException(ApiError.NoRoom);
+        context.Response.ContentType = ApiResponse.Json;
+        if (HttpMethods.IsHead(context.Request.Method))
+            return false;
+        Json.WriteStartObject();
+        return true;
+    }
+
+    /// <summary>Closes the answer's object, and sends the rest.</summary>
+    public ValueTask EndAsync()
+    {
+        Json.WriteEndObject();
+        Json.Flush();
+        if (!context.Response.HasStarted)
+            context.Response.ContentLength = Json.BytesCommitted + 1;
+        WriteText("\n"u8);
+        return SendAsync();
+    }
+
+    /// <summary>Writes what stands between JSON documents.</summary>
+    public void WriteText(ReadOnlySpan<byte> text)
+    {
+        Json.Flush();
+        Json.Reset();
+
+        // Before the headers are sent, Kestrel may give an empty span unless a size is asked for.
+        text.CopyTo(_body.GetSpan(text.Length));
+        _body.Advance(text.Length);
+    }
+
+    public async ValueTask WriteEntriesAsync(string name, IReadOnlyList<KeyValueEntry> entries, bool withValues = true)
+    {
+        Json.WriteStartArray(name);
+        foreach (KeyValueEntry entry in entries)
+            await WriteEntryAsync(entry, withValues).ConfigureAwait(false);
+        Json.WriteEndArray();
+    }
+
+    public async ValueTask WriteEntryAsync(KeyValueEntry entry, bool withValue = true)
+    {
+        Json.WriteStartObject();
+        await WriteFieldsAsync(entry, withValue).ConfigureAwait(false);
+        Json.WriteEndObject();
+    }
+
+    /// <summary>Writes an entry into the object that is open.</summary>
+    public async ValueTask WriteFieldsAsync(KeyValueEntry entry, bool withValue = true)
+    {
+        WriteKey(Json, entry.Key.Span);
+        bool asBase64 = withValue && (wantsBase64 || !ApiResponse.IsText(entry.Value.Span));
+        if (withValue)
+            await WriteValueAsync(entry.Value, asBase64).ConfigureAwait(false);
+        else
+            await SendIfLongAsync().ConfigureAwait(false);
+        WriteFacts(Json, entry, asBase64);
+    }
+
+    public ValueTask SendIfLongAsync()
+    {
+        Json.Flush();
+        return _body.UnflushedBytes >= FlushBytes ? SendAsync() : ValueTask.CompletedTask;
+    }
+
+    public async ValueTask SendAsync()
+    {
+        Json.Flush();
+        _ = await _body.FlushAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    public void Dispose()
+    {
+        memory.Release(ref _held);
+        Json.Dispose();
+    }
+
+    private async ValueTask WriteValueAsync(ReadOnlyMemory<byte> rest, bool asBase64)
+    {
+        Json.WritePropertyName("value"u8);
+        do
+        {
+            ReadOnlyMemory<byte> piece = rest[..Math.Min(rest.Length, PieceBytes)];
+            rest = rest[piece.Length..];
+            if (asBase64)
+                Json.WriteBase64StringSegment(piece.Span, isFinalSegment: rest.IsEmpty);
+            else
+                Json.WriteStringValueSegment(piece.Span, isFinalSegment: rest.IsEmpty);
+            await SendIfLongAsync().ConfigureAwait(false);
+        }
+        while (!rest.IsEmpty);
+    }
+}

@@ -1,0 +1,96 @@
+using System.Text.Json;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Server.Http;
+
+/// <summary>Leases over HTTP. In every answer <c>ttl_secs</c> is the time that the lease has left.</summary>
+internal sealed class LeaseApi(NodeHandle node, RequestLimits limits)
+{
+    /// <summary>What a lease, or a key of one, takes in memory beside the key's bytes.</summary>
+    private const int ItemBytes = 64;
+
+    public async Task GrantAsync(HttpContext context)
+    {
+        RequestBody body = await ReadAsync(context, RequestFields.TtlSecs, RequestFields.Id).ConfigureAwait(false);
+        LeaseInfo lease = await node.Require().Client.GrantLeaseAsync(body.TimeToLive!.Value, body.Lease, context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, (lease.Id, lease.Remaining), WriteRemaining).ConfigureAwait(false);
+    }
+
+    public async Task KeepAliveAsync(HttpContext context)
+    {
+        long id = (await ReadAsync(context, RequestFields.Id).ConfigureAwait(false)).Lease;
+        LeaseInfo lease = await node.Require().Client.RenewLeaseAsync(id, context.RequestAborted).ConfigureAwait(false) ?? throw new LeaseNotFoundException(id);
+        await ApiResponse.WriteAsync(context, (id, lease.Remaining), WriteRemaining).ConfigureAwait(false);
+    }
+
+    public async Task RevokeAsync(HttpContext context)
+    {
+        long id = (await ReadAsync(context, RequestFields.Id).ConfigureAwait(false)).Lease;
+        if (!await node.Require().Client.RevokeLeaseAsync(id, context.RequestAborted).ConfigureAwait(false))
+            throw new LeaseNotFoundException(id);
+        await ApiResponse.WriteAsync(context, (id, TimeSpan.Zero), WriteRemaining).ConfigureAwait(false);
+    }
+
+    public async Task ShowAsync(HttpContext context)
+    {
+        QueryText query = new(context.Request.QueryString.Value, "id", "keys");
+        long id = LeaseFields.ParseId(query.Require("id"), "id");
+        bool withKeys = query.Flag("keys");
+        LeaseInfo lease = await node.Require().Client.GetLeaseAsync(id, withKeys, context.RequestAborted).ConfigureAwait(false) ?? throw new LeaseNotFoundException(id);
+        using JsonAnswer answer = new(context, wantsBase64: false, limits.Memory, context.RequestAborted);
+        if (!answer.Begin(lease.Keys.Sum(static key => (long)key.Length + ItemBytes)))
+            return;
+        Write(answer.Json, lease);
+        if (withKeys)
+        {
+            answer.Json.WriteStartArray("keys"u8);
+            foreach (ReadOnlyMemory<byte> key in lease.Keys)
+            {
+                answer.Json.WriteStartObject();
+                JsonAnswer.WriteKey(answer.Json, key.Span);
+                answer.Json.WriteEndObject();
+                await answer.SendIfLongAsync().ConfigureAwait(false);
+            }
+            answer.Json.WriteEndArray();
+        }
+        await answer.EndAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>The client reads a page at a time. The first is read before anything is written, so that its error is still a status.</summary>
+    public async Task ListAsync(HttpContext context)
+    {
+        _ = new QueryText(context.Request.QueryString.Value);
+        await using IAsyncEnumerator<LeaseInfo> leases = node.Require().Client.ListLeasesAsync(context.RequestAborted).GetAsyncEnumerator();
+        bool hasMore = await leases.MoveNextAsync().ConfigureAwait(false);
+        using JsonAnswer answer = new(context, wantsBase64: false, limits.Memory, context.RequestAborted);
+        if (!answer.Begin(hasMore ? StoreLimits.PageEntriesMax * ItemBytes : 0))
+            return;
+        answer.Json.WriteStartArray("leases"u8);
+        for (; hasMore; hasMore = await leases.MoveNextAsync().ConfigureAwait(false))
+        {
+            answer.Json.WriteStartObject();
+            Write(answer.Json, leases.Current);
+            answer.Json.WriteEndObject();
+            await answer.SendIfLongAsync().ConfigureAwait(false);
+        }
+        answer.Json.WriteEndArray();
+        await answer.EndAsync().ConfigureAwait(false);
+    }
+
+    private static void WriteRemaining(Utf8JsonWriter json, (long Id, TimeSpan Remaining) lease)
+    {
+        LeaseFields.WriteId(json, "id"u8, lease.Id);
+        LeaseFields.WriteSeconds(json, "ttl_secs"u8, lease.Remaining);
+    }
+
+    private static void Write(Utf8JsonWriter json, LeaseInfo lease)
+    {
+        WriteRemaining(json, (lease.Id, lease.Remaining));
+        LeaseFields.WriteSeconds(json, "granted_ttl_secs"u8, lease.TimeToLive);
+        if (lease.KeyCount is { } count)
+            json.WriteNumber("key_count"u8, count);
+    }
+
+    private ValueTask<RequestBody> ReadAsync(HttpContext context, RequestFields required, RequestFields optional = RequestFields.None) =>
+        RequestReader.ReadAsync(context, required, optional, limits, limits.BodyBytesMax);
+}

@@ -1,0 +1,123 @@
+using System.Buffers;
+using System.Text.Json;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Server.Http;
+
+/// <summary>What the body of <c>/txn</c> said.</summary>
+/// <param name="Transaction">Not judged yet: the engine has the rules.</param>
+/// <param name="WantsBase64">Whether all values of the answer are base64.</param>
+internal sealed record TxnRequest(Txn Transaction, bool WantsBase64);
+
+/// <summary>Makes a <see cref="Txn"/> of a body.</summary>
+internal static class TxnReader
+{
+    private const string Expected = """{"compare", "success", "failure"}""";
+
+    /// <summary>A transaction takes three levels of JSON: its object, a branch, an operation.</summary>
+    private const int JsonDepthMax = 3 * (StoreLimits.DepthMax + 1);
+
+    /// <summary>No condition or operation has 64 tokens, even with every option.</summary>
+    private const int TokensMax = 64 * StoreLimits.PartsMax;
+
+    private static readonly string[] TxnNames = ["compare", "success", "failure"];
+    private static readonly string[] KeyNames = ["key", "prefix", "start", "end"];
+    private static readonly string[] CompareNames = [.. KeyNames, "target", "op", "value"];
+    private static readonly string[] OperationNames = ["put", "delete", "get", "txn"];
+    private static readonly string[] PutNames = ["key", "value", "lease", "ttl_secs", "keep_lease", "keep_value", "previous"];
+    private static readonly string[] DeleteNames = [.. KeyNames, "previous"];
+    private static readonly string[] GetNames = [.. KeyNames, .. NamedFields.RangeOptionNames];
+
+    /// <summary>The result keeps nothing of the buffer.</summary>
+    /// <exception cref="ApiException">It is no transaction.</exception>
+    public static TxnRequest Parse(ReadOnlySequence<byte> json)
+    {
+        json = RequestReader.WithoutMark(json);
+        if (json.IsEmpty)
+            throw Invalid($"the body is empty; expected {Expected}");
+        try
+        {
+            Measure(json);
+            using JsonDocument document = JsonDocument.Parse(json);
+            JsonFields body = new(document.RootElement, path: "", outer: null, TxnNames);
+            return new TxnRequest(TxnOf(body), body.HasBase64Values);
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            throw RequestReader.Malformed(e, Expected);
+        }
+    }
+
+    /// <summary>Bounds the recursion, and the memory of the document, which has 12 bytes for each token.</summary>
+    private static void Measure(ReadOnlySequence<byte> json)
+    {
+        Utf8JsonReader reader = new(json);
+        for (int tokens = 1; reader.Read(); tokens++)
+        {
+            if (reader.CurrentDepth > JsonDepthMax)
+                throw Invalid($"the body is nested too deeply; transactions may be nested {StoreLimits.DepthMax} deep");
+            if (tokens > TokensMax)
+                throw Invalid($"the transaction is too long; compare, success and failure may have {StoreLimits.OperationsMax} entries each");
+        }
+    }
+
+    private static Txn TxnOf(JsonFields txn) => new(
+        [.. txn.Objects("compare", CompareNames).Select(ConditionOf)],
+        [.. txn.Objects("success", OperationNames).Select(OperationOf)],
+        [.. txn.Objects("failure", OperationNames).Select(OperationOf)]);
+
+    private static TxnCondition ConditionOf(JsonFields compare)
+    {
+        KeyRange keys = compare.RequireKeys();
+        return compare.FindText("target") switch
+        {
+            "value" => Compare(Txn.Value(keys), compare, compare.FindValue("value") is { } value ? new StoreBytes(value) : default(StoreBytes?)),
+            "version" => Compare(Txn.Version(keys), compare, compare.FindNumber("value")),
+            "create_revision" => Compare(Txn.CreateRevision(keys), compare, compare.FindNumber("value")),
+            "revision" => Compare(Txn.Revision(keys), compare, compare.FindNumber("value")),
+            "lease" => Compare(Txn.Lease(keys), compare, compare.FindLease("value")),
+            _ => throw compare.Mistake("target", "must be value, version, create_revision, revision or lease"),
+        };
+    }
+
+    private static TxnCondition Compare<T>(TxnField<T> field, JsonFields compare, T? given)
+        where T : struct
+    {
+        T other = given ?? throw compare.Mistake("value", "is missing");
+        return compare.FindText("op") switch
+        {
+            "=" => field.Is(other),
+            "!=" => field.IsNot(other),
+            "<" => field.IsLessThan(other),
+            ">" => field.IsGreaterThan(other),
+            _ => throw compare.Mistake("op", "must be =, !=, < or >"),
+        };
+    }
+
+    private static TxnOperation OperationOf(JsonFields operation) =>
+        (operation.FindObject("put", PutNames), operation.FindObject("delete", DeleteNames), operation.FindObject("get", GetNames), operation.FindObject("txn", TxnNames)) switch
+        {
+            ({ } put, null, null, null) => PutOf(put),
+            (null, { } delete, null, null) => Txn.Delete(delete.RequireKeys(), delete.Flag("previous")),
+            (null, null, { } get, null) => Txn.Get(get.RequireKeys(), get.RangeOptionsOr(StoreLimits.PageEntriesMax)),
+            (null, null, null, { } txn) => TxnOf(txn),
+            _ => throw Invalid($"{operation.Place} must have exactly one of put, delete, get and txn"),
+        };
+
+    private static TxnOperation PutOf(JsonFields put)
+    {
+        PutOptions options = new()
+        {
+            Lease = put.FindLease("lease") ?? 0,
+            TimeToLive = put.FindTimeToLive("ttl_secs"),
+            KeepLease = put.Flag("keep_lease"),
+            KeepValue = put.Flag("keep_value"),
+            WithPrevious = put.Flag("previous"),
+        };
+        KeyRange key = put.FindKeys() ?? throw put.Mistake("key", "is missing");
+        byte[] value = put.FindValue("value") ?? (options.KeepValue ? [] : throw put.Mistake("value", "is missing"));
+        return Txn.Put(key.Start, value, options);
+    }
+
+    private static ApiException Invalid(string message) => new(ApiError.InvalidRequest(message));
+}

@@ -1,0 +1,80 @@
+using System.Globalization;
+
+namespace DEngine.Server.Http;
+
+/// <summary>Watches over HTTP: what a request asks for, and whether it may begin. <see cref="WatchStream"/> sends the events.</summary>
+internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
+{
+    public const string LastEventHeader = "Last-Event-ID";
+
+    private static readonly string[] Names = ["key", "prefix", "start", "end", "from_revision", "previous", "skip_puts", "skip_deletes", "encoding"];
+
+    private int _open;
+
+    public async Task WatchAsync(HttpContext context)
+    {
+        QueryText query = new(context.Request.QueryString.Value, Names);
+        KeyRange keys = query.RequireKeys();
+        long? lastSeen = LastEventOf(context.Request);
+        long from = query.FindNumber("from_revision") ?? 0;
+        bool wantsBase64 = query.IsBase64() ?? false;
+        KeyWatchOptions options = new()
+        {
+            FromRevision = lastSeen + 1 ?? from,
+            WithPrevious = query.Flag("previous"),
+            SkipPuts = query.Flag("skip_puts"),
+            SkipDeletes = query.Flag("skip_deletes"),
+            WithProgress = true,
+        };
+        EmbeddedEngine engine = node.RequireReady();
+
+        // Each watch keeps a connection for good. A quarter of them stays for the requests that watchers wait for.
+        int openMax = Math.Max(1, engine.Metrics.ClientConnectionsMax * 3 / 4);
+        try
+        {
+            if (Interlocked.Increment(ref _open) > openMax)
+            {
+                context.Response.Headers.Connection = "close";
+                throw new OverloadedException(
+                    $"This node serves {openMax} watches over HTTP, three quarters of its connections (raft.limits.max_connections). Watch at another node.");
+            }
+
+            using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
+            if (lastSeen is { } seen && seen > engine.Metrics.AppliedIndex)
+                await ConfirmHistoryAsync(engine.Client, seen, ending.Token).ConfigureAwait(false);
+            using WatchStream stream = new(context, engine, wantsBase64, limits.Memory, ending.Token);
+            await stream.RunAsync(keys, options).ConfigureAwait(false);
+        }
+        finally
+        {
+            _ = Interlocked.Decrement(ref _open);
+        }
+    }
+
+    /// <summary>A node may lag behind what a client has seen, but the cluster does so only if it has gone back.</summary>
+    private static async Task ConfirmHistoryAsync(IKeyValueClient client, long seen, CancellationToken cancellationToken)
+    {
+        try
+        {
+            _ = await client.GetRangeAsync(KeyRange.All, new RangeOptions { Revision = seen, Limit = 1, KeysOnly = true }, cancellationToken).ConfigureAwait(false);
+        }
+        catch (InvalidRequestException e) when (e.Code == ErrorCodes.FutureRevision)
+        {
+            throw new InvalidRequestException(
+                $"The watch has seen revision {seen}, which this cluster has not reached: it is another cluster, or has been restored from a backup. "
+                + "Read the present state, and watch from its revision.", ErrorCodes.HistoryChanged);
+        }
+        catch (RevisionCompactedException)
+        {
+            // The watch needs only the revision after it, and says itself if that is gone.
+        }
+    }
+
+    private static long? LastEventOf(HttpRequest request)
+    {
+        string text = request.Headers[LastEventHeader].ToString();
+        return text.Length == 0 ? null
+            : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long revision) && revision < long.MaxValue ? revision
+            : throw new ApiException(ApiError.InvalidRequest($"{LastEventHeader} must be the id of an event of /watch: a revision"));
+    }
+}
