@@ -23,7 +23,7 @@ public sealed class WrongUseTests : IDisposable
     [InlineData("accept-loss", "--endpoints", "OWN")]
     [InlineData("accept-loss", "--yes")]
     [InlineData("accept-loss", "--yes", "--endpoints", "OWN,OWN")]
-    [InlineData("watch", "k")]
+    [InlineData("watch")]
     [InlineData("join")]
     [InlineData("promote")]
     [InlineData("remove", "four")]

@@ -1,14 +1,17 @@
 using System.Text.Json.Serialization;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.KeyValue;
+using DEngine.Server.CommandLine.Leases;
 using DEngine.Server.CommandLine.Machines;
 
 namespace DEngine.Server.CommandLine;
 
 /// <summary>What the commands send.</summary>
-internal sealed record WriteRequest(string Key, byte[] Value, string Encoding = "base64");
+internal sealed record WriteRequest(string Key, byte[] Value, double? TtlSecs, string? Lease, string Encoding = "base64");
 
-internal sealed record KeyRequest(string Key);
+internal sealed record DeleteRequest(string? Key = null, string? Prefix = null);
+
+internal sealed record CompactRequest(long Revision);
 
 internal sealed record SwapRequest(string Key, [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Expected, string Value);
 
@@ -27,6 +30,11 @@ internal sealed record AcceptLossRequest(uint[] GiveUp);
 [JsonSerializable(typeof(ConditionalAnswer))]
 [JsonSerializable(typeof(EntryAnswer))]
 [JsonSerializable(typeof(ScanAnswer))]
+[JsonSerializable(typeof(TxnAnswer))]
+[JsonSerializable(typeof(RevisionAnswer))]
+[JsonSerializable(typeof(CompactAnswer))]
+[JsonSerializable(typeof(LeaseAnswer))]
+[JsonSerializable(typeof(LeasesAnswer))]
 [JsonSerializable(typeof(ClusterAnswer))]
 [JsonSerializable(typeof(TransferAnswer))]
 [JsonSerializable(typeof(AcceptLossAnswer))]
@@ -36,7 +44,9 @@ internal sealed record AcceptLossRequest(uint[] GiveUp);
 [JsonSerializable(typeof(MachineOrderAnswer))]
 [JsonSerializable(typeof(ErrorAnswer))]
 [JsonSerializable(typeof(WriteRequest))]
-[JsonSerializable(typeof(KeyRequest))]
+[JsonSerializable(typeof(DeleteRequest))]
+[JsonSerializable(typeof(CompactRequest))]
+[JsonSerializable(typeof(LeaseRequest))]
 [JsonSerializable(typeof(SwapRequest))]
 [JsonSerializable(typeof(TransferRequest))]
 [JsonSerializable(typeof(JoinRequest))]

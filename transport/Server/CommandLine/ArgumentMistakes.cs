@@ -22,7 +22,7 @@ internal static class ArgumentMistakes
             return [UnknownCommand(command, arguments[0])];
         if (parsed.Action is ParseErrorAction && command is not RootCommand && arguments[0].StartsWith('-') && arguments[0] != "--version")
             return [$"options follow the command: {NameOf(parsed)} ... {ScreenText.Quote(arguments[0])}"];
-        if (!LaterCommands.Has(command) && (UnknownOption(parsed) ?? FlagWithValue(command, arguments)) is { } option)
+        if ((UnknownOption(parsed) ?? FlagWithValue(command, arguments)) is { } option)
             return [option];
         return parsed.Action is ParseErrorAction
             ? [.. parsed.Errors.Select(error => error.Message).Distinct(), $"'{NameOf(parsed)} --help' says what there is"]
@@ -69,12 +69,13 @@ internal static class ArgumentMistakes
         string name = unknown.Value.Split('=')[0];
         string reason = (command.Name, name) switch
         {
-            ("put" or "cas", "--ttl" or "--lease") => ": keys that expire are not in this version",
-            ("get", "--prefix") => ": 'dengine scan PREFIX' reads the keys that begin with a prefix",
+            ("cas", "--ttl" or "--lease") => ": 'dengine txn' compares and writes a key that expires",
+            ("get", "--rev") => " (did you mean --revision?)",
+            ("watch", "--rev" or "--revision") => " (did you mean --from-revision?)",
             ("scan", "--prefix") => ": write 'dengine scan PREFIX'",
             _ => Nearest(name, command.Options.Select(option => option.Name)) is { } meant ? $" (did you mean {meant}?)" : "",
         };
-        string escape = command.Name is "put" or "get" or "delete" or "cas" or "scan" ? "; if that is a key or a value, write -- before it" : "";
+        string escape = command.Name is "put" or "get" or "delete" or "cas" or "scan" or "watch" ? "; if that is a key or a value, write -- before it" : "";
         return $"{NameOf(parsed)} has no option {ScreenText.Show(System.Text.Encoding.UTF8.GetBytes(name))}{reason}{escape}";
     }
 

@@ -14,7 +14,13 @@ using DEngine.Server.Http;
 namespace DEngine.Server.CommandLine;
 
 /// <summary>What came back: the status and the body as it was.</summary>
-internal readonly record struct ClusterReply(HttpStatusCode Status, byte[] Body);
+internal readonly record struct ClusterReply(HttpStatusCode Status, byte[] Body)
+{
+    /// <summary>The end of a command that has printed its answers as they came.</summary>
+    public static ClusterReply Printed { get; } = new(HttpStatusCode.OK, []) { IsPrinted = true };
+
+    public bool IsPrinted { get; private init; }
+}
 
 /// <summary>
 /// Asks the cluster over HTTP: any node will do, the next one when one cannot be reached. A request is only repeated while it is certain that it has not been
@@ -53,7 +59,10 @@ internal sealed class ClusterClient : IDisposable
     }
 
     /// <summary>Whether to go on until the time is over although no node runs, or no majority.</summary>
-    public bool Waits { get; init; }
+    public bool Waits { get; set; }
+
+    /// <summary>The revision up to which a watch has its events; further requests resume behind it.</summary>
+    public long? LastEventId { get; set; }
 
     public ConnectionOptions Dialing { get; init; } = new();
 
@@ -208,6 +217,8 @@ internal sealed class ClusterClient : IDisposable
             request.Headers.ExpectContinue = json?.Length > ByteBudget.FreeBytes;
             if (NeedsLeader(path))
                 request.Headers.Add(LeaderRelay.Header, "leader");
+            if (LastEventId is { } seen && receive is not null)
+                request.Headers.Add(WatchApi.LastEventHeader, $"{seen}");
             HttpCompletionOption wait = receive is null ? HttpCompletionOption.ResponseContentRead : HttpCompletionOption.ResponseHeadersRead;
             using HttpResponseMessage response = await _http.SendAsync(request, wait, timeout.Token).ConfigureAwait(false);
             if (response.Headers.TryGetValues(NodeHandle.StandingHeader, out IEnumerable<string>? standing))

@@ -38,6 +38,18 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
     /// <summary>The exit code of an answer of status 200; for --json, where the answer itself is printed.</summary>
     protected virtual int Judge(byte[] body) => ExitCode.Done;
 
+    protected bool IsJson(ParseResult parsed) => _options.IsJson(parsed);
+
+    /// <summary>Prints an answer of status 200, for people or as JSON.</summary>
+    /// <returns>The exit code.</returns>
+    protected int Print(ParseResult parsed, byte[] body)
+    {
+        if (!IsJson(parsed))
+            return Show(parsed, body);
+        Terminal.Out.WriteLine(Encoding.UTF8.GetString(body).TrimEnd());
+        return Judge(body);
+    }
+
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         using ClusterClient cluster = _options.Open(parsed);
@@ -48,11 +60,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
             isDone = reply.Status == HttpStatusCode.OK;
             if (!isDone)
                 return Refused(reply, _options.IsJson(parsed));
-            if (!_options.IsJson(parsed))
-                return Show(parsed, reply.Body);
-
-            Terminal.Out.WriteLine(Encoding.UTF8.GetString(reply.Body).TrimEnd());
-            return Judge(reply.Body);
+            return reply.IsPrinted ? ExitCode.Done : Print(parsed, reply.Body);
         }
         catch (CommandFailedException e)
         {
@@ -81,8 +89,8 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
         ErrorAnswer error = ClusterClient.ReadError(reply);
         int exitCode = (error.Error, reply.Status) switch
         {
-            ("key_not_found", _) => ExitCode.No,
-            (_, HttpStatusCode.Conflict) => ExitCode.No,
+            (ErrorCodes.KeyNotFound or ErrorCodes.LeaseNotFound, _) => ExitCode.No,
+            (_, HttpStatusCode.Conflict or HttpStatusCode.Gone) => ExitCode.No,
             (_, HttpStatusCode.GatewayTimeout or HttpStatusCode.InsufficientStorage or HttpStatusCode.InternalServerError) => ExitCode.Unreachable,
             ("unexpected", _) => ExitCode.Unreachable,
             _ => ExitCode.WrongUse,

@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Directories;
 using DEngine.Server.CommandLine.KeyValue;
+using DEngine.Server.CommandLine.Leases;
 using DEngine.Server.CommandLine.Machines;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Server.CommandLine.Snapshots;
@@ -15,6 +16,7 @@ internal static class DEngineCommandLine
     private const string Description = """
         DEngine: a replicated key-value store on a Raft log. This one program runs a node and talks to a cluster.
 
+          dengine dev                               one node to try things out, without a file
           dengine demo                              three nodes in one process: see it elect, fail over and recover
           dengine start --config config/n1.toml     run a node
           dengine put greeting hello                write, then read back
@@ -51,7 +53,7 @@ internal static class DEngineCommandLine
         }
 
         // A node stops by its own rules (NodeProcess); every other command just ends.
-        bool runsNode = parsed.CommandResult.Command.Name is "start";
+        bool runsNode = parsed.CommandResult.Command.Name is "start" or "dev";
         InvocationConfiguration configuration = new()
         {
             Output = terminal.Out,
@@ -67,12 +69,17 @@ internal static class DEngineCommandLine
         RootCommand root = new(Description)
         {
             new StartCommand(terminal).Build(),
+            new DevCommand(terminal).Build(),
             new DemoCommand(terminal).Build(),
             new PutCommand(terminal).Build(),
             new GetCommand(terminal).Build(),
             new DeleteCommand(terminal).Build(),
             new SwapCommand(terminal).Build(),
             new ScanCommand(terminal).Build(),
+            new TxnCommand(terminal).Build(),
+            new WatchCommand(terminal).Build(),
+            LeaseCommand.Build(terminal),
+            new CompactCommand(terminal).Build(),
             new ShowClusterCommand(terminal).Build(),
             new JoinCommand(terminal).Build(),
             new PromoteCommand(terminal).Build(),
@@ -87,8 +94,6 @@ internal static class DEngineCommandLine
             new WalCommand(terminal).Build(),
             SnapshotCommand.Build(terminal),
         };
-        foreach (Command later in LaterCommands.All(terminal))
-            root.Add(later);
         return root;
     }
 

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Unicode;
 using DEngine.Server.CommandLine.Shared;
+using Microsoft.Win32.SafeHandles;
 
 namespace DEngine.Server.CommandLine;
 
@@ -31,6 +32,15 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
         IsOutScreen = isOutScreen,
         IsErrorScreen = isErrorScreen,
     };
+
+    /// <summary>For a command that prints without end. The console's stream hides that a pipe's reader has gone, so <c>watch | head</c> would never end.</summary>
+    public Terminal NoticingClosedPipe()
+    {
+        if (!ReferenceEquals(this, Standard) || IsOutScreen || OperatingSystem.IsWindows())
+            return this;
+        FileStream pipe = new(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0);
+        return pipe.CanSeek ? this : this with { Out = new StreamWriter(pipe) { AutoFlush = true }, RawOut = pipe };
+    }
 
     /// <summary>Writes a key or a value: as it is, or for a screen by <see cref="ScreenText.Show"/>.</summary>
     public void Write(byte[] bytes, string end, bool keepsLines = false)

@@ -14,6 +14,12 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(5);
     private readonly TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>The line for a mistake that shows only at the start, such as a port that is taken.</summary>
+    public Func<ConfigurationMistake, string> Describe { get; init; } = mistake => mistake.ToString();
+
+    /// <summary>Printed when the node is ready for the first time; null: nothing is.</summary>
+    public Func<string>? Greeting { get; init; }
+
     /// <summary>Runs until a signal comes or the engine has to stop.</summary>
     /// <returns>The process's exit code.</returns>
     public async Task<int> RunAsync()
@@ -29,7 +35,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         catch (ConfigurationException e)
         {
             foreach (ConfigurationMistake mistake in e.Mistakes)
-                terminal.Error.WriteLine(mistake);
+                terminal.Error.WriteLine(Describe(mistake));
 
             // A service manager does not restart a node after a wrong use.
             return EmbeddedEngine.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.WrongUse;
@@ -60,7 +66,10 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         foreach (string notice in Gather(configuration.Notices))
             LogNotice(log, notice);
 
-        Task ended = await Task.WhenAny(signal.Arrived, _fatal.Task).ConfigureAwait(false);
+        Task<Task> ending = Task.WhenAny(signal.Arrived, _fatal.Task);
+        if (Greeting is not null && await Task.WhenAny(ending, engine.WaitReadyAsync()).ConfigureAwait(false) is { IsCompletedSuccessfully: true } && !ending.IsCompleted)
+            terminal.Out.WriteLine(Greeting());
+        Task ended = await ending.ConfigureAwait(false);
         if (ended == _fatal.Task)
         {
             LogFatal(log, Reason(await _fatal.Task.ConfigureAwait(false)));

@@ -18,4 +18,4 @@ internal sealed record AcceptLossAnswer(string Message);
 
 internal sealed record UpgradeAnswer(string FeatureLevel);
 
-internal sealed record ErrorAnswer(string Error, string Message, LeaderAnswer? Leader);
+internal sealed record ErrorAnswer(string Error, string Message, LeaderAnswer? Leader, long? CompactRevision = null);

@@ -3,16 +3,25 @@ namespace DEngine.Server.CommandLine.KeyValue;
 /// <summary>What the commands read of the HTTP API's answers about keys.</summary>
 internal sealed record PutAnswer(long Revision);
 
-internal sealed record ConditionalAnswer(bool Succeeded, long Revision);
+internal sealed record ConditionalAnswer(bool Succeeded, long Revision, long Deleted);
 
-internal sealed record EntryAnswer(string Key, string Value, long Revision, string? Encoding, string? KeyEncoding)
+internal sealed record CompactAnswer(long CompactRevision);
+
+internal sealed record EntryAnswer(string Key, string? Value, long Revision, string? Encoding, string? KeyEncoding)
 {
     public byte[] KeyBytes => Bytes(Key, KeyEncoding);
 
     public byte[] ValueBytes => Bytes(Value, Encoding);
 
-    private static byte[] Bytes(string text, string? encoding) =>
-        encoding == "base64" ? Convert.FromBase64String(text) : System.Text.Encoding.UTF8.GetBytes(text);
+    public static byte[] Bytes(string? text, string? encoding) =>
+        text is null ? [] : encoding == "base64" ? Convert.FromBase64String(text) : System.Text.Encoding.UTF8.GetBytes(text);
+
+    /// <summary>Key, tab, value; the key alone where the answer has no values.</summary>
+    public void WriteLine(Terminal terminal)
+    {
+        terminal.Write(KeyBytes, Value is null ? "" : "\t");
+        terminal.Write(ValueBytes, Environment.NewLine);
+    }
 }
 
 internal sealed record ScanAnswer(IReadOnlyList<EntryAnswer> Entries, long Revision, bool More);

@@ -39,10 +39,7 @@ internal sealed class ScanCommand(Terminal terminal) : ClusterCommand(terminal)
     {
         ScanAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.ScanAnswer)!;
         foreach (EntryAnswer entry in answer.Entries)
-        {
-            Terminal.Write(entry.KeyBytes, "\t");
-            Terminal.Write(entry.ValueBytes, Environment.NewLine);
-        }
+            entry.WriteLine(Terminal);
         if (answer.More)
             Terminal.Warn($"there are more; {Continuation(answer.Entries[^1])}");
         return ExitCode.Done;

@@ -1,0 +1,59 @@
+using System.Net.ServerSentEvents;
+using System.Text.RegularExpressions;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Store;
+
+/// <summary>The commands that run until a signal comes.</summary>
+public sealed class StoreProcessTests
+{
+    [Fact]
+    public async Task Dev_serves_at_once_and_its_stop_ends_its_watches_and_its_data()
+    {
+        DirectoryInfo temporary = Directory.CreateTempSubdirectory("dengine-tmpdir-");
+        using RealNode dev = RealNode.Run("env", $"TMPDIR={temporary.FullName}", RealNode.Executable, "dev", "--listen", "0");
+        await dev.UntilSaidAsync("PutAsync");
+        string address = Regex.Match(dev.Said, @"ready on (\S+)\. ").Groups[1].Value;
+        using HttpClient client = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{address}") };
+        using EventSource watch = await EventSource.OpenAsync(client, "key=greeting");
+
+        Assert.Equal(0, (await Session.RunWith(["put", "greeting", "hello", "--ttl", "600"], address)).ExitCode);
+        Assert.Equal("hello", Assert.Single(await watch.NextEventsAsync()).GetProperty("value").GetString());
+        Session second = await Session.Run("dev", "--listen", address);
+        Assert.Equal(2, second.ExitCode);
+        Assert.Matches("another process listens on.*--listen", second.Error);
+
+        Assert.Single(temporary.GetDirectories("dengine-dev-*"));
+        Assert.Equal(0, await dev.TerminateAsync());
+        SseItem<string> last = await watch.NextChangeAsync();
+        Assert.Equal("error", last.EventType);
+        Assert.StartsWith("""{"error":"not_ready","message":""", last.Data, StringComparison.Ordinal);
+        Assert.Empty(temporary.GetDirectories("dengine-dev-*"));
+        temporary.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task Watch_goes_on_at_another_node_without_a_gap_or_a_repeat()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.Quick);
+        int leader = await cluster.LeaderAsync();
+        string endpoints = string.Join(',', cluster.Addresses.OrderBy(address => address != cluster.Addresses[leader - 1]));
+        using RealNode watch = RealNode.Run(RealNode.Executable, "watch", "", "--prefix", "--from-revision", "1", "--timeout", "60", "--endpoints", endpoints);
+        await watch.UntilSaidAsync("first");
+
+        // The watch is frozen, so these changes are made while it has no node.
+        await watch.SignalAsync("STOP");
+        await cluster[leader].KillAsync();
+        await cluster.PutAsync("missed", "2");
+        await watch.SignalAsync("CONT");
+        await cluster.PutAsync("last", "3");
+        await watch.UntilSaidAsync("last");
+
+        // A put whose outcome was unknown may have been applied twice, at two revisions.
+        Assert.Equal(0, await watch.TerminateAsync());
+        string[][] lines = [.. watch.Said.Split(Environment.NewLine).Select(line => line.Split('\t', 2)).Where(columns => columns.Length == 2)];
+        Assert.Equal(["put\tfirst\t1", "put\tmissed\t2", "put\tlast\t3"], lines.Select(line => line[1]).Distinct());
+        Assert.Distinct(lines.Select(line => line[0]));
+    }
+}

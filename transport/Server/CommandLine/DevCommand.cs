@@ -1,0 +1,94 @@
+using System.CommandLine;
+using DEngine.Configuration;
+using DEngine.Configuration.Loading;
+using DEngine.Configuration.Schema;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Server.Running;
+
+namespace DEngine.Server.CommandLine;
+
+/// <summary>Runs one node without a file, in a temporary directory that ends with it.</summary>
+internal sealed class DevCommand(Terminal terminal)
+{
+    /// <summary>The first of the endpoints that other commands ask by default.</summary>
+    private const string AddressDefault = "127.0.0.1:9081";
+
+    private readonly Option<string> _listen = new("--listen")
+    {
+        Description = "Where it listens; a port alone is on 127.0.0.1, and port 0 is any free one",
+        HelpName = "HOST:PORT",
+        DefaultValueFactory = _ => AddressDefault,
+    };
+
+    public Command Build()
+    {
+        Command command = new("dev", "Run one node to try things out: it needs no file, and its data ends with it") { _listen };
+        command.SetAction((parsed, _) => RunAsync(parsed.GetRequiredValue(_listen)));
+        return command;
+    }
+
+    private async Task<int> RunAsync(string given)
+    {
+        string address = given.All(char.IsAsciiDigit) ? $"127.0.0.1:{given}" : given;
+        if (!NodeAddress.TryParse(address, out _) && !AddressType.HasPortZero(address))
+            return terminal.Fail(ExitCode.WrongUse, $"--listen: found {ScreenText.Quote(given)}, allowed: HOST:PORT or PORT, such as {AddressDefault}");
+        try
+        {
+            DirectoryInfo directory = Directory.CreateTempSubdirectory("dengine-dev-");
+            try
+            {
+                return await RunAsync(address, directory.FullName).ConfigureAwait(false);
+            }
+            finally
+            {
+                directory.Delete(recursive: true);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return terminal.Fail(ExitCode.WrongUse, $"dev: a temporary directory in {Path.GetTempPath()} cannot be made or removed (TMPDIR names another place): {e.Message}");
+        }
+    }
+
+    private async Task<int> RunAsync(string address, string directory)
+    {
+        // A member's address is one that can be dialled.
+        int colon = address.LastIndexOf(':');
+        string host = address[..colon] switch { "0.0.0.0" => "127.0.0.1", "[::]" => "[::1]", var named => named };
+        ClusterMember member = new() { Id = 1, Address = host + address[colon..] };
+        ConfigurationResult configuration = ConfigurationLoader.Check(new DEngineOptions
+        {
+            Cluster = { NodeId = 1, ListenAddress = address, InitialCluster = [member], DbRootDir = Path.Combine(directory, "db"), LogDir = Path.Combine(directory, "logs") },
+        });
+        if (configuration.Options is not { } options)
+            return terminal.Fail(ExitCode.WrongUse, string.Join('\n', configuration.Mistakes));
+
+        return await new NodeProcess(configuration, options, terminal, LogLevel.Warning)
+        {
+            Describe = mistake => $"dengine: dev cannot listen on {mistake.Found}. Choose another with --listen HOST:PORT, or --listen 0 for any free port",
+            Greeting = () => Greeting(member.Address),
+        }.RunAsync().ConfigureAwait(false);
+    }
+
+    private static string Greeting(string address)
+    {
+        string endpoints = address == AddressDefault ? "" : $" -e {address}";
+        return $$"""
+
+            One node is ready on {{address}}. Ctrl+C stops it, and deletes its data. In another terminal, try:
+
+              dengine put greeting hello --ttl 60{{endpoints}}
+              dengine get greeting{{endpoints}}
+              dengine watch greeting{{endpoints}}
+
+              curl http://{{address}}/put -d '{"key":"greeting","value":"hi"}'
+              curl 'http://{{address}}/get?key=greeting'
+              curl -N 'http://{{address}}/watch?key=greeting'
+
+              // C#, with the package DEngine.Client and using DEngine;
+              await using var store = DEngineClient.Connect("{{address}}");
+              await store.PutAsync("greeting", "hello");
+
+            """;
+    }
+}

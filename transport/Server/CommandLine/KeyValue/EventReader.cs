@@ -1,0 +1,42 @@
+using System.Buffers;
+
+namespace DEngine.Server.CommandLine.KeyValue;
+
+/// <summary>Gathers the events of one answer of <c>/watch</c> from its pieces. Each has its data on one line, so a line that is cut off delivers nothing.</summary>
+/// <param name="onData">Gets the JSON of each revision or progress.</param>
+internal sealed class EventReader(Action<byte[]> onData)
+{
+    private readonly ArrayBufferWriter<byte> _line = new();
+    private bool _isError;
+
+    /// <summary>Whether a node has accepted the watch.</summary>
+    public bool HasBegun { get; private set; }
+
+    /// <summary>The JSON of the error that has ended the stream; null: none has come.</summary>
+    public byte[]? Error { get; private set; }
+
+    public void Receive(ReadOnlyMemory<byte> piece)
+    {
+        ReadOnlySpan<byte> rest = piece.Span;
+        for (int end; (end = rest.IndexOf((byte)'\n')) >= 0; rest = rest[(end + 1)..])
+        {
+            _line.Write(rest[..end]);
+            OnLine(_line.WrittenSpan);
+            _line.ResetWrittenCount();
+        }
+        _line.Write(rest);
+    }
+
+    private void OnLine(ReadOnlySpan<byte> line)
+    {
+        _isError |= line.SequenceEqual("event: error"u8);
+        HasBegun |= line.StartsWith("id: "u8) || line.StartsWith(": "u8);
+        if (!line.StartsWith("data: "u8))
+            return;
+        byte[] json = line["data: "u8.Length..].ToArray();
+        if (_isError)
+            Error = json;
+        else
+            onData(json);
+    }
+}

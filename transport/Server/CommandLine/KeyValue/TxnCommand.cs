@@ -1,0 +1,86 @@
+using System.CommandLine;
+using System.Text;
+using System.Text.Json;
+
+namespace DEngine.Server.CommandLine.KeyValue;
+
+internal sealed record TxnAnswer(bool Succeeded, long Revision, TxnStepAnswer[] Responses, bool ValuesUnavailable);
+
+internal sealed record TxnStepAnswer(TxnPutAnswer? Put, TxnDeleteAnswer? Delete, TxnGetAnswer? Get, TxnAnswer? Txn);
+
+internal sealed record TxnPutAnswer(string? Lease, EntryAnswer? Previous);
+
+internal sealed record TxnDeleteAnswer(long Deleted, EntryAnswer[]? Previous, bool More);
+
+internal sealed record TxnGetAnswer(EntryAnswer[]? Entries, long? Count, bool More);
+
+/// <summary><c>txn</c>: passes the body of <c>POST /txn</c> on, and prints a line for each operation that ran.</summary>
+internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
+{
+    private const string Description = """
+        Run a transaction, as JSON on standard input; exit code 1 when a comparison fails
+          {"compare":[{"key":"a","target":"value","op":"=","value":"1"}],
+           "success":[{"put":{"key":"a","value":"2"}}],
+           "failure":[{"get":{"key":"a"}}]}
+        """;
+
+    private const int MebibytesMax = 65;
+
+    private readonly Option<string?> _file = new("--file") { Description = "Read this file, and not standard input", HelpName = "FILE" };
+
+    protected override Command Define() => new("txn", Description) { _file };
+
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
+        cluster.PostAsync("/txn", AsUtf8(InputBytes.Read(Terminal, parsed.GetValue(_file), "the transaction", MebibytesMax)), cancellationToken);
+
+    protected override int Show(ParseResult parsed, byte[] body)
+    {
+        TxnAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.TxnAnswer)!;
+        Terminal.Out.WriteLine($"{OutcomeOf(answer)}, revision {answer.Revision}");
+        Show(answer.Responses, indent: "");
+        if (answer.ValuesUnavailable)
+            Terminal.Warn("the transaction is done, but the values that it asked for are unavailable: read the keys again, and do not repeat it");
+        return answer.Succeeded ? ExitCode.Done : ExitCode.No;
+    }
+
+    protected override int Judge(byte[] body) => SwapCommand.JudgeAnswer(body);
+
+    /// <summary>Windows PowerShell and Notepad save text as UTF-16, with a byte order mark. The node passes over that of UTF-8.</summary>
+    private static byte[] AsUtf8(byte[] text)
+    {
+        if (text is not ([0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]))
+            return text;
+        try
+        {
+            return Encoding.Convert(new UnicodeEncoding(bigEndian: text[0] == 0xFE, byteOrderMark: true, throwOnInvalidBytes: true), Encoding.UTF8, text);
+        }
+        catch (DecoderFallbackException)
+        {
+            throw new CommandFailedException(ExitCode.WrongUse, "the transaction begins like UTF-16, and is none; save it as UTF-8");
+        }
+    }
+
+    private static string OutcomeOf(TxnAnswer answer) => answer.Succeeded ? "succeeded" : "failed";
+
+    private void Show(TxnStepAnswer[] steps, string indent)
+    {
+        foreach (TxnStepAnswer step in steps)
+        {
+            (string line, EntryAnswer[]? entries, bool more) = step switch
+            {
+                { Put: { } put } => (put.Lease is null ? "put" : $"put: lease {put.Lease}", put.Previous is null ? null : new[] { put.Previous }, false),
+                { Delete: { } delete } => ($"delete: {delete.Deleted} deleted", delete.Previous, delete.More),
+                { Get: { Entries: { } found } get } => ($"get: {get.Count ?? found.Length} found", found, get.More),
+                { Txn: { } nested } => ($"txn: {OutcomeOf(nested)}", null, false),
+                _ => ("get: unavailable", null, false),
+            };
+            Terminal.Out.WriteLine($"{indent}{line}{(more ? "; there are more than these" : "")}");
+            foreach (EntryAnswer entry in entries ?? [])
+            {
+                Terminal.Out.Write($"{indent}  ");
+                entry.WriteLine(Terminal);
+            }
+            Show(step.Txn?.Responses ?? [], $"{indent}  ");
+        }
+    }
+}

@@ -1,0 +1,108 @@
+using System.CommandLine;
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
+
+namespace DEngine.Server.CommandLine.KeyValue;
+
+internal sealed record RevisionAnswer(long Revision, EventAnswer[] Events);
+
+internal sealed record EventAnswer(string Type, string Key, string? Value, string? Encoding, string? KeyEncoding, EntryAnswer? Previous);
+
+/// <summary><c>watch</c>: prints changes until it is interrupted. When its node fails or falls silent, it goes on at another one behind the last revision.</summary>
+internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
+{
+    /// <summary>EPIPE.</summary>
+    private const int ClosedPipe = 32;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    private readonly Argument<string> _key = new("KEY") { Description = "The key" };
+    private readonly Option<bool> _prefix = new("--prefix") { Description = "All keys that begin with KEY" };
+    private readonly Option<bool> _previous = new("--previous") { Description = "Print the value that each change replaces too, in a last column" };
+    private readonly Option<long?> _from = new("--from-revision")
+    {
+        Description = "Begin with the changes of this revision; from now when left out",
+        HelpName = "N",
+        CustomParser = WholeNumber.OptionalFrom(0L),
+    };
+
+    protected override Command Define() =>
+        new("watch", "Print changes until interrupted: revision, put or delete, key and value, with tabs between") { _key, _prefix, _from, _previous };
+
+    protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
+    {
+        string path = $"/watch?{(parsed.GetValue(_prefix) ? "prefix" : "key")}={Uri.EscapeDataString(parsed.GetRequiredValue(_key))}"
+            + $"&from_revision={parsed.GetValue(_from) ?? 0}&previous={parsed.GetValue(_previous)}";
+        Terminal output = Terminal.NoticingClosedPipe();
+        try
+        {
+            while (true)
+            {
+                EventReader events = new(json => cluster.LastEventId = Print(output, json, IsJson(parsed)));
+                if (await FollowAsync(cluster, path, events, cancellationToken).ConfigureAwait(false) is { } end)
+                    return end;
+
+                // Nodes that were there a moment ago may be restarting.
+                cluster.Waits = true;
+                await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) when (e is OperationCanceledException or CommandFailedException { ExitCode: ExitCode.Done })
+        {
+            return ClusterReply.Printed;
+        }
+        catch (UnreachableException e) when (cluster.LastEventId is { } seen)
+        {
+            throw new UnreachableException($"the watch has ended; go on with --from-revision {seen + 1}. {e.Message}", e.Code);
+        }
+    }
+
+    protected override int Show(ParseResult parsed, byte[] body) => ExitCode.Done;
+
+    /// <returns>The refusal that ends the watch; null: it goes on with a new request.</returns>
+    private static async Task<ClusterReply?> FollowAsync(ClusterClient cluster, string path, EventReader events, CancellationToken cancellationToken)
+    {
+        try
+        {
+            ClusterReply reply = await cluster.DownloadAsync(path, events.Receive, cancellationToken).ConfigureAwait(false);
+            if (reply.Status != HttpStatusCode.OK || !events.HasBegun)
+                return reply with { Status = reply.Status == HttpStatusCode.OK ? HttpStatusCode.BadGateway : reply.Status };
+        }
+        catch (Exception e) when (e is UnreachableException or IOException && events.HasBegun)
+        {
+            return null;
+        }
+
+        ClusterReply? error = events.Error is { } json ? new ClusterReply(HttpStatusCode.Gone, json) : null;
+        return error is { } last && ClusterClient.ReadError(last).Error is not (ErrorCodes.NotReady or ErrorCodes.NoLeader or ErrorCodes.Overloaded) ? last : null;
+    }
+
+    /// <returns>The revision up to which everything is printed.</returns>
+    private static long Print(Terminal output, byte[] json, bool isJson)
+    {
+        RevisionAnswer revision = JsonSerializer.Deserialize(json, ApiJson.Default.RevisionAnswer)!;
+        try
+        {
+            if (!isJson)
+                Array.ForEach(revision.Events, change => Print(output, revision.Revision, change));
+            else if (revision.Events.Length > 0)
+                output.Out.WriteLine(Encoding.UTF8.GetString(json));
+            return revision.Revision;
+        }
+        catch (IOException e)
+        {
+            // A reader such as head has what it wanted.
+            throw new CommandFailedException(e.HResult == ClosedPipe ? ExitCode.Done : ExitCode.Unreachable, $"revision {revision.Revision} cannot be printed: {e.Message}");
+        }
+    }
+
+    private static void Print(Terminal output, long revision, EventAnswer change)
+    {
+        output.Out.Write($"{revision}\t{change.Type}\t");
+        output.Write(EntryAnswer.Bytes(change.Key, change.KeyEncoding), change.Value is null && change.Previous is null ? "" : "\t");
+        output.Write(EntryAnswer.Bytes(change.Value, change.Encoding), change.Previous is null ? "" : "\t");
+        output.Write(change.Previous?.ValueBytes ?? [], Environment.NewLine);
+    }
+}
