@@ -66,6 +66,8 @@ public sealed class TypedInputTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("txn", "the body is empty")]
     [InlineData("get k --prefix --raw", "does not go with --prefix")]
     [InlineData("watch k --rev 3", "did you mean --from-revision?")]
+    [InlineData("lock x ls -h", "nothing was run")]
+    [InlineData("lock x ls --all", "write -- before COMMAND")]
     [InlineData("dev --listen nowhere", "--listen: found 'nowhere'")]
     [InlineData("get k --endpoint x", "did you mean --endpoints?")]
     [InlineData("snapshot save", "'dengine snapshot save --help'")]

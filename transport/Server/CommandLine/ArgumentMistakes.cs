@@ -34,6 +34,8 @@ internal static class ArgumentMistakes
     {
         Command command = parsed.CommandResult.Command;
         int given = parsed.Tokens.Count(token => token.Type == TokenType.Argument && !IsOfOption(parsed, token));
+        if (command.Name is "lock" && given > 0)
+            return "nothing was run: -h, -? and --help ask for help. If one belongs to COMMAND, write -- before COMMAND; for help, run 'dengine lock --help'";
         return command.Name is "put" or "cas" && given > 0 && given < command.Arguments.Sum(argument => argument.Arity.MaximumNumberOfValues)
             ? $"nothing was written: -h, -? and --help ask for help. If one is a key or a value, write -- before it; for help, run '{NameOf(parsed)} --help'"
             : null;
@@ -75,7 +77,12 @@ internal static class ArgumentMistakes
             ("scan", "--prefix") => ": write 'dengine scan PREFIX'",
             _ => Nearest(name, command.Options.Select(option => option.Name)) is { } meant ? $" (did you mean {meant}?)" : "",
         };
-        string escape = command.Name is "put" or "get" or "delete" or "cas" or "scan" or "watch" ? "; if that is a key or a value, write -- before it" : "";
+        string escape = command.Name switch
+        {
+            "put" or "get" or "delete" or "cas" or "scan" or "watch" => "; if that is a key or a value, write -- before it",
+            "lock" => "; if that belongs to COMMAND, write -- before COMMAND",
+            _ => "",
+        };
         return $"{NameOf(parsed)} has no option {ScreenText.Show(System.Text.Encoding.UTF8.GetBytes(name))}{reason}{escape}";
     }
 

@@ -4,6 +4,7 @@ using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Directories;
 using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Server.CommandLine.Leases;
+using DEngine.Server.CommandLine.Locks;
 using DEngine.Server.CommandLine.Machines;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Server.CommandLine.Snapshots;
@@ -52,14 +53,14 @@ internal static class DEngineCommandLine
             return ExitCode.WrongUse;
         }
 
-        // A node stops by its own rules (NodeProcess); every other command just ends.
-        bool runsNode = parsed.CommandResult.Command.Name is "start" or "dev";
+        // A node stops by its own rules (NodeProcess), and a lock has to outlive its program; every other command just ends.
+        bool handlesSignals = parsed.CommandResult.Command.Name is "start" or "dev" or "lock";
         InvocationConfiguration configuration = new()
         {
             Output = terminal.Out,
             Error = terminal.Error,
             EnableDefaultExceptionHandler = false,
-            ProcessTerminationTimeout = runsNode ? null : TimeSpan.FromSeconds(5),
+            ProcessTerminationTimeout = handlesSignals ? null : TimeSpan.FromSeconds(5),
         };
         return await parsed.InvokeAsync(configuration).ConfigureAwait(false);
     }
@@ -79,6 +80,7 @@ internal static class DEngineCommandLine
             new TxnCommand(terminal).Build(),
             new WatchCommand(terminal).Build(),
             LeaseCommand.Build(terminal),
+            new LockCommand(terminal).Build(),
             new CompactCommand(terminal).Build(),
             new ShowClusterCommand(terminal).Build(),
             new JoinCommand(terminal).Build(),
