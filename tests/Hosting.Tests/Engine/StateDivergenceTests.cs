@@ -15,7 +15,7 @@ public sealed class StateDivergenceTests
         EmbeddedEngine leader = await cluster.LeaderAsync();
         EmbeddedEngine wrong = cluster.Running.First(engine => engine != leader);
         await TurnAsync(wrong, "k");
-        await leader.Client.PutAsync("k", "2");
+        await DropAsync(leader, "k");
         await wrong.Completion.WaitAsync(EngineCluster.Patience);
         using var patience = new CancellationTokenSource(EngineCluster.Patience);
         while (cluster.Fatal.IsEmpty) await Task.Delay(10, patience.Token);
@@ -35,7 +35,7 @@ public sealed class StateDivergenceTests
         await cluster.Any.Client.PutAsync("k", "1");
         EmbeddedEngine leader = await cluster.LeaderAsync();
         await TurnAsync(cluster.Running.First(engine => engine != leader), "k");
-        await leader.Client.PutAsync("k", "2");
+        await DropAsync(leader, "k");
         foreach (EmbeddedEngine engine in cluster.Running)
         {
             using var patience = new CancellationTokenSource(EngineCluster.Patience);
@@ -74,6 +74,13 @@ public sealed class StateDivergenceTests
         Assert.Equal(status.Digest, leader.Metrics.Digest);
         Assert.Equal(0, leader.Metrics.StateDifferences);
         Assert.Empty(cluster.Fatal);
+    }
+
+    /// <summary>A value is digested again when it leaves memory, which is when its history is compacted.</summary>
+    private static async Task DropAsync(EmbeddedEngine leader, string key)
+    {
+        await leader.Client.PutAsync(key, "2");
+        await leader.Client.CompactAsync(await leader.Client.PutAsync("other", ""));
     }
 
     /// <summary>What a reader is given is the memory of the store itself.</summary>
