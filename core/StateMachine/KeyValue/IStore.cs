@@ -8,10 +8,10 @@ internal interface IStore
     /// <summary>A restore replaces it. The loop's thread.</summary>
     StoreEngine Engine { get; }
 
-    /// <summary>Called on the loop after a state with another revision has been published. It must only wake another thread.</summary>
+    /// <summary>Called on the loop after a state with another revision has been published. It may take that state, and wake another thread.</summary>
     Action? OnChanged { get; set; }
 
-    /// <summary>Reads the newest published state, which is valid during the call only. Any thread.</summary>
+    /// <summary>Reads the newest published state, whose values can be loaded during the call only. Any thread.</summary>
     /// <exception cref="ObjectDisposedException">The store has been closed.</exception>
     /// <exception cref="IOException">A value is on a disk and cannot be read.</exception>
     TResult Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read);
