@@ -53,10 +53,18 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
         // A store that an application has wrapped is not told of the level's first entry.
         if (context.Level >= FeatureLevel.Second) OnSecondLevel(Math.Max(1, context.Index - 1));
+        bool isSimple = KeyValueCommand.TryRead(command, out KeyValueCommand simple);
+        StoreCommand? read = isSimple || !_header.HasHistory ? null : StoreCommand.TryRead(command);
+        if (!isSimple && read is null)
+        {
+            // It changes nothing, so it does not move the clock either.
+            new KeyValueReply(KeyValueStatus.Invalid, false, context.Index).Write(reply);
+            return;
+        }
+
         if (_header.HasHistory) _header = _header with { Clock = _header.Clock.At(context.Term, context.Time) };
-        if (KeyValueCommand.TryRead(command, out KeyValueCommand simple)) Execute(in simple).Write(reply);
-        else if (_header.HasHistory && StoreCommand.TryRead(command) is { } read) Execute(read, context).Write(new FieldWriter(reply));
-        else new KeyValueReply(KeyValueStatus.Invalid, false, context.Index).Write(reply);
+        if (read is null) Execute(in simple).Write(reply);
+        else Execute(read, context).Write(new FieldWriter(reply));
 
         foreach (long id in _emptiedLeases) Leases.RemoveIfUnused(id);
         _emptiedLeases.Clear();
