@@ -85,6 +85,7 @@ public sealed partial class EmbeddedEngine
             HttpConnections = services.HttpConnections,
         }, transport);
         SetDirectory(_loop.Directory);
+        Metrics.ObserveWatches(() => _client.Service.OpenWatches);
         Metrics.Attach(_loop, () => _network.DroppedFrames, _port, transport.ConnectionsMax);
     }
 

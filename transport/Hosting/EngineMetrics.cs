@@ -209,6 +209,8 @@ public sealed partial class EngineMetrics : IDisposable
         Volatile.Write(ref _loop, loop);
     }
 
+    internal void ObserveWatches(Func<long> count) => _meter.CreateObservableGauge("dengine_store_watches", count, null, "Open watches on this node");
+
     internal void CountRead(ReadConsistency consistency) => Interlocked.Increment(ref _reads[(int)consistency]);
 
     internal void OnOpened(in LogRecovery found)

@@ -79,6 +79,14 @@ public sealed class BoundsTests
         Assert.InRange(status.HistoryBytes, 1, 1000);
         string[] names = ["revision", "compact_revision", "keys", "live_bytes", "history_bytes", "quota_bytes", "leases"];
         await EngineCluster.UntilAsync(() => names.Select(name => Measure(engine, name)).SequenceEqual([last, first, 2, 7, status.HistoryBytes, 5000, 1]));
+
+        await using (IAsyncEnumerator<WatchBatch> watch = engine.Client.WatchAsync("b", new() { FromRevision = last }).GetAsyncEnumerator())
+        {
+            Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(EngineCluster.Patience));
+            Assert.Equal(1, Measure(engine, "watches"));
+        }
+
+        await EngineCluster.UntilAsync(() => Measure(engine, "watches") == 0);
     }
 
     private static long Measure(EmbeddedEngine engine, string name)
