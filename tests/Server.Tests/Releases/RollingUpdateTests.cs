@@ -34,6 +34,7 @@ public sealed class RollingUpdateTests : IDisposable
         try
         {
             await UntilWrittenAsync();
+            await _cluster.PutAsync("released", "old");
             for (int node = 1; node <= 3; node++) await RestartAsync(node, isReleased: false);
             await RestartAsync(3, isReleased: true);
 
@@ -43,10 +44,12 @@ public sealed class RollingUpdateTests : IDisposable
             await TransferAsync(1);
             await UpgradeAsync("0.1");
             await _cluster.UntilLoggedAsync(1, "node 3 runs a program");
+            await AssertTransactionWaitsAsync();
             await RestartAsync(3, isReleased: false);
             Assert.Equal("0.1", await LevelAtAsync(3));
             await UpgradeAsync("0.2");
             await RealCluster.UntilAsync(async () => await LevelAtAsync(3) == "0.2");
+            await UseNewFeaturesAsync();
 
             await StopAsync(3);
             string[] data = DataOf(3);
@@ -127,6 +130,30 @@ public sealed class RollingUpdateTests : IDisposable
         Session? upgrade = null;
         await RealCluster.UntilAsync(async () => (upgrade = await _cluster.Run("upgrade")).ExitCode == 0);
         Assert.Contains($"feature level {level}", upgrade!.Out, StringComparison.Ordinal);
+    }
+
+    private DEngineClient Connect(int node) => new(new() { Endpoints = [_cluster.Addresses[node - 1]], RequestTimeout = RealCluster.Patience });
+
+    /// <summary>An entry that the released node cannot apply would set its state apart.</summary>
+    private async Task AssertTransactionWaitsAsync()
+    {
+        await using DEngineClient client = Connect(1);
+        var refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => client.PutAsync("early", "x", TimeSpan.FromHours(1)).AsTask());
+        Assert.Equal(ErrorCodes.UpgradeRequired, refusal.Code);
+    }
+
+    /// <summary>A transaction on a key that the release has written, a read of its old value, and a key that expires.</summary>
+    private async Task UseNewFeaturesAsync()
+    {
+        await using DEngineClient client = Connect(3);
+        IKeyValueClient store = client;
+        TxnResult changed = await store.CommitAsync(Txn.If(Txn.Value("released").Is("old")).Then(Txn.Put("released", "new")));
+        Assert.True(changed.Succeeded);
+        Assert.Equal("old", (await store.GetAtAsync("released", changed.Revision - 1))?.ValueText);
+
+        long put = await store.PutAsync("session", "x", TimeSpan.FromMilliseconds(200));
+        await RealCluster.UntilAsync(async () => await store.GetAsync("session") is null);
+        Assert.Equal("x", (await store.GetAtAsync("session", put))?.ValueText);
     }
 
     private async Task<string?> LevelAtAsync(int node) => (await _cluster.ViewOfAsync(node)).GetProperty("feature_level").GetString();
