@@ -33,7 +33,8 @@ public sealed class StoreCodecTests
 
     internal static WatchRequest Watch => new(KeyRange.Between("a", "c"), new() { FromRevision = 300, WithPrevious = true, SkipDeletes = true }) { Offset = 9 };
 
-    internal static WatchBatch Batch => new(44, [new KeyEvent(KeyEventType.Put, Stored), new KeyEvent(KeyEventType.Delete, new("key"u8.ToArray(), default, 44), Stored)]) { Offset = 2 };
+    internal static WatchBatch Batch =>
+        new(44, [new KeyEvent(KeyEventType.Put, Stored), new KeyEvent(KeyEventType.Delete, new("key"u8.ToArray(), default, 44), Stored)]) { Offset = 2 };
 
     internal static StoreAnswer Answer => new(StoreStatus.Ok, 50, 44, 10)
     {

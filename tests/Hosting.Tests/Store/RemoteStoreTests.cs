@@ -1,8 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
+using DEngine.Connection;
 using DEngine.Hosting.Tests.Engine;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+using DEngine.Protocol.Wire.Frames;
 using DEngine.Protocol.Wire.Greeting;
 using static DEngine.Txn;
 
@@ -40,7 +45,8 @@ public sealed class RemoteStoreTests
         Assert.Equal(lease.TimeToLive, (await remote.RenewLeaseAsync(lease.Id))?.TimeToLive);
         Assert.True(await remote.RevokeLeaseAsync(lease.Id));
         await Assert.ThrowsAsync<LeaseNotFoundException>(() => remote.PutAsync("a", "1", new PutOptions { Lease = lease.Id }).AsTask());
-        Assert.Equal(ErrorCodes.FutureRevision, await CodeOfAsync(remote.GetRangeAsync("a", new() { Revision = 1 << 30, Consistency = ReadConsistency.Eventual }).AsTask()));
+        var future = new RangeOptions { Revision = 1 << 30, Consistency = ReadConsistency.Eventual };
+        Assert.Equal(ErrorCodes.FutureRevision, await CodeOfAsync(remote.GetRangeAsync("a", future).AsTask()));
         await remote.CompactAsync(sold.Revision);
         Assert.Equal(sold.Revision, (await Assert.ThrowsAsync<RevisionCompactedException>(() => remote.GetAtAsync("stock", stocked).AsTask())).CompactRevision);
     }
@@ -69,6 +75,31 @@ public sealed class RemoteStoreTests
     }
 
     [Fact]
+    public async Task A_reply_that_exceeds_the_frames_of_its_client_does_not_stop_the_node()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        var hello = new ClientHello
+        {
+            VersionMin = 1,
+            VersionMax = 1,
+            Role = ConnectionRole.Client,
+            ClusterId = "",
+            Sender = NodeId.None,
+            Target = NodeId.None,
+            FrameBytesMax = FrameFormat.MessageOverheadBytesMax,
+        };
+        using Socket socket = (await TcpSockets.ConnectAsync("127.0.0.1", cluster.PortOf(1), hello, new ConnectionOptions(), CancellationToken.None)).Socket;
+        var command = new StoreCommand.Transact(Do(Enumerable.Range(0, StoreLimits.OperationsMax).Select(key => Put($"{key}", "v"))));
+        var frames = new FrameBuffer();
+        MessageEncoder.Write(frames, new ClientCommand(1, EntryKind.Command), new(command.Encode().Fill(sessionId: 0, sequence: 0, acknowledgedBelow: 0).Span));
+        await socket.SendAsync(frames.WrittenMemory);
+
+        Assert.InRange(await socket.ReceiveAsync(new byte[1024]).WaitAsync(EngineCluster.Patience), 1, hello.FrameBytesMax);
+        Assert.Equal("v", (await cluster.Any.Client.GetAsync("0"))?.ValueText);
+        Assert.Empty(cluster.Fatal);
+    }
+
+    [Fact]
     public async Task A_node_of_wire_version_2_is_not_asked_what_it_cannot_read()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -90,5 +121,6 @@ public sealed class RemoteStoreTests
 
     private static string ShowPage(RangeResult page) => $"{string.Join(", ", page.Entries.Select(Show))} {page.More} {page.Count} {page.StoreRevision}";
 
-    private static string Show(KeyValueEntry entry) => $"{entry.KeyText}={entry.ValueText} {entry.CreateRevision}..{entry.Revision} version {entry.Version} lease {entry.Lease}";
+    private static string Show(KeyValueEntry entry) =>
+        $"{entry.KeyText}={entry.ValueText} {entry.CreateRevision}..{entry.Revision} version {entry.Version} lease {entry.Lease}";
 }

@@ -1,3 +1,4 @@
+using DEngine.Configuration;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Network.Tests;
 using static DEngine.Hosting.Tests.Store.RemoteStoreTests;
@@ -70,6 +71,23 @@ public sealed class RemoteWatchTests
     }
 
     [Fact]
+    [Trait("Size", "Long")]
+    public async Task A_watch_leaves_a_node_that_is_cut_off_from_its_cluster()
+    {
+        await using var cluster = new EngineCluster(3);
+        using var toThird = new LoopbackProxy(cluster.PortOf(3));
+        for (int node = 1; node <= 3; node++)
+            await cluster.StartNodeAsync(node, options => options.Cluster.InitialCluster[2] = new ClusterMember { Id = 3, Address = toThird.Address });
+        await using DEngineClient remote = await ConnectToThirdAsync(cluster);
+        await using IAsyncEnumerator<WatchBatch> watch = await BeginAsync(remote, "key");
+
+        toThird.Dispose();
+        await EngineCluster.UntilAsync(() => cluster.Engines[0]!.Leader is { NodeId: not 3 });
+        long written = await cluster.Engines[0]!.Client.PutAsync("key", "1");
+        Assert.Equal(written, (await NextEventsAsync(watch)).Revision);
+    }
+
+    [Fact]
     public async Task A_watch_outlasts_a_restart_and_ends_at_a_restore()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
@@ -107,6 +125,19 @@ public sealed class RemoteWatchTests
         await first.DisposeAsync();
         await (await BeginWhenFreeAsync(second)).DisposeAsync();
         Assert.Equal(ErrorCodes.NotReady, await CodeOfAsync(NextEventsAsync(closed)));
+    }
+
+    /// <summary>A client begins at any of its endpoints.</summary>
+    private static async Task<DEngineClient> ConnectToThirdAsync(EngineCluster cluster)
+    {
+        await cluster.Engines[2]!.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        while (true)
+        {
+            DEngineClient client = Connect(cluster.EndpointOf(1), cluster.EndpointOf(3));
+            await client.GetAsync("key");
+            if (client.ConnectedNode == 3) return client;
+            await client.DisposeAsync();
+        }
     }
 
     private static async Task<IAsyncEnumerator<WatchBatch>> BeginWhenFreeAsync(DEngineClient client)
