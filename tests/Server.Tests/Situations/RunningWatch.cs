@@ -1,0 +1,65 @@
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Situations;
+
+/// <summary>A watch that is read in the background. Its reader's exception reaches whatever waits for it.</summary>
+internal sealed class RunningWatch : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _stop = new();
+    private readonly List<WatchBatch> _batches = [];
+    private readonly Task _reading;
+    private long _revision;
+
+    /// <param name="client">The store.</param>
+    /// <param name="prefix">What to watch.</param>
+    /// <param name="options">How.</param>
+    /// <param name="onBatch">Takes the batches in place of <see cref="Batches"/>, for a watch that would have too many to keep.</param>
+    public RunningWatch(IKeyValueClient client, string prefix, KeyWatchOptions options, Action<WatchBatch>? onBatch = null) =>
+        _reading = ReadAsync(client.WatchAsync(KeyRange.Prefix(prefix), options, _stop.Token), onBatch ?? Keep);
+
+    /// <summary>Of the last batch, which may be progress; 0 before the first.</summary>
+    public long Revision => Volatile.Read(ref _revision);
+
+    public WatchBatch[] Batches
+    {
+        get
+        {
+            lock (_batches) return [.. _batches];
+        }
+    }
+
+    /// <summary>The revision of each event so far.</summary>
+    public long[] EventRevisions => [.. Batches.SelectMany(batch => batch.Events).Select(change => change.Entry.Revision)];
+
+    public async Task UntilAsync(long revision)
+    {
+        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; Revision < revision; await Task.Delay(5))
+        {
+            if (_reading.IsCompleted) await _reading;
+            if (DateTime.UtcNow > deadline) Assert.Fail($"the watch stays at revision {Revision}, and {revision} has been written");
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+    }
+
+    private void Keep(WatchBatch batch)
+    {
+        lock (_batches) _batches.Add(batch);
+    }
+
+    private async Task ReadAsync(IAsyncEnumerable<WatchBatch> batches, Action<WatchBatch> onBatch)
+    {
+        await foreach (WatchBatch batch in batches.ConfigureAwait(false))
+        {
+            onBatch(batch);
+            Volatile.Write(ref _revision, batch.Revision);
+        }
+
+        Assert.Fail("the watch has ended without an exception");
+    }
+}

@@ -1,0 +1,46 @@
+using System.Globalization;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Situations;
+
+/// <summary>What the situations of the store ask of a <see cref="RealCluster"/>.</summary>
+internal static class StoreCluster
+{
+    /// <summary>Settings with which a follower that misses some hundred entries needs a snapshot.</summary>
+    public const string ShortLog = "[raft.snapshot]\nmax_log_entries_before_snapshot = 500\nretained_log_entries = 10";
+
+    /// <summary>A client of these nodes alone, whose requests outlast a failover.</summary>
+    public static DEngineClient ClientOf(this RealCluster cluster, params int[] nodes) => new(cluster.OptionsOf(nodes));
+
+    public static DEngineClientOptions OptionsOf(this RealCluster cluster, params int[] nodes) =>
+        new() { Endpoints = [.. nodes.Select(node => cluster.Addresses[node - 1])], DiscoversMembers = false, RequestTimeout = RealCluster.Patience };
+
+    /// <summary>The two nodes beside this one.</summary>
+    public static int[] OthersThan(int node) => [.. Enumerable.Range(1, 3).Where(other => other != node)];
+
+    public static Task MakeLeaderAsync(this RealCluster cluster, int node) =>
+        RealCluster.UntilAsync(async () => (await cluster.Run("transfer", $"{node}")).ExitCode == 0 && await cluster.LeaderAsync() == node);
+
+    /// <summary>Completes when these nodes have dropped an entry from their logs, so that they can only send it in a snapshot.</summary>
+    public static async Task UntilDroppedAsync(this RealCluster cluster, int[] nodes, long index)
+    {
+        foreach (int node in nodes) await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(node)).GetProperty("first_index").GetInt64() > index);
+    }
+
+    /// <summary>Waits for the first snapshot that a node receives; the index of its last entry.</summary>
+    public static async Task<long> ReceivedSnapshotAsync(this RealCluster cluster, int node)
+    {
+        const string Line = "Received a snapshot up to entry ";
+        await cluster[node].UntilSaidAsync(Line);
+        return long.Parse(cluster[node].Said.Split(Line)[1].Split(' ')[0], CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Puts many keys under a prefix; their revisions.</summary>
+    public static async Task<List<long>> PutManyAsync(this IKeyValueClient client, string prefix, int count)
+    {
+        List<long> revisions = [];
+        foreach (int[] some in Enumerable.Range(0, count).Chunk(20))
+            revisions.AddRange(await Task.WhenAll(some.Select(key => client.PutAsync($"{prefix}{key}", "value").AsTask())));
+        return revisions;
+    }
+}

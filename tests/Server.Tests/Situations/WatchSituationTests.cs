@@ -1,0 +1,76 @@
+using DEngine.Server.Tests.Limits;
+using DEngine.Server.Tests.Processes;
+using Xunit.Abstractions;
+
+namespace DEngine.Server.Tests.Situations;
+
+/// <summary>Watches on real processes, where users of other systems have lost events or got wrong ones.</summary>
+[Trait("Size", "Long")]
+[Collection(nameof(Flood))]
+public sealed class WatchSituationTests(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task A_watch_from_a_future_revision_delivers_nothing_older_when_its_follower_receives_a_snapshot()
+    {
+        const int Missed = 6000;
+        using RealCluster cluster = await RealCluster.StartAsync(3, StoreCluster.ShortLog);
+        int leader = await cluster.LeaderAsync(), follower = StoreCluster.OthersThan(leader)[0];
+        await using DEngineClient writer = cluster.ClientOf(leader);
+
+        // The client keeps its connection while the follower is frozen, so the watches live through the snapshot in the node.
+        await using DEngineClient client = new(cluster.OptionsOf(follower) with { SilenceTimeout = RealCluster.Patience });
+        long start = await writer.PutAsync("watched/old", "value"), inside = start + Missed - 1000, beyond = start + Missed + 500;
+        await using RunningWatch fromInside = new(client, "watched/", new() { FromRevision = inside, WithProgress = true });
+        await using RunningWatch fromBeyond = new(client, "watched/", new() { FromRevision = beyond, WithProgress = true });
+        await using RunningWatch fromStart = new(client, "watched/", new() { FromRevision = start });
+        List<long> written = [start, await writer.PutAsync("watched/seen", "value")];
+        await fromStart.UntilAsync(written[^1]);
+
+        await cluster[follower].SignalAsync("STOP");
+        written.AddRange(await writer.PutManyAsync("watched/missed/", Missed));
+        await cluster.UntilDroppedAsync(StoreCluster.OthersThan(follower), inside);
+        await cluster[follower].SignalAsync("CONT");
+        long snapshot = await cluster.ReceivedSnapshotAsync(follower);
+        written.AddRange(await writer.PutManyAsync("watched/later/", 1000));
+
+        Assert.InRange(snapshot, inside, beyond - 1);
+        foreach ((RunningWatch watch, long from) in new[] { (fromStart, start), (fromInside, inside), (fromBeyond, beyond) })
+        {
+            await watch.UntilAsync(written.Max());
+            Assert.Equal(written.Where(revision => revision >= from).Order(), watch.EventRevisions);
+            Assert.All(watch.Batches, batch => Assert.True(batch.Revision >= from - 1, $"a watch from {from} was told of progress at {batch.Revision}"));
+            output.WriteLine($"The watch from {from} had its {watch.EventRevisions.Length} events; the snapshot went up to {snapshot}.");
+        }
+    }
+
+    /// <summary>Progress comes every 200 ms here, not every 10 s, so a second or two stand for ten idle minutes.</summary>
+    [Fact]
+    public async Task An_idle_watch_resumes_from_its_progress_across_a_compaction_and_a_restart()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(3, "[raft.watch]\nheartbeat_interval_ms = 200");
+        await using DEngineClient client = cluster.ClientOf(1, 2, 3);
+        long start = await client.PutAsync("idle/key", "before");
+        await using RunningWatch silent = new(client, "idle/", new() { FromRevision = start });
+        await using RunningWatch told = new(client, "idle/", new() { FromRevision = start, WithProgress = true });
+        await silent.UntilAsync(start);
+        long compacted = (await client.PutManyAsync("busy/", 100)).Max();
+
+        // The silent watch shows no progress. It has had its own when the other one has had several.
+        for (int beat = 0; beat < 5; beat++) await told.UntilAsync(await client.PutAsync("busy/beat", "value"));
+        Assert.Equal(compacted, await client.CompactAsync(compacted));
+        long progress = told.Revision;
+        for (int node = 1; node <= 3; node++) await cluster[node].KillAsync();
+        for (int node = 1; node <= 3; node++) cluster.Start(node);
+        long changed = await client.PutAsync("idle/key", "after");
+
+        await using RunningWatch resumed = new(client, "idle/", new() { FromRevision = progress + 1 });
+        await Task.WhenAll(silent.UntilAsync(changed), told.UntilAsync(changed), resumed.UntilAsync(changed));
+        Assert.Equal([start, changed], silent.EventRevisions);
+        Assert.Equal([start, changed], told.EventRevisions);
+        Assert.Equal([changed], resumed.EventRevisions);
+
+        // Without progress they would have gone on from their last event.
+        await using RunningWatch fromLastEvent = new(client, "idle/", new() { FromRevision = start + 1 });
+        await Assert.ThrowsAsync<RevisionCompactedException>(() => fromLastEvent.UntilAsync(changed));
+    }
+}
