@@ -15,6 +15,8 @@ HISTORY ?= artifacts/rounds.jsonl
 PACKAGES ?= artifacts/packages
 PROFILE_SECONDS ?= 10
 MINUTES ?= 30
+FLAT_SECONDS ?= 600
+KILL_SECONDS ?= 300
 
 # Everything that an executable is made of; a change of any of it builds anew.
 SOURCES := $(shell find core storage transport simulation \
@@ -25,7 +27,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test test-long test-update coverage tidy api format bench bench-etcd bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak clean help
+.PHONY: build packages test test-long test-store test-update coverage tidy api format bench bench-etcd bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
@@ -63,6 +65,10 @@ test-long: build ## the long tests of real processes; then core, storage and sim
 	@FILTER=Size=Long DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
 	@FILTER='Size=Long|Size!=Long' DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation))
 	@TRIMMED=1 .ci/test-packages.sh
+
+test-store: build ## leases, watches and transactions on real nodes that are killed and frozen; KILL_SECONDS=300
+	@DENGINE_KILL_SECONDS=$(KILL_SECONDS) DENGINE_FULL_SIZE=1 DENGINE_PROGRAM=$(CURDIR)/dist/dengine \
+		dotnet test tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false --filter Tests.Situations --logger "console;verbosity=detailed"
 
 test-update: build ## updates a real cluster of release dd92420, which it builds from the history
 	@released=$$(.ci/build-released.sh) && FILTER=RollingUpdateTests DENGINE_RELEASED_PROGRAM=$$released DENGINE_PROGRAM=$(CURDIR)/dist/dengine \
@@ -115,8 +121,11 @@ bench: build ## load on three servers and on three embedded engines; then puts b
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- cluster dist/dengine
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- strategies
 
-bench-etcd: build ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots; under five minutes
+bench-etcd: build ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots; under seven minutes
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- etcd dist/dengine artifacts/bench $(ETCD_BENCH)
+
+bench-flat: build ## puts at full speed over 20,000 keys; fails if memory or disk of a node grows; FLAT_SECONDS=600
+	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- flat dist/dengine $(FLAT_SECONDS)
 
 bench-snapshot: build ## writers while 1 GiB is saved and installed; 10 GB of memory, 10 of disk; SNAPSHOT="--keys 400000 --seconds 10"
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- snapshot dist/dengine $(SNAPSHOT)
