@@ -89,7 +89,7 @@ internal sealed class Watches : IAsyncDisposable
         return range =>
         {
             bool hasBegun = false;
-            _readers.Add(ReadAsync(((IKeyValueClient)client).WatchAsync(range, options, _closing.Token), batch =>
+            _readers.Add(ReadAsync(client.WatchAsync(range, options, _closing.Token), batch =>
             {
                 if (!hasBegun) confirmed.Release();
                 hasBegun = true;

@@ -12,14 +12,14 @@ public sealed class WatchSituationTests(ITestOutputHelper output)
     [Fact]
     public async Task A_watch_from_a_future_revision_delivers_nothing_older_when_its_follower_receives_a_snapshot()
     {
-        const int Missed = 6000;
+        const int Missed = 1200;
         using RealCluster cluster = await RealCluster.StartAsync(3, StoreCluster.ShortLog);
         int leader = await cluster.LeaderAsync(), follower = StoreCluster.OthersThan(leader)[0];
         await using DEngineClient writer = cluster.ClientOf(leader);
 
         // The client keeps its connection while the follower is frozen, so the watches live through the snapshot in the node.
         await using DEngineClient client = new(cluster.OptionsOf(follower) with { SilenceTimeout = RealCluster.Patience });
-        long start = await writer.PutAsync("watched/old", "value"), inside = start + Missed - 1000, beyond = start + Missed + 500;
+        long start = await writer.PutAsync("watched/old", "value"), inside = start + (Missed / 3), beyond = start + Missed + 500;
         await using RunningWatch fromInside = new(client, "watched/", new() { FromRevision = inside, WithProgress = true });
         await using RunningWatch fromBeyond = new(client, "watched/", new() { FromRevision = beyond, WithProgress = true });
         await using RunningWatch fromStart = new(client, "watched/", new() { FromRevision = start });
@@ -27,6 +27,9 @@ public sealed class WatchSituationTests(ITestOutputHelper output)
         await fromStart.UntilAsync(written[^1]);
 
         await cluster[follower].SignalAsync("STOP");
+
+        // More than the 16 MiB that a leader sends without an answer: what follows cannot wait in the follower's socket.
+        for (int i = 0; i < 18; i++) await writer.PutAsync("ballast"u8.ToArray(), new byte[1 << 20]);
         written.AddRange(await writer.PutManyAsync("watched/missed/", Missed));
         await cluster.UntilDroppedAsync(StoreCluster.OthersThan(follower), inside);
         await cluster[follower].SignalAsync("CONT");
