@@ -8,7 +8,7 @@ namespace DEngine.Core.Nodes;
 
 /// <summary>
 /// Makes time pass for the store. As leader it proposes the entries that end leases, compact history and set the quota, one at a time. They pass the limits of
-/// waiting commands, or an overloaded cluster would expire and compact nothing.
+/// waiting commands, or an overloaded cluster would expire and compact nothing (V3).
 /// </summary>
 internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bounds)
 {

@@ -119,4 +119,21 @@ internal enum Quantity : byte
 
     /// <summary>Runs in which commands were written under a second version of the own state machine.</summary>
     RaisedVersions,
+
+    /// <summary>Those that were carried out and answered.</summary>
+    Transactions,
+
+    /// <summary>Commands of feature level 0.2 that the quota has refused.</summary>
+    QuotaRefusals,
+
+    /// <summary>Entries that have raised the oldest revision that can be read.</summary>
+    Compactions,
+
+    /// <summary>Reads of a watch that have brought events.</summary>
+    WatchDeliveries,
+
+    ExpiredLeases,
+
+    /// <summary>Times that a client has got the lock.</summary>
+    HeldLocks,
 }

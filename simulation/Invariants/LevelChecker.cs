@@ -1,7 +1,9 @@
 using DEngine.Core.Members;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.World.Nodes;
@@ -86,6 +88,12 @@ internal sealed class LevelChecker(SafetyChecker checker)
         Membership? members = entry.Kind == EntryKind.Membership ? MembershipFormat.TryRead(entry.Payload.Span) : null;
         if (level < before || level != (members?.Level ?? (before == FeatureLevel.None ? level : before)))
             throw new ViolationException($"LVL {leader} appends {entry} of level {level} behind an entry of level {before}");
+        if (level < FeatureLevel.Second && entry.Kind == EntryKind.Command
+            && SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope) && StoreCommand.IsIn(envelope.Command))
+        {
+            throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no such command of the store");
+        }
+
         if (members is null || level == before) return;
 
         // The voters alone form a cluster, at the newest level that all of them know.

@@ -23,7 +23,8 @@ internal static class WrongEffect
             for (; capture.WriteNext(piece); piece.ResetWrittenCount()) changed.Read(piece.WrittenSpan);
         }
 
-        RecordCodec.Write(piece, KeyValueRecord.Create(Key, default, appliedIndex));
+        // It is older than all history, so no list of changes has to know it. Its version tells two such faults apart.
+        RecordCodec.Write(piece, KeyValueRecord.Restore(Key, default, createRevision: 1, modifyRevision: 1, version: appliedIndex));
         changed.Read(piece.WrittenSpan);
         store.Restore(changed, appliedIndex);
     }

@@ -1,29 +1,33 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
+using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Simulation.Model;
 
-/// <summary>A key with all that is known of it. Texts have one character for each byte, so their ordinal order is that of the bytes.</summary>
-internal sealed record ModelRecord(string Key, string Value, long Created, long Modified, long Version)
+/// <summary>What the key-value store must do, written from the layouts of its commands. It shares no logic with the engine.</summary>
+internal sealed partial class StoreModel
 {
-    public override string ToString() =>
-        $"{Key} = '{(Value.Length <= 40 ? Value : $"{Value[..20]}…{Value[^20..]}")}' (created {Created}, modified {Modified}, version {Version})";
-}
+    private const byte Put = 1, Delete = 2, Swap = 3, LastOfStore = 9, Append = 0xA0, Add = 0xA1;
+    private const byte Ok = 1, Invalid = 2, QuotaExceeded = 3;
 
-/// <summary>What the key-value store must do, written from the layouts of its commands. It uses nothing of the engine.</summary>
-internal sealed class StoreModel
-{
-    private const byte Put = 1, Delete = 2, Swap = 3, Append = 0xA0, Add = 0xA1;
-    private const byte Ok = 1, Invalid = 2;
+    public ModelState State { get; private set; } = new();
 
-    public ImmutableSortedDictionary<string, ModelRecord> Records { get; private set; } =
-        ImmutableSortedDictionary.Create<string, ModelRecord>(StringComparer.Ordinal);
+    public ImmutableSortedDictionary<string, ModelRecord> Records => State.Records;
 
     public static string Text(ReadOnlySpan<byte> bytes) => Encoding.Latin1.GetString(bytes);
 
     /// <returns>The reply.</returns>
     public byte[] Apply(long index, ReadOnlySpan<byte> command)
+    {
+        if (State.Index != index) State = State with { Index = index, Events = [] };
+        if (State.HasHistory && command is [(>= Put and <= LastOfStore) or Append or Add, ..]) CountTime();
+        byte[] reply = State.HasHistory && StoreCommand.TryRead(command) is { } read ? Apply(read) : ApplySimple(index, command);
+        if (!State.Leases.IsEmpty) EndUnusedLeases();
+        return reply;
+    }
+
+    private byte[] ApplySimple(long index, ReadOnlySpan<byte> command)
     {
         switch (command)
         {
@@ -31,7 +35,7 @@ internal sealed class StoreModel
                 return Set(key, value, index);
             case [Delete, _, ..]:
                 int before = Records.Count;
-                Records = Records.Remove(Text(command[1..]));
+                State = State.Delete([Text(command[1..])]);
                 return Reply(Ok, Records.Count < before, index);
             case [Swap, .. var rest] when TrySplit(rest, 8, out string key, out string both) && BitConverter.ToUInt32(rest[4..]) <= both.Length + 1:
                 int length = BitConverter.ToInt32(rest[4..]) - 1;
@@ -51,8 +55,9 @@ internal sealed class StoreModel
 
     private byte[] Set(string key, string value, long index)
     {
-        ModelRecord? old = Records.GetValueOrDefault(key);
-        Records = Records.SetItem(key, new ModelRecord(key, value, old?.Created ?? index, index, (old?.Version ?? 0) + 1));
+        ModelState changed = State.Put(key, value, lease: 0);
+        if (changed.ExceedsQuota) return Reply(QuotaExceeded, false, index);
+        State = changed;
         return Reply(Ok, true, index);
     }
 

@@ -182,4 +182,13 @@ internal enum Concern
 
     /// <summary>In which runs an application is released; and, by node and life, which code a node runs and what goes wrong in it.</summary>
     Releases = 2400,
+
+    /// <summary>The bounds of history, and in which runs clients use the store of feature level 0.2.</summary>
+    StorePlan = 2500,
+
+    /// <summary>Whether an operation is of that store, and of which kind; by client and number.</summary>
+    StoreAction,
+
+    /// <summary>What such an operation asks for; by client and number.</summary>
+    StoreRequest,
 }

@@ -60,6 +60,9 @@ public sealed record WorkloadPlan
     /// <summary>Which of them talk over connections.</summary>
     public NativeClientPlan Native { get; init; } = new();
 
+    /// <summary>Share of the operations under faults that are transactions, queries, watches, leases, locks and compactions.</summary>
+    internal double StoreShare { get; init; }
+
     internal int TotalWeight => Weights.Sum();
 
     /// <summary>How often a function comes, relative to the others.</summary>

@@ -78,6 +78,7 @@ internal static class Phases
         // States are compared at a pace that suits the disk, and a replica that has halted asks its peers with growing pauses.
         if (plan.Machine is { } own) quiet += (plan.Node.DigestInterval * 8) + (plan.Disk.LatencyMax * 1000) + (plan.Node.Raft.ElectionTimeoutMax * (own.CreateOld is null ? 0 : 150));
         if (plan.HasAddresses && OrderJudge.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
+        if (StoreJudge.FindUntended(world, plan, quiet) is { Length: > 0 } untended) return untended;
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
             return $"LIVE not at rest within {quiet.TotalSeconds:F3} s of quiet: {Describe(world)}";
 
@@ -125,10 +126,10 @@ internal static class Phases
         string unreplaced = ReplacementJudge.FindUnreplaced(world, quiet * 3);
         if (unreplaced.Length > 0) return unreplaced;
         if (plan.HasAddresses && OrderJudge.FindUndone(world, plan, quiet * 3) is { Length: > 0 } undone) return undone;
+        world.States.JudgeEncoding();
         if (MembershipJudge.FindNoUpgrade(world, quiet) is { Length: > 0 } notUpgraded) return notUpgraded;
         CompareDigests(world);
         JudgeCounters(world);
-        world.States.JudgeEncoding();
         world.Machine?.JudgeContexts();
         world.Restores.JudgeAll();
         return JudgeHistory(world);
@@ -165,7 +166,7 @@ internal static class Phases
         (plan.Disk.LatencyMax * 2) + (plan.Network.DelayMax * 3) > plan.Node.Raft.ElectionTimeoutMin ? 30 : 6;
 
     /// <summary>A node that is whole and has a link to and from the leader; null: there is none, or the leader is not one to ask.</summary>
-    private static SimulatedNode? SuccessorOf(SimulatedWorld world, SimulatedNode leader)
+    public static SimulatedNode? SuccessorOf(SimulatedWorld world, SimulatedNode leader)
     {
         if (leader.Aftermath is not (Aftermath.Whole or Aftermath.OneLink)) return null;
         foreach (SimulatedNode node in world.Nodes)

@@ -73,6 +73,7 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
 
     public static Judge JudgeOf(OperationStep step) => step.Function switch
     {
+        _ when step.Store != StoreAction.None => Judge.State,
         ClientFunction.Scan => Judge.State,
         ClientFunction.Add => Judge.Counter,
         ClientFunction.Read when step.Consistency == ReadConsistency.Eventual => Judge.State,

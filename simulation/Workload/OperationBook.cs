@@ -13,25 +13,32 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>Notes what one client asks and is told, where it is judged; and knows what the client knows.</summary>
-internal sealed class OperationBook(SimulatedWorld world, int client)
+internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int client)
 {
     private readonly Dictionary<string, string?> _lastRead = [];
     private readonly List<KeyValueRecord> _scanned = [];
+    private readonly StoreClient _store = new(world, plan, client);
 
     private string Client => $"client {client}";
 
     /// <summary>It begins; gives its command, which is empty for one that only asks.</summary>
-    public byte[] Begin(ClientOperation operation, TimeSpan now) => operation.Command = Note(operation, now);
+    public byte[] Begin(ClientOperation operation, TimeSpan now) =>
+        operation.Command = operation.Step.Store == StoreAction.None ? Note(operation, now) : _store.Begin(operation.Step);
 
     /// <summary>A command has been applied. Gives the word for what came of it.</summary>
     public string Applied(ClientOperation operation, ReadOnlySpan<byte> reply, TimeSpan now)
     {
-        if (!WorkloadCommand.TryReadReply(reply, out KeyValueReply parsed, out long count) || parsed.Status != KeyValueStatus.Ok)
+        if (operation.Step.Store != StoreAction.None && StoreReply.TryRead(reply.ToArray()) is { } ofStore)
+        {
+            _store.OnApplied(operation, JudgeReply(operation, reply, ofStore.Index), ofStore);
+            return nameof(HistoryEventType.Ok);
+        }
+
+        if (!WorkloadCommand.TryReadReply(reply, out KeyValueReply parsed, out long count) || parsed.Status == KeyValueStatus.Invalid)
             throw new ViolationException($"ANS {Client} got a reply that cannot be read for {operation.Function} {operation.Key}");
-        CommittedStates branch = world.Commands.OnApplied(Client, operation.Command, parsed.Revision);
+        CommittedStates branch = JudgeReply(operation, reply, parsed.Revision);
         LogPosition source = branch.PositionAt(parsed.Revision);
-        world.Reads.OnAcknowledged(source);
-        CommandBooks.JudgeReply(branch, Client, reply, parsed.Revision);
+        if (parsed.Status == KeyValueStatus.QuotaExceeded) return Failed(operation, now);
         if (operation.Judge == Judge.History) world.Histories.BeforeAnswer(client, source);
         if (operation.Judge == Judge.History && (operation.Function == ClientFunction.Delete || !parsed.Succeeded))
         {
@@ -63,6 +70,7 @@ internal sealed class OperationBook(SimulatedWorld world, int client)
                 break;
             default:
                 if (operation.Function == ClientFunction.Scan) JudgeScan(operation.Key, answer);
+                if (operation.Step.Store != StoreAction.None) _store.OnShown(operation.Step, answer.Branch, answer.Root!);
                 break;
         }
 
@@ -71,10 +79,11 @@ internal sealed class OperationBook(SimulatedWorld world, int client)
         return nameof(HistoryEventType.Ok);
     }
 
-    /// <summary>The cluster says that it certainly did not happen. Only a deletion is not told from others by its bytes.</summary>
+    /// <summary>The cluster says that it certainly did not happen. Deletions, and commands for leases, locks and compaction, may have the bytes of others.</summary>
     public string Refused(ClientOperation operation, TimeSpan now)
     {
-        if (!operation.IsRead && operation.Function != ClientFunction.Delete) world.Commands.OnFailed(Client, operation.Command);
+        bool isUnique = operation.Function != ClientFunction.Delete && operation.Step.Store is StoreAction.None or StoreAction.Txn;
+        if (!operation.IsRead && isUnique) world.Commands.OnFailed(Client, operation.Command);
         return Failed(operation, now);
     }
 
@@ -92,6 +101,15 @@ internal sealed class OperationBook(SimulatedWorld world, int client)
         if (operation.IsRead) return Failed(operation, now);
         if (operation.Judge == Judge.History) world.History.Info(client, now);
         return nameof(HistoryEventType.Info);
+    }
+
+    /// <returns>The branch that the reply is from.</returns>
+    private CommittedStates JudgeReply(ClientOperation operation, ReadOnlySpan<byte> reply, long index)
+    {
+        CommittedStates branch = world.Commands.OnApplied(Client, operation.Command, index);
+        world.Reads.OnAcknowledged(branch.PositionAt(index));
+        CommandBooks.JudgeReply(branch, Client, reply, index);
+        return branch;
     }
 
     private long CountMin(ClientOperation operation) => operation.CountedOn == world.States ? operation.CountMin : 0;

@@ -10,9 +10,24 @@ namespace DEngine.Simulation.Workload;
 /// <summary>Draws what a client does next. Each operation is a function of its number alone.</summary>
 internal sealed class OperationDraw(RunPlan plan, int client)
 {
+    private static readonly StoreAction[] StoreMix =
+    [
+        .. Enumerable.Repeat(StoreAction.Txn, 8), .. Enumerable.Repeat(StoreAction.Query, 4), .. Enumerable.Repeat(StoreAction.Watch, 5),
+        .. Enumerable.Repeat(StoreAction.Lease, 3), .. Enumerable.Repeat(StoreAction.Lock, 6), StoreAction.Compact,
+    ];
+
     private readonly Draws _draws = new(plan.Seed);
 
     private WorkloadPlan Load => plan.Workload;
+
+    /// <summary>Null: the operation of this number is none of feature level 0.2.</summary>
+    public OperationStep? DrawOfStore(long number)
+    {
+        DeterministicRandom random = _draws.Of(Concern.StoreAction, client, number);
+        if (!random.Chance(Load.StoreShare)) return null;
+        OperationStep step = OperationStep.OfStore(client, number, StoreMix[random.Next(StoreMix.Length)]);
+        return step.Function == ClientFunction.Scan ? step with { FromFollower = random.Chance(0.5) } : step with { ThroughNode = random.Chance(0.3) };
+    }
 
     public OperationStep Draw(long number, bool isUnderFaults = false)
     {

@@ -55,7 +55,7 @@ internal sealed class SimulatedClient : ISessionPort
         _plan = plan;
         _draws = new Draws(plan.Seed);
         _operations = new OperationDraw(plan, index);
-        _book = new OperationBook(world, index);
+        _book = new OperationBook(world, plan, index);
         _decides = decides;
         Index = index;
         DeterministicRandom random = _draws.Of(Concern.Client, index);
@@ -126,7 +126,7 @@ internal sealed class SimulatedClient : ISessionPort
     {
         if (generation != _generation || _current is not null || !MayBegin()) return;
         OperationStep operation = _operations.Draw(++_drawn, isUnderFaults: !_world.IsSettled);
-        if (_goal is null) _world.Perform(operation);
+        if (_goal is null) _world.Perform(_operations.DrawOfStore(_drawn) ?? operation);
         else Begin(Owed(operation));
     }
 
@@ -380,6 +380,7 @@ internal sealed class SimulatedClient : ISessionPort
             case OperationOutcome.Overloaded:
             case OperationOutcome.StorageFull:
             case OperationOutcome.Malformed when _plan.Machine?.CreateOld is not null:
+            case OperationOutcome.Malformed when operation.Step.Store != StoreAction.None:
                 MoveOn();
                 Finish(_book.Refused(operation, now), succeeded: false);
                 break;

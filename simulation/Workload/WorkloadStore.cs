@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Buffers.Text;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Simulation.Workload;
@@ -11,23 +12,33 @@ namespace DEngine.Simulation.Workload;
 /// The real key-value store, with appends and additions made of its puts. They come to it as any command does, through log and sessions, so that what
 /// happens to a command twice happens to them twice.
 /// </summary>
-internal sealed class WorkloadStore(NodeFill fill) : IStateMachine
+internal sealed class WorkloadStore(NodeFill fill) : IStateMachine, IStoreHolder
 {
     private readonly KeyValueStore _store = new(pieceBytes: 128, fill);
     private byte[] _value = new byte[256];
     private byte[] _command = new byte[256];
-    private KeyValueView _published;
     private long _applied;
     private long _looked;
 
     public KeyValueStore Store => _store;
 
+    IStore IStoreHolder.Store => _store;
+
     /// <summary>The newest state that has been published.</summary>
-    public KeyValueView View() => _published;
+    public PublishedRoot Root { get; private set; } = PublishedRoot.Initial;
+
+    public KeyValueView View() => new(Root);
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         long index = context.Index;
+        if (MachineName.IsIn(command))
+        {
+            // Only a store without the set of state machines around it gets these. They must not move its clock, which they do on no node.
+            new KeyValueReply(KeyValueStatus.Invalid, false, index).Write(reply);
+            return;
+        }
+
         if (!WorkloadCommand.TryRead(command, out WorkloadCommand read))
         {
             _store.Apply(context, command, reply);
@@ -52,7 +63,7 @@ internal sealed class WorkloadStore(NodeFill fill) : IStateMachine
             read.Text.CopyTo(_value.AsSpan(before.Length));
         }
 
-        Put(index, read.Key, _value.AsSpan(0, length), reply);
+        Put(context, read.Key, _value.AsSpan(0, length), reply);
         if (!read.Adds) return;
         BinaryPrimitives.WriteInt64LittleEndian(reply.GetSpan(sizeof(long)), count);
         reply.Advance(sizeof(long));
@@ -61,8 +72,7 @@ internal sealed class WorkloadStore(NodeFill fill) : IStateMachine
     public void Publish(long appliedIndex)
     {
         _store.Publish(appliedIndex);
-        _published = _store.View();
-        _applied = _looked = appliedIndex;
+        OnPublished(appliedIndex);
     }
 
     public IStateCapture Capture() => _store.Capture();
@@ -72,13 +82,18 @@ internal sealed class WorkloadStore(NodeFill fill) : IStateMachine
     public void Restore(IStateRestore restore, long appliedIndex)
     {
         _store.Restore(restore, appliedIndex);
-        _published = _store.View();
-        _applied = _looked = appliedIndex;
+        OnPublished(appliedIndex);
     }
 
     public ulong StateDigest => _store.StateDigest;
 
     public ulong ComputeDigest() => _store.ComputeDigest();
+
+    private void OnPublished(long appliedIndex)
+    {
+        Root = ((IStore)_store).Read(0, static (root, _) => root);
+        _applied = _looked = appliedIndex;
+    }
 
     /// <summary>What a key holds after everything applied so far. The store shows what it has published; readers of this one do not see it yet.</summary>
     private ReadOnlySpan<byte> Look(ReadOnlySpan<byte> key)
@@ -92,13 +107,13 @@ internal sealed class WorkloadStore(NodeFill fill) : IStateMachine
         return _store.View().TryGet(key, out KeyValueRecord? record) ? record.Value.Span : default;
     }
 
-    private void Put(long index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> reply)
+    private void Put(in ApplyContext context, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> reply)
     {
         KeyValueCommand put = KeyValueCommand.Put(key, value);
         Reserve(ref _command, put.Size);
         int size = put.Write(_command);
-        _store.Apply(new(index), _command.AsSpan(0, size), reply);
-        _applied = index;
+        _store.Apply(context, _command.AsSpan(0, size), reply);
+        _applied = context.Index;
     }
 
     private static void Reserve(ref byte[] buffer, int size)

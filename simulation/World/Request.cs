@@ -71,6 +71,9 @@ internal sealed record Answer
     /// <summary>The state that a read or scan was answered from, and names by its index.</summary>
     public KeyValueView View { get; init; }
 
+    /// <summary>Of a scan: the same state, with its history and leases.</summary>
+    public PublishedRoot? Root { get; init; }
+
     /// <summary>The branch of the committed log that gives that state.</summary>
     public CommittedStates? Branch { get; init; }
 

@@ -15,6 +15,12 @@ internal sealed class SimulatedClock(double nominalRate)
 
     public double NominalRate { get; } = nominalRate;
 
+    /// <summary>The fastest that it has run.</summary>
+    public double RateMax { get; private set; } = nominalRate;
+
+    /// <summary>All its jumps together.</summary>
+    public TimeSpan Jumped { get; private set; }
+
     public TimeSpan ToLocal(TimeSpan trueTime) => new((long)((trueTime.Ticks - _trueBase.Ticks) * Rate) + _localBase.Ticks);
 
     /// <summary>The first true instant at which the clock shows <paramref name="local"/> or more; never, as far as is known, while it stands.</summary>
@@ -30,11 +36,15 @@ internal sealed class SimulatedClock(double nominalRate)
     /// <summary>The machine boots: the clock shows <paramref name="local"/> now.</summary>
     public void Restart(TimeSpan now, TimeSpan local) => (_trueBase, _localBase) = (now, local);
 
-    public void Jump(TimeSpan now, TimeSpan by) => Restart(now, ToLocal(now) + by);
+    public void Jump(TimeSpan now, TimeSpan by)
+    {
+        Restart(now, ToLocal(now) + by);
+        Jumped += by;
+    }
 
     public void SetRate(TimeSpan now, double rate)
     {
         Restart(now, ToLocal(now));
-        Rate = rate;
+        (Rate, RateMax) = (rate, Math.Max(RateMax, rate));
     }
 }

@@ -84,6 +84,7 @@ internal sealed partial class SimulatedWorld
         home.Accounts.Check(node.Position, running);
         if (isPass) home.Memberships.OnPass(node.Position, running);
         if (isPass && !node.IsWitness && !node.HasGoneWrong) ReadPromises.JudgeCounts(node.Branch, node.Id, running.Sessions, node.View());
+        KeyLeases.Look();
         Orders.Look(node);
         Divergence.Look(node);
         Limits.Look(running);

@@ -87,6 +87,7 @@ internal sealed partial class SimulatedWorld
         Memberships = new MembershipChecker(Checker, plan.NodeCount, plan.Node.Raft.LearnerLagMax);
         Replacements = new ReplacementChecker(Checker);
         Operator = new SimulatedOperator(this, plan.Node.Raft.HeartbeatInterval / 2);
+        KeyLeases = new KeyLeaseChecker(this);
         Reads = new ReadPromises(plan.NodeCount);
         Divergence = new DivergenceChecker(this, plan.NodeCount);
         Recoveries = new RecoveryChecker(Checker, Excuses, plan.NodeCount);
@@ -124,6 +125,8 @@ internal sealed partial class SimulatedWorld
     public SimulatedOperator Operator { get; }
 
     public ReadPromises Reads { get; }
+
+    public KeyLeaseChecker KeyLeases { get; }
 
     public RottenSnapshots Rotten { get; } = new();
 

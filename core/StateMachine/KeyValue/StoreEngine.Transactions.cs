@@ -2,7 +2,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <content>Transactions. Everything that can refuse one is checked before its first change, so none is half done.</content>
+/// <content>Transactions. Everything that can refuse one is checked before its first change, so none is half done (V2).</content>
 internal sealed partial class StoreEngine
 {
     private StoreReply Transact(Txn transaction, in ApplyContext context)

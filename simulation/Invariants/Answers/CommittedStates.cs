@@ -16,11 +16,13 @@ using DEngine.Simulation.Workload;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>What the model says after an entry.</summary>
-internal sealed record CommittedState(ModelOutcome Outcome, ImmutableSortedDictionary<string, ModelRecord> Records, int Sessions)
+internal sealed record CommittedState(ModelOutcome Outcome, ModelState Store, int Sessions)
 {
+    public ImmutableSortedDictionary<string, ModelRecord> Records => Store.Records;
+
     public static ModelRecord? Of(KeyValueRecord? record) => record is null
         ? null
-        : new(StoreModel.Text(record.Key.Span), StoreModel.Text(record.Value.Span), record.CreateRevision, record.ModifyRevision, record.Version);
+        : new(StoreModel.Text(record.Key.Span), StoreModel.Text(record.Value.Span), record.CreateRevision, record.ModifyRevision, record.Version, record.Lease);
 
     /// <summary>The first difference between a scan and this state; null: there is none.</summary>
     public string? FindDifference(string prefix, IReadOnlyList<KeyValueRecord> found)
@@ -63,7 +65,7 @@ internal sealed class CommittedStates
         (_plan, _store, _digestSpacing, _contents) = (plan, new WorkloadStore(plan.TreeFill), plan.Node.DigestSpacing, contents);
         _applier = new Applier(_store, sessions, _digestSpacing);
         _sessions = new SessionModel(_records, sessions.SessionsMax, sessions.RememberedRepliesMax);
-        _states.Add(new CommittedState(new(ModelOutcome.Applied, []), _records.Records, 0));
+        _states.Add(new CommittedState(new(ModelOutcome.Applied, []), _records.State, 0));
     }
 
     /// <summary>The last entry that is known to be committed.</summary>
@@ -92,6 +94,7 @@ internal sealed class CommittedStates
     public void OnCommitted(in Entry entry)
     {
         ApplyStatus status = _applier.Apply(entry, out ReadOnlySpan<byte> reply);
+        _records.Begin(entry, reply);
         ModelOutcome outcome = entry.Kind switch
         {
             EntryKind.Command => _sessions.Apply(entry.Index, entry.Payload),
@@ -100,11 +103,13 @@ internal sealed class CommittedStates
         };
         _entries.Add(entry);
         Positions.Add(entry.Position);
-        _states.Add(new CommittedState(outcome, _records.Records, _sessions.Count));
+        _states.Add(new CommittedState(outcome, _records.State, _sessions.Count));
         if (status.ToString() != outcome.Status || !reply.SequenceEqual(outcome.Reply))
             throw new ViolationException($"STORE entry {entry.Index} comes to {status} {Convert.ToHexString(reply)}; the model says {outcome}");
+        JudgeHeader();
         _digests.Add(_applier.Digest);
         CountSessions(entry, status);
+        if (_states[^2].Store is { HasHistory: true } before && _records.State.CompactRevision > before.CompactRevision) _contents.Add(Quantity.Compactions);
         int keys = _records.Records.Count;
         if (keys <= SmallTreeKeysMax && keys != _states[^2].Records.Count) JudgeTree();
         if (entry.Index % EntriesBetweenScans != 0) return;
@@ -135,6 +140,15 @@ internal sealed class CommittedStates
         if (status == ApplyStatus.SessionWindowExceeded) _contents.Add(Quantity.WindowsExceeded);
         if (envelope.Closes) _contents.Add(Quantity.SessionsClosed);
         else if (status == ApplyStatus.Applied) _contents.Reach(Quantity.SessionCommands, (long)(envelope.Sequence - envelope.AcknowledgedBelow) + 1);
+    }
+
+    /// <summary>No reply shows which leases have ended, or what the leader has compacted.</summary>
+    private void JudgeHeader()
+    {
+        (StoreEngine engine, ModelState state) = (((IStore)_store.Store).Engine, _records.State);
+        (long, long, long, long) shown = (engine.Header.CompactRevision, engine.Header.Clock.NowMs, engine.Leases.Count, engine.Keys.Live.Count);
+        (long, long, long, long) expected = (state.CompactRevision, state.ClockMs, state.Leases.Count, state.Records.Count);
+        if (shown != expected) throw new ViolationException($"STORE at index {LastIndex} oldest revision, clock, leases and keys are {shown}; the model says {expected}");
     }
 
     private void JudgeTree()

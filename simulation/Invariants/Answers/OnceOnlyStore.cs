@@ -13,10 +13,10 @@ using DEngine.Simulation.World.Disks;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// A node's store, watched: every value that clients write, every text that they append and every addition's name is unique, so one that is applied a
-/// second time is seen at once. Compare-and-swaps that do not swap and deletions may repeat unnoticed, and are not judged.
+/// A node's store, watched: every value that clients write, every text that they append, every addition's name and every transaction is unique, so one that
+/// is applied a second time is seen at once. Compare-and-swaps that do not swap and deletions may repeat unnoticed, and are not judged.
 /// </summary>
-internal sealed class OnceOnlyStore(NodeId node, NodeFill fill) : IStateMachine
+internal sealed class OnceOnlyStore(NodeId node, NodeFill fill) : IStateMachine, IStoreHolder
 {
     private HashSet<ulong> _applied = [];
     private bool _isToGoWrong;
@@ -29,6 +29,8 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill) : IStateMachine
 
     public WorkloadStore Inner { get; } = new(fill);
 
+    IStore IStoreHolder.Store => Inner.Store;
+
     /// <summary>Whether the state shows that a command has had another effect, here or where its snapshot was written.</summary>
     public bool HasGoneWrong => WrongEffect.IsIn(Inner.View());
 
@@ -38,6 +40,7 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill) : IStateMachine
         Reached?.Invoke(PassPoint.Apply);
         if (WorkloadCommand.TryRead(command, out WorkloadCommand own)) Note(index, own.Text);
         else if (KeyValueCommand.TryRead(command, out KeyValueCommand parsed) && parsed.Operation == KeyValueOperation.Put) Note(index, parsed.Value);
+        else if (StoreCommand.TryRead(command) is StoreCommand.Transact) Note(index, command);
         Inner.Apply(context, command, reply);
         if (!_isToGoWrong) return;
         _isToGoWrong = false;

@@ -22,7 +22,7 @@ internal sealed class EncodingJudge(RunPlan plan, LogPosition last)
 
     private readonly SessionOptions _options = plan.Node.Sessions;
 
-    /// <summary>Judges the first piece of the sessions, and the first of the records.</summary>
+    /// <summary>Judges the first piece of the sessions, and the first of the records of feature level 0.1. History is judged wherever a node restores it.</summary>
     public void Judge(SnapshotCapture capture, ref DeterministicRandom random)
     {
         var piece = new ArrayBufferWriter<byte>();
@@ -31,7 +31,8 @@ internal sealed class EncodingJudge(RunPlan plan, LogPosition last)
         {
             if (section == judged || section is not (SnapshotSection.Sessions or SnapshotSection.State)) continue;
             judged = section;
-            if (piece.WrittenCount <= PieceBytesMax) Judge(section, piece.WrittenSpan.ToArray(), ref random);
+            bool hasHistory = section == SnapshotSection.State && piece.WrittenSpan.StartsWith(StoreCapture.Mark);
+            if (piece.WrittenCount <= PieceBytesMax && !hasHistory) Judge(section, piece.WrittenSpan.ToArray(), ref random);
         }
     }
 

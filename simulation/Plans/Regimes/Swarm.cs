@@ -31,7 +31,7 @@ internal static class Swarm
         plan = PartsDraw.Draw(RotDraw.Draw(MembershipDraw.Draw(WrongEffectDraw.Draw(PersistenceDraw.Draw(ScrubDraw.Draw(plan), scale)))));
         plan = ForgeDraw.Draw(DirectoriesDraw.Draw(NativeClientPlan.Draw(RoomDraw.Draw(StopDraw.Draw(plan), scale))));
         plan = ClientRegimes.Draw(OutrunDraw.Draw(plan));
-        return ProgramsDraw.Draw(ThresholdDraw.Draw(DeploymentDraw.Draw(LossRegimes.Draw(CombinedRegimes.Draw(plan)))));
+        return StorePlanDraw.Draw(ProgramsDraw.Draw(ThresholdDraw.Draw(DeploymentDraw.Draw(LossRegimes.Draw(CombinedRegimes.Draw(plan))))));
     }
 
     private static RunPlan OfRegime(RunPlan plan, long scale, ref DeterministicRandom random) =>

@@ -25,6 +25,7 @@ internal sealed class OperationParser(RunPlan plan)
         ["append"] = (ClientFunction.Append, ReadConsistency.Linearizable),
         ["add"] = (ClientFunction.Add, ReadConsistency.Linearizable),
         ["delete"] = (ClientFunction.Delete, ReadConsistency.Linearizable),
+        ["store"] = (ClientFunction.Write, ReadConsistency.Linearizable),
     };
 
     /// <summary>Reads one operation, or the many of a client that works; null: the line does not begin with a client.</summary>
@@ -44,7 +45,12 @@ internal sealed class OperationParser(RunPlan plan)
         words.End();
         var draw = new OperationDraw(plan, client);
         var operations = new List<OperationStep>();
-        for (int i = 0; i < count; i++) operations.Add(draw.Draw(NextNumber(client)));
+        for (int i = 0; i < count; i++)
+        {
+            long number = NextNumber(client);
+            operations.Add(draw.DrawOfStore(number) ?? draw.Draw(number));
+        }
+
         return operations;
     }
 
@@ -53,6 +59,7 @@ internal sealed class OperationParser(RunPlan plan)
         long number = NextNumber(client);
         if (name.Length > 1 && !long.TryParse(name[1], out number)) throw words.Wrong($"'#{name[1]}' is no number of an operation");
         _numbers[client] = number;
+        if (words.Skip("store")) return ReadRoute(words, OperationStep.OfStore(client, number, ReadAction(words)));
         (ClientFunction function, ReadConsistency consistency) = ReadVerb(words);
         string key = words.Next("a key");
         if (function == ClientFunction.Scan && key == "all") key = "";
@@ -66,6 +73,20 @@ internal sealed class OperationParser(RunPlan plan)
         if (function == ClientFunction.Add && words.Skip("proposing")) value = ProposalText.Read(words);
         if (words.Skip("length")) value = value.PadRight((int)words.Number("length", 1, 1 << 20), '.');
         if (function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append) CheckUnique(words, value, (client, number));
+        return ReadRoute(words, new OperationStep(client, number, function, key) { Value = value, Expected = expected, Consistency = consistency });
+    }
+
+    private static StoreAction ReadAction(Words words)
+    {
+        string word = words.Next("what is done with the store");
+        StoreAction[] actions = Enum.GetValues<StoreAction>()[1..];
+        return Array.Find(actions, action => StepWriter.Write(action) == word) is not StoreAction.None and var found
+            ? found
+            : throw words.Wrong($"'{word}' is nothing that is done with the store; {string.Join(", ", actions.Select(StepWriter.Write))} are");
+    }
+
+    private OperationStep ReadRoute(Words words, OperationStep step)
+    {
         bool fromFollower = words.Skip("from");
         if (fromFollower) words.Expect("follower");
         bool throughNode = words.Skip("through");
@@ -73,16 +94,7 @@ internal sealed class OperationParser(RunPlan plan)
         int? via = words.Skip("via") ? words.Node(plan) : null;
         TimeSpan? patience = words.Peek == "for" ? words.For() : null;
         words.End();
-        return new OperationStep(client, number, function, key)
-        {
-            Value = value,
-            Expected = expected,
-            Consistency = consistency,
-            FromFollower = fromFollower,
-            ThroughNode = throughNode,
-            Via = via,
-            Patience = patience,
-        };
+        return step with { FromFollower = fromFollower, ThroughNode = throughNode, Via = via, Patience = patience };
     }
 
     /// <summary>The checks tell by its value that a write is applied twice, so two writes of one value would be taken for that (XO).</summary>

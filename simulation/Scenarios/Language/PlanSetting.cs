@@ -54,6 +54,12 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("native-clients", p => Text(p.Workload.Native.Share), (p, w) => WithNative(p, p.Workload.Native with { Share = w.Fraction("share", 1) })),
         new("shared-connections", p => Text(p.Workload.Native.Shared), (p, w) => WithNative(p, p.Workload.Native with { Shared = w.Fraction("share", 1) })),
         Count("dead-endpoints", p => p.Workload.Native.DeadEndpoints, (p, n) => WithNative(p, p.Workload.Native with { DeadEndpoints = n }), 0, 8),
+        new("store-share", p => Text(p.Workload.StoreShare), (p, w) => WithLoad(p, p.Workload with { StoreShare = w.Fraction("share", 1) })),
+        Time("history-age", p => p.Node.Store.HistoryAgeMax, (p, t) => WithStore(p, p.Node.Store with { HistoryAgeMax = t })),
+        Time("history-age-min", p => p.Node.Store.HistoryAgeMin, (p, t) => WithStore(p, p.Node.Store with { HistoryAgeMin = t })),
+        Count("history-bytes", p => (int)p.Node.Store.HistoryBytesMax, (p, n) => WithStore(p, p.Node.Store with { HistoryBytesMax = n }), 0),
+        Count("history-revisions", p => (int)p.Node.Store.HistoryRevisionsMax, (p, n) => WithStore(p, p.Node.Store with { HistoryRevisionsMax = n }), 0),
+        Count("quota", p => (int)p.Node.Store.QuotaBytes, (p, n) => WithStore(p, p.Node.Store with { QuotaBytes = n }), 0),
         new("mix", p => WriteMix(p.Workload), ReadMix),
         Range("election", p => (p.Node.Raft.ElectionTimeoutMin, p.Node.Raft.ElectionTimeoutMax),
             (p, min, max) => WithRaft(p, p.Node.Raft with { ElectionTimeoutMin = min, ElectionTimeoutMax = max })),
@@ -212,6 +218,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static RunPlan WithNative(RunPlan plan, NativeClientPlan native) => WithLoad(plan, plan.Workload with { Native = native });
 
     private static RunPlan WithNode(RunPlan plan, NodeOptions node) => plan with { Node = node };
+
+    private static RunPlan WithStore(RunPlan plan, StoreBounds bounds) => plan with { Node = plan.Node with { Store = bounds } };
 
     private static RunPlan WithSessions(RunPlan plan, SessionOptions sessions) => plan with { Node = plan.Node with { Sessions = sessions } };
 

@@ -4,6 +4,7 @@ using DEngine.Core.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.Workload;
 using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Scenarios.Language;
@@ -87,6 +88,8 @@ internal static class StepWriter
         };
     }
 
+    public static string Write(StoreAction action) => string.Concat(action.ToString().Select(char.ToLowerInvariant));
+
     /// <summary>With a hyphen before each further word, as in second-heartbeat.</summary>
     public static string Write(Forgery what) =>
         string.Concat(what.ToString().Select((letter, i) => (i > 0 && char.IsAsciiLetterUpper(letter) ? "-" : "") + char.ToLowerInvariant(letter)));
@@ -145,6 +148,7 @@ internal static class StepWriter
     private static string WriteOperation(OperationStep step)
     {
         var text = new StringBuilder($"c{step.Client}#{step.Number} ");
+        if (step.Store != StoreAction.None) return WriteRoute(text.Append("store ").Append(Write(step.Store)), step);
         if (step.Consistency == ReadConsistency.Lease) text.Append("lease-");
         if (step.Consistency == ReadConsistency.Eventual) text.Append("eventual-");
         text.Append(step.Function switch
@@ -162,6 +166,11 @@ internal static class StepWriter
         if (step.Function == ClientFunction.Cas) text.Append(' ').Append(step.Expected ?? "last");
         if (step.Function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append) text.Append(' ').Append(WriteValue(step.Value));
         if (step is { Function: ClientFunction.Add, Value.Length: > 0 }) text.Append(" proposing ").Append(ProposalText.Write(step.Value));
+        return WriteRoute(text, step);
+    }
+
+    private static string WriteRoute(StringBuilder text, OperationStep step)
+    {
         if (step.FromFollower) text.Append(" from follower");
         if (step.ThroughNode) text.Append(" through node");
         if (step.Via is { } via) text.Append(CultureInfo.InvariantCulture, $" via n{via + 1}");

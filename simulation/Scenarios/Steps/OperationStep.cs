@@ -1,4 +1,5 @@
 using DEngine.Simulation.Plans;
+using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.Scenarios.Steps;
 
@@ -29,6 +30,17 @@ internal sealed record OperationStep(int Client, long Number, ClientFunction Fun
 
     /// <summary>The time after which the client gives it up; null: the client's usual time.</summary>
     public TimeSpan? Patience { get; init; }
+
+    /// <summary>What a write or a scan stands for; see <see cref="OfStore"/>.</summary>
+    public StoreAction Store { get; private init; }
+
+    /// <summary>An operation of feature level 0.2. It travels as a scan if it only asks, and else as a write.</summary>
+    public static OperationStep OfStore(int client, long number, StoreAction action) =>
+        new(client, number, action is StoreAction.Query or StoreAction.Watch ? ClientFunction.Scan : ClientFunction.Write, StoreDraw.Prefix)
+        {
+            Store = action,
+            Consistency = action == StoreAction.Watch ? Protocol.Messages.ReadConsistency.Eventual : Protocol.Messages.ReadConsistency.Linearizable,
+        };
 }
 
 /// <summary>A client's process starts anew: it forgets its session and its operations, without a word to the cluster.</summary>

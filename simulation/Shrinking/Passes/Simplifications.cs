@@ -2,6 +2,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios;
 using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.Workload;
 using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Shrinking.Passes;
@@ -117,10 +118,11 @@ internal static class Simplifications
     {
         bool asks = operation.Function is ClientFunction.Read or ClientFunction.Scan;
         OperationStep plain = operation with { ThroughNode = false, FromFollower = false, Value = operation.Value.TrimEnd('.') };
-        yield return plain with { Consistency = ReadConsistency.Linearizable };
+        if (operation.Store == StoreAction.None) yield return plain with { Consistency = ReadConsistency.Linearizable };
         yield return plain;
         yield return operation with { ThroughNode = false };
         yield return operation with { FromFollower = false };
+        if (operation.Store != StoreAction.None) yield break;
         if (!asks) yield return plain with { Function = ClientFunction.Write, Key = "x", Value = Named(plain), Expected = null };
         if (!asks) yield return plain with { Function = ClientFunction.Add, Key = WorkloadPlan.CounterOf(0), Value = "", Expected = null };
         if (operation.Function == ClientFunction.Scan) yield return plain with { Function = ClientFunction.Read, Key = "x" };

@@ -235,7 +235,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         // What it does not take over it has not promised anything about.
         if (result is SnapshotResult.Received received && Running.Raft.Snapshot == received.Snapshot)
             Home.Checker.OnSnapshot(Position, Id, received.Snapshot, isOwn: false);
-        if (Running.AppliedIndex != applied && !HasGoneWrong && !LacksData) ReadPromises.OnRestored(Branch, Id, View());
+        if (Running.AppliedIndex != applied && !HasGoneWrong && !LacksData) JudgeRestored();
         if (Running.AppliedIndex != applied) _world.OnMoment(this, Moment.Restored);
         OnInput();
     }
@@ -440,7 +440,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         {
             var page = new List<KeyValueRecord>();
             bool hasMore = view.Scan(Encoding.UTF8.GetBytes(request.Key), default, FirstPageMax, page);
-            return new Answer { ReadStatus = ReadStatus.Ready, View = view, Branch = Branch, FirstPage = page, HasMore = hasMore };
+            return new Answer { ReadStatus = ReadStatus.Ready, View = view, Root = Root, Branch = Branch, FirstPage = page, HasMore = hasMore };
         }
 
         ReadPromises.JudgeValue(Branch, Id, request.Key, view);

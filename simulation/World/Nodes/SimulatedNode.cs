@@ -153,6 +153,8 @@ internal sealed partial class SimulatedNode
     /// <summary>The branch of the committed log that its state is from.</summary>
     public CommittedStates Branch => Home.Branches.Of(Running.Raft);
 
+    public PublishedRoot Root => _store!.Inner.Root;
+
     public KeyValueView View() => _store!.Inner.View();
 
     /// <summary>A command has had another effect on its state than elsewhere.</summary>
@@ -223,7 +225,7 @@ internal sealed partial class SimulatedNode
         _hasRun = true;
         _snapshots.Start(new SnapshotWork(files, _plan.Disk.SnapshotsRetained, Node.BeginRestore, _plan.Disk.Scrub, _world.Queue.Now));
         Home.Checker.Check(Position, Node);
-        if (Node.AppliedIndex > 0 && !HasGoneWrong && !LacksData) ReadPromises.OnRestored(Branch, Id, View());
+        if (Node.AppliedIndex > 0 && !HasGoneWrong && !LacksData) JudgeRestored();
         ScheduleWake();
     }
 
@@ -353,6 +355,12 @@ internal sealed partial class SimulatedNode
     {
         _wakeAt = TimeSpan.MaxValue;
         if (Node is not null) ScheduleWake();
+    }
+
+    private void JudgeRestored()
+    {
+        ReadPromises.OnRestored(Branch, Id, View());
+        new QueryChecker(Branch, $"{Id}, after a snapshot,").JudgeWhole(Root);
     }
 
     /// <summary>What this node has just committed may begin a new branch, so that is looked at first.</summary>

@@ -30,7 +30,7 @@ public sealed class ClientAnswerTests
     [Fact]
     public void A_reply_can_be_read()
     {
-        var book = new OperationBook(World, 0);
+        var book = new OperationBook(World, _stage.Plan, 0);
         Red("ANS", "got a reply that cannot be read for Write x", () => book.Applied(Client.Latest!, Reply.AsSpan(1), World.Queue.Now));
     }
 

@@ -7,6 +7,7 @@ using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;
 using DEngine.Simulation.Scenarios.Language;
 using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.Workload;
 using DEngine.Testing.Disk;
 using DEngine.Tests.Shared;
 using Step = DEngine.Simulation.Scenarios.Steps.Step;
@@ -124,6 +125,8 @@ public sealed class RoundTripTests
         new(1, 11, ClientFunction.Delete, "x") { Patience = Time },
         new(1, 12, ClientFunction.Append, "x") { Value = "1-12;" },
         new(1, 13, ClientFunction.Add, "count0") { ThroughNode = true },
+        OperationStep.OfStore(1, 17, StoreAction.Txn) with { ThroughNode = true },
+        OperationStep.OfStore(1, 18, StoreAction.Watch) with { FromFollower = true },
         new(0, 14, ClientFunction.Scan, "") { Consistency = ReadConsistency.Eventual, FromFollower = true },
         new(0, 15, ClientFunction.Scan, "k") { Consistency = ReadConsistency.Lease },
         new(0, 16, ClientFunction.Read, "x") { Consistency = ReadConsistency.Eventual, Via = 0 },

@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The keys with their versions, on the writer's side. Each record points to the one before it. The newest of a key is in <see cref="Live"/>, or in
+/// The keys with their versions, on the writer's side (V1). Each record points to the one before it. The newest of a key is in <see cref="Live"/>, or in
 /// <see cref="Deleted"/> if it is a tombstone: so reads of the present never walk over deleted keys, and a put costs one descent as it does without history.
 /// </summary>
 internal sealed class VersionedKeys(NodeFill fill, IValueStore values)

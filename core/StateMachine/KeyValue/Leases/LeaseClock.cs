@@ -2,7 +2,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
 /// The clock that leases run on. It counts the time between two of the store's entries of one term, which one leader has measured. Those spans never overlap in
-/// real time, so no lease ends early; and the time between two terms, in which clients cannot renew, does not count.
+/// real time, so no lease ends early; and the time between two terms, in which clients cannot renew, does not count (V3).
 /// </summary>
 /// <param name="NowMs">What it has counted.</param>
 /// <param name="Term">Of the last entry that it has seen.</param>

@@ -4,7 +4,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
 /// A watch's place in the list of changes. It holds no event: whatever it has not delivered is in history, so a slow watcher costs no memory, and one that has
-/// fallen behind a compaction is told so. Replicas have the same list, so a watch goes on at any of them. One thread at a time, off the loop.
+/// fallen behind a compaction is told so. Replicas have the same list, so a watch goes on at any of them (V1). One thread at a time, off the loop.
 /// </summary>
 /// <param name="request">With a first revision of 1 or more.</param>
 internal sealed class WatchCursor(WatchRequest request)

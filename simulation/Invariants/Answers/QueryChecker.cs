@@ -1,0 +1,91 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.KeyValue;
+using DEngine.Simulation.Model;
+
+namespace DEngine.Simulation.Invariants.Answers;
+
+/// <summary>Every answer to a query is the model's at the revision that it names, and says "compacted" only when that is true.</summary>
+/// <param name="states">The branch that the answering node is on.</param>
+/// <param name="who">The reader, for people.</param>
+internal sealed class QueryChecker(CommittedStates states, string who)
+{
+    /// <summary>The highest revision that any node may have compacted to: a compaction may overtake a read of an older state.</summary>
+    public long CompactedTo { get; init; }
+
+    public static ModelRecord RecordOf(KeyValueEntry entry) =>
+        new(ModelState.Text(entry.Key), ModelState.Text(entry.Value), entry.CreateRevision, entry.Revision, entry.Version, entry.Lease);
+
+    /// <summary>A state that has come out of a snapshot has the model's history and leases.</summary>
+    public void JudgeWhole(PublishedRoot root)
+    {
+        Ask(root, new StoreQuery.Leases(FromId: 0));
+        long oldest = states.At(root.AppliedIndex).Store.CompactRevision;
+        if (oldest > 0) new WatchChecker(who, new WatchRequest(KeyRange.All, new() { FromRevision = oldest, WithPrevious = true })).Read(states, root);
+    }
+
+    public void Ask(PublishedRoot root, StoreQuery query) => Judge(query, QueryReader.Answer(root, query));
+
+    public void Judge(StoreQuery query, StoreAnswer answer)
+    {
+        ModelState state = states.At(answer.AppliedIndex).Store;
+        if (answer.Status == StoreStatus.Compacted && answer.CompactRevision > state.CompactRevision && answer.CompactRevision <= CompactedTo) return;
+        Compare(
+            answer.AppliedIndex, $"revision {answer.StoreRevision}, compacted to {answer.CompactRevision}: {Shown(query, answer)}",
+            $"revision {(state.HasHistory ? state.Revision : state.Index)}, compacted to {state.CompactRevision}: {Expected(query, state)}");
+    }
+
+    /// <summary>Reads from history what a transaction has got and replaced.</summary>
+    /// <returns>Null: that is compacted by now.</returns>
+    public TxnResult? ReadResult(PublishedRoot root, Txn transaction, StoreReply reply)
+    {
+        var outcome = new TxnOutcome(transaction, reply);
+        StoreAnswer answer = QueryReader.Answer(root, new StoreQuery.Ranges(outcome.Reads));
+        if (answer.Status == StoreStatus.Compacted && outcome.Reads.Any(read => read.Options.Revision < CompactedTo)) return null;
+        TxnResult? result = answer.Status == StoreStatus.Ok ? outcome.ToResult(answer.Pages) : null;
+        Compare(reply.Index, result is null ? $"{answer.Status}" : Join(Responses(result)), Join(states.At(reply.Index).Store.Responses));
+        return result;
+    }
+
+    private static string Join(IEnumerable<string> parts) => string.Join("; ", parts);
+
+    private static string TextOf(long id, double timeToLiveMs, double leftMs, int? count, IEnumerable<string> keys) =>
+        $"lease {id} has {(long)leftMs} of {(long)timeToLiveMs} ms and {count} keys [{Join(keys)}]";
+
+    private static IEnumerable<string> Responses(TxnResult result) => result.Responses.SelectMany(response =>
+    {
+        long number = response.Lease + response.Deleted + (response.Nested is { Succeeded: true } ? 1 : 0);
+        string own = $"{ModelState.Page(response.Entries.Select(RecordOf), response.More, response.Count)} {number}";
+        return (response.Nested is { } nested ? Responses(nested) : []).Prepend(own);
+    });
+
+    private static string Shown(StoreQuery query, StoreAnswer answer) => query switch
+    {
+        _ when answer.Status != StoreStatus.Ok => $"{answer.Status}",
+        StoreQuery.Ranges => Join(answer.Pages.Select(page => ModelState.Page(page.Entries.Select(RecordOf), page.More, page.Count))),
+        StoreQuery.Evaluate evaluate => $"{answer.Reply!.Succeeded} {Join(Responses(new TxnOutcome(evaluate.Transaction, answer.Reply).ToResult(answer.Pages)))}",
+        _ => Join(answer.Leases.Select(lease =>
+            TextOf(lease.Id, lease.TimeToLive.TotalMilliseconds, lease.Remaining.TotalMilliseconds, lease.KeyCount, lease.Keys.Select(ModelState.Text)))),
+    };
+
+    private string Expected(StoreQuery query, ModelState state)
+    {
+        if (query is StoreQuery.Lease or StoreQuery.Leases)
+        {
+            if (!state.HasHistory) return $"{StoreStatus.UpgradeRequired}";
+            var one = query as StoreQuery.Lease;
+            return Join(state.Leases.Values.Where(lease => one is null || one.Id == lease.Id).Select(lease => TextOf(
+                lease.Id, lease.TimeToLiveMs, Math.Max(0, lease.DeadlineMs - state.ClockMs), state.KeysOf(lease.Id).Length, one is null ? [] : state.KeysOf(lease.Id))));
+        }
+
+        var run = new TxnModel(state, state, revision => states.At(revision).Store, newLease: _ => 0);
+        bool succeeded = run.Run(query is StoreQuery.Ranges ranges
+            ? Txn.Do(ranges.Queries.Select(range => Txn.Get(range.Keys, range.Options)))
+            : ((StoreQuery.Evaluate)query).Transaction);
+        return run.Refusal is { } refusal ? $"{refusal.Status}" : query is StoreQuery.Ranges ? Join(run.Pages) : $"{succeeded} {Join(run.Responses)}";
+    }
+
+    private void Compare(long index, string shown, string expected)
+    {
+        if (shown != expected) throw new ViolationException($"PAST {who} reads at index {index} {shown}; the model has {expected}");
+    }
+}

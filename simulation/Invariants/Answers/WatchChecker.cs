@@ -1,0 +1,79 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.KeyValue;
+using DEngine.Simulation.Model;
+
+namespace DEngine.Simulation.Invariants.Answers;
+
+/// <summary>
+/// One watch, on the cursor of production. Each batch must hold exactly the model's events since the batch before, all of one revision. So events are ordered,
+/// unique, atomic and complete wherever the watch resumes, and progress is never ahead of them.
+/// </summary>
+/// <param name="who">The watcher, for people.</param>
+/// <param name="asked">How the watch has begun.</param>
+internal sealed class WatchChecker(string who, WatchRequest asked)
+{
+    private readonly WatchRequest _asked = asked;
+    private WatchRequest _rest = asked;
+    private WatchCursor _cursor = new(asked);
+
+    /// <summary>The first revision that has not been delivered.</summary>
+    private long _next = asked.Options.FromRevision;
+
+    /// <summary>How many have been delivered.</summary>
+    public int Events { get; private set; }
+
+    /// <summary>The watcher goes to another node, with what it knows from its last batch.</summary>
+    public void Resume() => _cursor = new WatchCursor(_rest);
+
+    public void AskForProgress(CommittedStates states, PublishedRoot root)
+    {
+        if (_cursor.Progress(root) is { } progress) Judge(states, root.AppliedIndex, progress);
+    }
+
+    /// <summary>Reads all that a state has for the watch.</summary>
+    /// <returns>False: the watch has ended, with a reason that is true.</returns>
+    public bool Read(CommittedStates states, PublishedRoot root)
+    {
+        do
+        {
+            List<WatchBatch> batches = [];
+            long before = _cursor.NextRevision;
+            StoreStatus status = _cursor.Read(root, batches);
+            if (status is StoreStatus.Compacted or StoreStatus.UpgradeRequired && status == states.At(root.AppliedIndex).Store.StatusOf(_next)) return false;
+            if (status != StoreStatus.Ok) throw Wrong($"ends as {status} at index {root.AppliedIndex}, which is not so");
+            foreach (WatchBatch batch in batches) Judge(states, root.AppliedIndex, batch);
+            if (_cursor.NextRevision == before) break;
+        }
+        while (_cursor.IsBehind(root));
+
+        return Expected(states, root.AppliedIndex).FirstOrDefault() is { } missed ? throw Wrong($"has read all of index {root.AppliedIndex}, and lacks {missed}") : true;
+    }
+
+    public void Judge(CommittedStates states, long appliedIndex, WatchBatch batch)
+    {
+        if (batch.Revision > appliedIndex || batch.Revision < _next - (batch.Events.Count == 0 ? 1 : 0))
+            throw Wrong($"gets revision {batch.Revision} from a node at index {appliedIndex}");
+        ModelEvent[] expected = [.. Expected(states, batch.Revision)];
+        ModelEvent[] shown =
+            [.. batch.Events.Select(change => new ModelEvent(QueryChecker.RecordOf(change.Entry), change.Previous is { } old ? QueryChecker.RecordOf(old) : null))];
+        if (!shown.SequenceEqual(expected) || batch.Events.Any(change => change.Entry.Revision != batch.Revision || change.Type == KeyEventType.Put == (change.Entry.Version == 0)))
+            throw Wrong($"gets [{string.Join(", ", shown.AsEnumerable())}] as revision {batch.Revision}; the model has [{string.Join(", ", expected.AsEnumerable())}]");
+        (_next, _rest) = (batch.Revision + 1, _rest.Behind(batch));
+        Events += shown.Length;
+    }
+
+    private IEnumerable<ModelEvent> Expected(CommittedStates states, long through)
+    {
+        (KeyRange keys, KeyWatchOptions options) = _asked;
+        for (long revision = _next; revision <= through; revision++)
+        {
+            foreach (ModelEvent change in states.At(revision).Store.Events)
+            {
+                if (ModelState.Covers(keys, change.Record.Key) && !(change.IsDeletion ? options.SkipDeletes : options.SkipPuts))
+                    yield return options.WithPrevious ? change : change with { Previous = null };
+            }
+        }
+    }
+
+    private ViolationException Wrong(string what) => new($"WATCH {who}, who waits for revision {_next}, {what}");
+}

@@ -1,0 +1,124 @@
+using System.Collections.Immutable;
+using System.Text;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Simulation.Model;
+
+/// <summary>A key with all that is known of it. Texts have one character for each byte, so their ordinal order is that of the bytes.</summary>
+internal sealed record ModelRecord(string Key, string Value, long Created, long Modified, long Version, long Lease = 0)
+{
+    public override string ToString() =>
+        $"{Key} = '{(Value.Length <= 40 ? Value : $"{Value[..20]}…{Value[^20..]}")}' "
+        + $"(created {Created}, modified {Modified}, version {Version}{(Lease == 0 ? "" : $", lease {Lease}")})";
+}
+
+/// <summary>A change of one key. The record of a deletion has only its key and revision.</summary>
+internal sealed record ModelEvent(ModelRecord Record, ModelRecord? Previous)
+{
+    public bool IsDeletion => Record.Version == 0;
+}
+
+/// <summary>A lease of keys. <c>Granted</c> and <c>Renewed</c> are indexes of entries; an implicit lease was made by a put with a time to live.</summary>
+internal sealed record ModelLease(long Id, long TimeToLiveMs, long DeadlineMs, bool IsImplicit, long Granted, long Renewed);
+
+/// <summary>The whole store after one entry. History is a list of these.</summary>
+internal sealed record ModelState
+{
+    public long Index { get; init; }
+
+    public ImmutableSortedDictionary<string, ModelRecord> Records { get; init; } = ImmutableSortedDictionary.Create<string, ModelRecord>(StringComparer.Ordinal);
+
+    public ImmutableSortedDictionary<long, ModelLease> Leases { get; init; } = ImmutableSortedDictionary<long, ModelLease>.Empty;
+
+    /// <summary>Of the last change.</summary>
+    public long Revision { get; init; }
+
+    /// <summary>0: the cluster is below feature level 0.2.</summary>
+    public long CompactRevision { get; init; }
+
+    public long QuotaBytes { get; init; }
+
+    /// <summary>The time that has counted against leases.</summary>
+    public long ClockMs { get; init; }
+
+    /// <summary>What this entry has changed, in order.</summary>
+    public ImmutableList<ModelEvent> Events { get; init; } = [];
+
+    /// <summary>The leases whose time this entry has found to be over.</summary>
+    public IReadOnlyList<ModelLease> Expired { get; init; } = [];
+
+    /// <summary>If this entry is a transaction: what each operation answers.</summary>
+    public IReadOnlyList<string> Responses { get; init; } = [];
+
+    public bool HasHistory => CompactRevision > 0;
+
+    public bool ExceedsQuota => QuotaBytes > 0 && Records.Values.Sum(record => record.Key.Length + record.Value.Length) > QuotaBytes;
+
+    public static string Text(ReadOnlyMemory<byte> bytes) => Encoding.Latin1.GetString(bytes.Span);
+
+    public static bool Covers(KeyRange keys, string key) => keys.IsSingleKey
+        ? key == Text(keys.Start)
+        : string.CompareOrdinal(key, Text(keys.Start)) >= 0 && (keys.End.IsEmpty || string.CompareOrdinal(key, Text(keys.End)) < 0);
+
+    /// <summary>Pages are compared as texts.</summary>
+    public static string Page(IEnumerable<ModelRecord> records, bool more = false, long? count = null) =>
+        $"[{string.Join(", ", records)}]{(more ? " and more" : "")}{(count is null ? "" : $" of {count}")}";
+
+    public ModelRecord[] In(KeyRange keys) => [.. Records.Values.Where(record => Covers(keys, record.Key))];
+
+    public string[] KeysOf(long lease) => [.. Records.Values.Where(record => record.Lease == lease).Select(record => record.Key)];
+
+    public ModelState Put(string key, string value, long lease)
+    {
+        ModelRecord? old = Records.GetValueOrDefault(key);
+        var record = new ModelRecord(key, value, old?.Created ?? Index, Index, (old?.Version ?? 0) + 1, lease);
+        return this with { Records = Records.SetItem(key, record), Revision = Index, Events = Events.Add(new(record, old)) };
+    }
+
+    public ModelState Delete(IEnumerable<string> keys) => keys.Where(Records.ContainsKey).Aggregate(this, (state, key) => state with
+    {
+        Records = state.Records.Remove(key),
+        Revision = Index,
+        Events = state.Events.Add(new(new ModelRecord(key, "", 0, Index, 0), Records[key])),
+    });
+
+    public ModelState Grant(long id, long timeToLiveMs, bool isImplicit) =>
+        this with { Leases = Leases.SetItem(id, new ModelLease(id, timeToLiveMs, ClockMs + timeToLiveMs, isImplicit, Index, Index)) };
+
+    public ModelState Renew(long id) => Leases.TryGetValue(id, out ModelLease? lease)
+        ? this with { Leases = Leases.SetItem(id, lease with { DeadlineMs = ClockMs + lease.TimeToLiveMs, Renewed = Index }) }
+        : this;
+
+    public ModelState End(long lease) => Delete(KeysOf(lease)) with { Leases = Leases.Remove(lease) };
+
+    /// <summary>Whether a revision can be read from this state; 0 is the present.</summary>
+    public StoreStatus StatusOf(long revision) =>
+        revision == 0 ? StoreStatus.Ok
+        : !HasHistory ? StoreStatus.UpgradeRequired
+        : revision > Index ? StoreStatus.FutureRevision
+        : revision < CompactRevision ? StoreStatus.Compacted
+        : StoreStatus.Ok;
+
+    /// <summary>Filters, then the order, then the limit. The count is of the whole range.</summary>
+    public string Read(KeyRange keys, RangeOptions options)
+    {
+        static bool IsWithin(long number, long min, long max) => number >= min && (max == 0 || number <= max);
+        string RankOf(ModelRecord record) => options.OrderBy switch
+        {
+            RangeOrder.Key => record.Key,
+            RangeOrder.Value => record.Value,
+            RangeOrder.Version => $"{record.Version:D19}",
+            RangeOrder.CreateRevision => $"{record.Created:D19}",
+            _ => $"{record.Modified:D19}",
+        };
+
+        ModelRecord[] all = In(keys);
+        if (options.CountOnly) return Page([], more: false, all.Length);
+        ModelRecord[] passing = Array.FindAll(all, record =>
+            IsWithin(record.Modified, options.MinRevision, options.MaxRevision) && IsWithin(record.Created, options.MinCreateRevision, options.MaxCreateRevision));
+        IEnumerable<ModelRecord> ordered = options.Descending ? passing.OrderByDescending(RankOf, StringComparer.Ordinal) : passing.OrderBy(RankOf, StringComparer.Ordinal);
+        return Page(
+            ordered.Take(options.Limit).Select(record => options.KeysOnly ? record with { Value = "" } : record),
+            passing.Length > options.Limit, options.WithCount ? all.Length : null);
+    }
+}

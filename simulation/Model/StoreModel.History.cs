@@ -1,0 +1,95 @@
+using System.Buffers;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Simulation.Model;
+
+/// <content>Feature level 0.2: history, transactions and leases. Of the engine it uses only the encoding of commands and replies.</content>
+internal sealed partial class StoreModel
+{
+    /// <summary>A longer time between two commands counts as so much against leases.</summary>
+    private const long ClockStepMsMax = 3000;
+
+    private readonly List<ModelState> _past = [];
+    private (long Term, long TimeMs) _stamp, _counted;
+    private byte[] _chosen = [];
+
+    /// <summary>An entry of any kind comes next.</summary>
+    /// <param name="entry">The entry.</param>
+    /// <param name="reply">The engine's, from which the model takes the ids of new leases and nothing else.</param>
+    public void Begin(in Entry entry, ReadOnlySpan<byte> reply)
+    {
+        _past.Add(State);
+        (_stamp, _chosen) = ((entry.Term, Math.Max(_stamp.TimeMs, (long)entry.Stamp.Time.TotalMilliseconds)), reply.ToArray());
+        State = State with { Index = entry.Index, Events = [], Expired = [], Responses = [] };
+        if (!State.HasHistory && entry.Stamp.Level >= FeatureLevel.Second) State = State with { Revision = entry.Index, CompactRevision = entry.Index };
+    }
+
+    /// <summary>Only the time between two commands of one leader counts against leases.</summary>
+    private void CountTime()
+    {
+        if (_stamp.Term == _counted.Term) State = State with { ClockMs = State.ClockMs + Math.Min(_stamp.TimeMs - _counted.TimeMs, ClockStepMsMax) };
+        _counted = _stamp;
+    }
+
+    private byte[] Apply(StoreCommand command)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        Execute(command).Write(new FieldWriter(bytes));
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    private StoreReply Execute(StoreCommand command)
+    {
+        switch (command)
+        {
+            case StoreCommand.Transact transact:
+                var run = new TxnModel(State, _past[^1], revision => _past[(int)revision], NewLease);
+                bool succeeded = run.Run(transact.Transaction);
+                if (run.Refusal is { } refusal) return Refused(refusal.Status, refusal.Detail);
+                State = run.State with { Responses = run.Responses };
+                return Done([.. run.Numbers]) with { Succeeded = succeeded };
+            case StoreCommand.Grant grant:
+                if (State.Leases.ContainsKey(grant.Id)) return Refused(StoreStatus.LeaseExists, grant.Id);
+                long id = grant.Id == 0 ? NewLease(0) : grant.Id;
+                State = State.Grant(id, grant.TimeToLiveMs, isImplicit: false);
+                return Done(id);
+            case StoreCommand.Renew renew:
+                State = renew.Ids.Aggregate(State, (state, lease) => state.Renew(lease));
+                return Done([.. renew.Ids.Select(lease => State.Leases.GetValueOrDefault(lease)?.TimeToLiveMs ?? 0)]);
+            case StoreCommand.Revoke revoke:
+                if (!State.Leases.ContainsKey(revoke.Id)) return Refused(StoreStatus.LeaseNotFound, revoke.Id);
+                State = State.End(revoke.Id);
+                return Done(State.Events.Count);
+            case StoreCommand.Compact compact:
+                long oldest = State.CompactRevision;
+                if (compact.Revision < oldest) return Refused(StoreStatus.Compacted, oldest);
+                if (compact.Revision >= State.Index) return Refused(StoreStatus.FutureRevision, State.Index - 1);
+                CompactTo(compact.Revision);
+                return Done(State.CompactRevision) with { Succeeded = State.CompactRevision > oldest };
+            default:
+                var maintain = (StoreCommand.Maintain)command;
+                CompactTo(maintain.CompactRevision);
+                ModelLease[] over = [.. State.Leases.Values.Where(lease => lease.DeadlineMs < State.ClockMs).OrderBy(lease => lease.DeadlineMs)];
+                State = over.Aggregate(State, (state, lease) => state.End(lease.Id)) with { QuotaBytes = maintain.QuotaBytes, Expired = over };
+                return Done();
+        }
+    }
+
+    private void CompactTo(long revision) => State = State with { CompactRevision = Math.Max(State.CompactRevision, Math.Min(revision, State.Revision)) };
+
+    /// <summary>The engine may choose any positive id that no lease has.</summary>
+    private long NewLease(int step) =>
+        StoreReply.TryRead(_chosen) is { Status: StoreStatus.Ok } reply && reply.Numbers.ElementAtOrDefault(step) is > 0 and var id && !State.Leases.ContainsKey(id) ? id : -1;
+
+    /// <summary>The lease that was made for a key ends when no key has it any more.</summary>
+    private void EndUnusedLeases()
+    {
+        foreach (ModelLease lease in State.Leases.Values.Where(lease => lease.IsImplicit && State.KeysOf(lease.Id).Length == 0)) State = State.End(lease.Id);
+    }
+
+    private StoreReply Done(params long[] numbers) => new(StoreStatus.Ok, Succeeded: true, State.Index, State.Revision, numbers);
+
+    private StoreReply Refused(StoreStatus status, long detail) => new(status, Succeeded: false, State.Index, State.Revision, [detail]);
+}

@@ -1,0 +1,33 @@
+using DEngine.Core.Nodes;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Plans.Drawing;
+
+/// <summary>Draws how much history the store keeps, and in which runs clients use transactions, watches, leases and locks.</summary>
+internal static class StorePlanDraw
+{
+    private const double Share = 0.5;
+
+    public static RunPlan Draw(RunPlan plan)
+    {
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.StorePlan);
+        TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMin;
+
+        // The size of a disk was drawn for the live data.
+        if (plan.Disk.CapacityBytes != long.MaxValue) return With(plan, new StoreBounds { HistoryAgeMin = timeout / 100, HistoryBytesMax = 1 });
+        var bounds = new StoreBounds { HistoryAgeMin = timeout * (0.1 + (2 * random.NextDouble())), HistoryBytesMax = 256 << (int)random.Next(8) };
+        if (!random.Chance(Share)) return With(plan, bounds);
+        if (random.Chance(0.3)) bounds = bounds with { HistoryRevisionsMax = random.Between(1, 40) };
+        if (random.Chance(0.3)) bounds = bounds with { HistoryAgeMax = timeout * random.Between(2, 10) };
+
+        // A state that has gone wrong has another size, so it would refuse other puts.
+        if (random.Chance(0.25) && plan.Faults.WeightOf(FaultKind.WrongEffect) == 0) bounds = bounds with { QuotaBytes = 32 << (int)random.Next(6) };
+        return With(plan, bounds) with
+        {
+            Workload = plan.Workload with { StoreShare = random.Between(4, 9) / 10.0 },
+            Faults = plan is { IsForming: false, Faults.Updates: Updates.None } ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults,
+        };
+    }
+
+    private static RunPlan With(RunPlan plan, StoreBounds bounds) => plan with { Node = plan.Node with { Store = bounds } };
+}

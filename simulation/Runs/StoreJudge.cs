@@ -1,0 +1,62 @@
+using DEngine.Core.Nodes;
+using DEngine.Simulation.Excuses;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Model;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World;
+
+namespace DEngine.Simulation.Runs;
+
+/// <summary>A store that no client uses tends itself: its leases end although leaders keep changing, and its history returns within its bounds.</summary>
+internal static class StoreJudge
+{
+    private const int ReignsMax = 40;
+
+    /// <summary>Shorter than the longer leases, which would never end if each leader began them anew.</summary>
+    private static readonly TimeSpan Reign = TimeSpan.FromMilliseconds(600);
+
+    /// <summary>A run does not wait for a longer bound of age.</summary>
+    private static readonly TimeSpan AwaitedAgeMax = TimeSpan.FromSeconds(10);
+
+    /// <returns>What stays; empty: nothing.</returns>
+    public static string FindUntended(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    {
+        TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
+        bool HaveEnded() => Newest(world.States).Leases.IsEmpty;
+        for (int reign = 0; !HaveEnded() && !world.RunUntil(world.Queue.Now + Reign + (timeout * 2), HaveEnded); reign++)
+        {
+            if (reign == ReignsMax) return $"LIVE a lease that no client renews does not end: {Phases.Describe(world)}";
+            if (world.LeaderOr(-1) is >= 0 and var leader && !ExcuseBook.DisksMayHang(plan) && Phases.SuccessorOf(world, world.Nodes[leader]) is { } next)
+                world.Nodes[leader].TransferLeadership(next.Id);
+        }
+
+        // A leader without peers looks at its history once a second.
+        StoreBounds bounds = plan.Node.Store;
+        bool awaitsAge = bounds.HistoryAgeMax > TimeSpan.Zero && bounds.HistoryAgeMax <= AwaitedAgeMax;
+        TimeSpan end = world.Queue.Now + patience + ((bounds.HistoryAgeMin + TimeSpan.FromSeconds(1)) * 4) + (awaitsAge ? bounds.HistoryAgeMax * 2 : TimeSpan.Zero);
+        for (TimeSpan at = world.Queue.Now; FindExcess(world.States, bounds, awaitsAge) is { } excess; world.RunUntil(at += timeout))
+        {
+            if (at > end) return $"LIVE history keeps {excess}: {Phases.Describe(world)}";
+        }
+
+        return "";
+    }
+
+    /// <summary>The newest revision always stays.</summary>
+    public static string? FindExcess(CommittedStates states, StoreBounds bounds, bool isAged)
+    {
+        if (!Newest(states).HasHistory) return null;
+        (long revisions, long bytes) = (0, 0);
+        for (long index = Newest(states).CompactRevision; index <= states.LastIndex; index++)
+        {
+            IReadOnlyList<ModelEvent> events = states.At(index).Store.Events;
+            revisions += Math.Sign(events.Count);
+            bytes += events.Sum(change => change.Record.Key.Length + (change.Previous?.Value.Length ?? 0));
+        }
+
+        bool exceeds = isAged || (bounds.HistoryRevisionsMax > 0 && revisions > bounds.HistoryRevisionsMax) || (bounds.HistoryBytesMax > 0 && bytes > bounds.HistoryBytesMax);
+        return exceeds && revisions > 1 ? $"{revisions} revisions with {bytes} bytes, beyond {bounds}" : null;
+    }
+
+    private static ModelState Newest(CommittedStates states) => states.At(states.LastIndex).Store;
+}

@@ -1,0 +1,112 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Model;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Workload;
+
+/// <summary>One client's transactions, queries, watch, lease and lock. Its requests travel as writes and scans do.</summary>
+internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client)
+{
+    private const string LockPrefix = "lock/";
+
+    private readonly string _who = $"client {client}";
+    private (long Index, long Revision, long CompactRevision) _known;
+    private StoreCommand? _sent;
+    private long _lease;
+    private long _lockLease;
+    private bool _holdsLock;
+    private WatchChecker? _watch;
+    private CommittedStates? _watched;
+
+    /// <returns>The command; empty for an operation that only asks.</returns>
+    public byte[] Begin(OperationStep step)
+    {
+        StoreDraw draw = DrawOf(step);
+        _sent = step.Store switch
+        {
+            StoreAction.Txn => draw.Transaction($"name {client}-{step.Number}"),
+            StoreAction.Lease => draw.LeaseCommand(),
+            StoreAction.Lock => LockCommand(draw, step),
+            StoreAction.Compact => new StoreCommand.Compact(draw.Revision()),
+            _ => null,
+        };
+        return _sent is null ? [] : _sent.Encode().Fill(0, 0, 0)[SessionEnvelope.HeaderSize..].ToArray();
+    }
+
+    /// <summary>The client has the reply, which equals the model's.</summary>
+    public void OnApplied(ClientOperation operation, CommittedStates branch, StoreReply reply)
+    {
+        ModelState state = branch.At(reply.Index).Store;
+        _known = (reply.Index, reply.StoreRevision, state.CompactRevision);
+        foreach (ModelLease renewed in state.Leases.Values.Where(lease => lease.Renewed == reply.Index)) world.KeyLeases.OnRenewed(renewed, operation.StartedAt);
+        bool isLock = operation.Step.Store == StoreAction.Lock;
+        ref long own = ref isLock ? ref _lockLease : ref _lease;
+        if (_sent is StoreCommand.Grant && reply.Status == StoreStatus.Ok) own = reply.Detail;
+        if (reply.Status == StoreStatus.LeaseNotFound || (_sent is StoreCommand.Renew && reply.Detail == 0)) own = 0;
+        if (reply.Status == StoreStatus.QuotaExceeded) world.Contents.Add(Quantity.QuotaRefusals);
+        if (_sent is not StoreCommand.Transact transact || reply.Status != StoreStatus.Ok) return;
+        world.Contents.Add(Quantity.Transactions);
+        SimulatedNode[] readers = Array.FindAll(world.Nodes.ToArray(), node =>
+            node is { Node: not null, IsWitness: false, HasGoneWrong: false, IsEstranged: false } && node.Root.AppliedIndex >= reply.Index && node.Branch == branch);
+        if (readers.Length == 0) return;
+        TxnResult? result = CheckerOf(branch).ReadResult(readers[operation.Step.Number % readers.Length].Root, transact.Transaction, reply);
+        if (!isLock || result?.Responses[^1].Entry is not { } owner || owner.Lease != _lockLease) return;
+        _holdsLock = true;
+        world.KeyLeases.OnLocked(client, state.Leases[_lockLease], owner.CreateRevision);
+    }
+
+    /// <summary>A node has shown its state. It is read only now, as by a thread that is slow, while the node has gone on.</summary>
+    public void OnShown(OperationStep step, CommittedStates branch, PublishedRoot root)
+    {
+        _known = (root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
+        StoreDraw draw = DrawOf(step);
+        if (step.Store == StoreAction.Query)
+        {
+            CheckerOf(branch).Ask(root, draw.Query());
+            return;
+        }
+
+        if (_watch is null || _watched != branch || draw.Chance(0.15)) (_watch, _watched) = (new WatchChecker(_who, draw.Watch()), branch);
+        int before = _watch.Events;
+        if (draw.Chance(0.5)) _watch.Resume();
+        if (draw.Chance(0.3)) _watch.AskForProgress(branch, root);
+        bool goesOn = _watch.Read(branch, root);
+        if (goesOn && draw.Chance(0.5)) _watch.AskForProgress(branch, root);
+        if (_watch.Events > before) world.Contents.Add(Quantity.WatchDeliveries);
+        if (!goesOn) _watch = null;
+    }
+
+    /// <summary>etcd's recipe: a key under the prefix with the client's lease, and the key that was created first owns the lock.</summary>
+    private StoreCommand LockCommand(StoreDraw draw, OperationStep step)
+    {
+        long lease = _lockLease;
+        if (lease != 0 && draw.Chance(_holdsLock ? 0.5 : 0.2)) return new StoreCommand.Renew([lease]);
+        string key = $"{LockPrefix}{lease:x}";
+        TxnCondition named = Txn.Absent($"name {client}-{step.Number}");
+        if (lease != 0 && !_holdsLock)
+        {
+            TxnOperation owner = Txn.Get(KeyRange.Prefix(LockPrefix), new() { OrderBy = RangeOrder.CreateRevision, Limit = 1 });
+            return new StoreCommand.Transact(Txn.If(named, Txn.Absent(key)).Then(Txn.Put(key, "", new() { Lease = lease }), owner).Else(owner));
+        }
+
+        // The next try has another lease, because a release whose outcome is unknown may still be applied.
+        (_lockLease, _holdsLock) = (0, false);
+        world.KeyLeases.OnUnlocking(client);
+        return lease == 0 ? new StoreCommand.Grant(0, draw.TimeToLiveMs())
+            : draw.Chance(0.5) ? new StoreCommand.Revoke(lease)
+            : new StoreCommand.Transact(Txn.If(named).Then(Txn.Delete(key)));
+    }
+
+    private StoreDraw DrawOf(OperationStep step) => new(new Draws(plan.Seed).Of(Concern.StoreRequest, client, step.Number), _known, _lease);
+
+    private QueryChecker CheckerOf(CommittedStates branch) =>
+        new(branch, _who) { CompactedTo = world.Branches.All.Max(states => states.At(states.LastIndex).Store.CompactRevision) };
+}

@@ -1,0 +1,89 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.KeyValue;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Model;
+using DEngine.Simulation.Runs;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+/// <summary>The checkers of history, watches, leases and locks, in a cluster of feature level 0.2 where x was put twice.</summary>
+public sealed class StoreCheckerTests
+{
+    private static readonly ModelLease Lease = new(Id: 7, TimeToLiveMs: 100, DeadlineMs: 100, IsImplicit: false, Granted: 1, Renewed: 1);
+
+    private readonly Stage _stage = new("upgrade n1; wait 50ms; c0 put x 1; c0 put x 2; wait 50ms");
+
+    private CommittedStates States => _stage.World.States;
+
+    private PublishedRoot Root => _stage[1].Root;
+
+    private long Second => States.LastIndex;
+
+    private long First => Second - 1;
+
+    private TimeSpan Now => _stage.World.Queue.Now;
+
+    [Fact]
+    public void A_read_of_the_past_shows_that_revision_and_is_compacted_only_if_that_is_true()
+    {
+        static StoreQuery At(long revision) => new StoreQuery.Ranges([new RangeQuery("x", new() { Revision = revision })]);
+        var checker = new QueryChecker(States, "a reader");
+        StoreAnswer past = QueryReader.Answer(Root, At(First));
+        StoreAnswer overtaken = past with { Status = StoreStatus.Compacted, CompactRevision = Second };
+        checker.Judge(At(First), past);
+        Red("PAST", "the model has", () => checker.Judge(At(Second), past));
+        Red("PAST", "Compacted", () => checker.Judge(At(First), overtaken));
+        new QueryChecker(States, "a reader") { CompactedTo = Second }.Judge(At(First), overtaken);
+    }
+
+    [Fact]
+    public void A_watch_gets_each_event_once_in_order_with_its_previous_value_and_no_progress_before_it()
+    {
+        var request = new WatchRequest("x", new() { FromRevision = First, WithPrevious = true });
+        List<WatchBatch> batches = [];
+        Assert.Equal(StoreStatus.Ok, new WatchCursor(request).Read(Root, batches));
+        var checker = new WatchChecker("a watcher", request);
+        Red("WATCH", "the model has", () => checker.Judge(States, Second, batches[1]));
+        Red("WATCH", "gets []", () => checker.Judge(States, Second, new WatchBatch(First, [])));
+        checker.Judge(States, Second, batches[0]);
+        Red("WATCH", $"gets revision {First}", () => checker.Judge(States, Second, batches[0]));
+        Red("WATCH", "the model has", () => checker.Judge(States, Second, batches[1] with { Events = [batches[1].Events[0] with { Previous = null }] }));
+        checker.Judge(States, Second, batches[1]);
+        Red("WATCH", "from a node at index", () => checker.Judge(States, Second, new WatchBatch(Second + 1, [])));
+    }
+
+    [Fact]
+    public void A_lease_lives_for_its_time_from_when_its_renewal_was_sent()
+    {
+        var checker = new KeyLeaseChecker(_stage.World);
+        checker.OnRenewed(Lease, sentAt: Now - Ms(100));
+        checker.OnExpired(Lease);
+        Red("TTL", "ends 99.000 ms after", () => checker.OnRenewed(Lease, sentAt: Now - Ms(99)));
+    }
+
+    [Fact]
+    public void A_lock_has_one_holder_and_its_fencing_numbers_rise()
+    {
+        var checker = new KeyLeaseChecker(_stage.World);
+        ModelLease other = Lease with { Id = 8 };
+        checker.OnRenewed(Lease, Now);
+        checker.OnRenewed(other, Now);
+        checker.OnLocked(client: 0, Lease, fencing: 5);
+        Red("LOCK", "while client 0 holds it", () => checker.OnLocked(client: 1, other, fencing: 6));
+        checker.OnUnlocking(client: 0);
+        Red("LOCK", "fencing number 4 after 5", () => checker.OnLocked(client: 1, other, fencing: 4));
+        checker.OnLocked(client: 1, other, fencing: 6);
+    }
+
+    [Fact]
+    public void History_returns_within_its_bounds()
+    {
+        Assert.Empty(StoreJudge.FindUntended(_stage.World, _stage.Plan, Ms(100)));
+
+        // The nodes were started with wider bounds than these.
+        NodeOptions narrow = _stage.Plan.Node with { Store = new StoreBounds { HistoryRevisionsMax = 1 } };
+        Red("LIVE", "history keeps 2 revisions", StoreJudge.FindUntended(_stage.World, _stage.Plan with { Node = narrow }, Ms(100)));
+    }
+}
