@@ -25,6 +25,7 @@ internal sealed class StorePuts : IWorkload
     public StorePuts(int runLength)
     {
         _runLength = runLength;
+        ((IStore)_store).Engine.OnSecondLevel(++_index);
         ReadOnlySpan<byte> mark = [0xFE, 0xED, 0xFA, 0xCE];
         KeyValueCommand command = KeyValueCommand.Put(mark, new byte[Sizes.Payload]);
         _command = new byte[command.Size];

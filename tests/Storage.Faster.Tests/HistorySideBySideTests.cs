@@ -151,6 +151,7 @@ public sealed class HistorySideBySideTests : IDisposable
         AssertAlike(store =>
         {
             reply.ResetWrittenCount();
+            ((IStore)store).Engine.OnSecondLevel(Math.Max(1, _index - 1));
             store.Apply(context, bytes, reply);
             store.Publish(_index);
             return reply.WrittenSpan.ToArray();

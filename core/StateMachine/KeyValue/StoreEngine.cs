@@ -1,5 +1,4 @@
 using System.Buffers;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 
@@ -33,7 +32,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     /// <summary>History is compacted, but some of it is still in memory.</summary>
     public bool HasChangesToDrop => Keys.Changes.FirstRevision < _header.CompactRevision;
 
-    /// <summary>The entry with this index is the first of feature level 0.2, or a later one.</summary>
+    /// <summary>The entry with this index is the first of feature level 0.2. Only a node's own store is told, for nothing would compact the history of another.</summary>
     public void OnSecondLevel(long index)
     {
         if (!_header.HasHistory) BeginHistoryAt(index);
@@ -51,8 +50,6 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         Invariant.Holds(context.Index > _lastApplied, "commands reach the store in order of index", context.Index, _lastApplied);
         _lastApplied = context.Index;
 
-        // A store that an application has wrapped is not told of the level's first entry.
-        if (context.Level >= FeatureLevel.Second) OnSecondLevel(Math.Max(1, context.Index - 1));
         bool isSimple = KeyValueCommand.TryRead(command, out KeyValueCommand simple);
         StoreCommand? read = isSimple || !_header.HasHistory ? null : StoreCommand.TryRead(command);
         if (!isSimple && read is null)

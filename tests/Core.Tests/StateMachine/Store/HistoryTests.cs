@@ -1,5 +1,7 @@
+using System.Buffers;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using static DEngine.Txn;
 
@@ -109,6 +111,14 @@ public sealed class HistoryTests
 
         Assert.Equal(["k1 k2 k3", "k4 k5 k6", "k7 k8"], batches.Select(batch => string.Join(' ', batch.Events.Select(change => change.Previous?.KeyText))));
         Assert.Equal(deleted + 1, request.Options.FromRevision);
+    }
+
+    [Fact]
+    public void A_store_that_an_application_hosts_as_its_own_state_machine_keeps_no_history()
+    {
+        var own = new KeyValueStore();
+        for (int i = 1; i <= 3; i++) own.Apply(new(i) { Level = FeatureLevel.Second }, [1, 1, 0, 0, 0, (byte)'k'], new ArrayBufferWriter<byte>());
+        Assert.Equal((1, 0), (((IStore)own).Engine.Keys.Live.Count, ((IStore)own).Engine.Keys.Changes.Count));
     }
 
     private static string Describe(KeyValueEntry entry) => $"{entry.KeyText}={entry.ValueText} {entry.CreateRevision} {entry.Revision} {entry.Version}";
