@@ -2,6 +2,7 @@ using DEngine.Core.Output;
 using DEngine.Core.Pacing;
 using DEngine.Core.Replication;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -210,7 +211,9 @@ public sealed partial class Node
         _timer.Renew();
         long last = Math.Min(_raft.CommitIndex, _applier.AppliedIndex + _options.ApplyEntriesMax);
         if (_applier.AppliedIndex >= last) return;
-        for (long index = _applier.AppliedIndex + 1; index <= last && _timer.MayApply; index++)
+        StoreEngine? store = Store;
+        long workEnd = (store?.Work ?? 0) + StoreWorkMax;
+        for (long index = _applier.AppliedIndex + 1; index <= last && _timer.MayApply && (store is null || store.Work < workEnd); index++)
         {
             ref readonly Entry entry = ref _raft.Log[index];
             ApplyStatus status = _timer.Apply(_applier, entry, out ReadOnlySpan<byte> reply);

@@ -8,6 +8,9 @@ namespace DEngine.Core.Nodes;
 /// <summary>The key-value store: see <see cref="StoreKeeper"/>.</summary>
 public sealed partial class Node
 {
+    /// <summary>A pass applies no further entry after so much <see cref="StoreEngine.Work"/>, so that heartbeats are not late.</summary>
+    private const long StoreWorkMax = 50_000;
+
     /// <summary>Null: the node has no key-value store.</summary>
     private readonly StoreKeeper? _storeKeeper;
 

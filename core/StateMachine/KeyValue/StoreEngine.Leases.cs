@@ -38,6 +38,7 @@ internal sealed partial class StoreEngine
     private int End(LeaseRecord lease)
     {
         Leases.Remove(lease);
+        Work += 1 + lease.Keys.Count;
         foreach (byte[] key in lease.Keys) Keys.Delete(key, _lastApplied, step: 0);
         if (!lease.Keys.IsEmpty) OnChanged();
         return lease.Keys.Count;

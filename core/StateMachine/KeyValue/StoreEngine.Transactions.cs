@@ -11,7 +11,13 @@ internal sealed partial class StoreEngine
 
         // No step deletes what another one puts, so what is to be deleted can be listed beforehand.
         KeyValueRecord[]?[] deletions = [.. steps.Operations.Select(operation => operation is DeleteOperation delete ? steps.Visit(delete.Keys).ToArray() : null)];
-        if (steps.HasTooManyKeys) return Refused(StoreStatus.TooManyKeys);
+        foreach (TxnOperation operation in steps.Operations)
+        {
+            if (operation is PutOperation { Options.KeepValue: true } put && Keys.Live.Find(put.Key.Span) is { } kept) steps.MayLoad(kept);
+        }
+
+        Work += steps.Work;
+        if (steps.IsTooLarge) return Refused(StoreStatus.TooManyKeys);
         if ((RefusalOf(steps.Operations) ?? RefusalByQuota(steps.Operations, deletions)) is { } refusal) return refusal;
 
         for (int step = 0; step < steps.Operations.Count; step++)

@@ -29,6 +29,12 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     /// <summary>The last entry that the quota has refused; 0: none. Not replicated: it is for operators.</summary>
     public long QuotaRefusalIndex { get; private set; }
 
+    /// <summary>
+    /// Counts the keys that commands have gone through, and each KiB of stored values that they have read. A short command may be long work, and this tells the
+    /// node when to end a pass. Not replicated.
+    /// </summary>
+    public long Work { get; private set; }
+
     /// <summary>History is compacted, but some of it is still in memory.</summary>
     public bool HasChangesToDrop => Keys.Changes.FirstRevision < _header.CompactRevision;
 
@@ -138,7 +144,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     {
         long before = _header.CompactRevision;
         _header = _header with { CompactRevision = Math.Clamp(revision, before, _header.Revision) };
-        Keys.DropBelow(_header.CompactRevision, DroppedChangesMax);
+        Work += Keys.DropBelow(_header.CompactRevision, DroppedChangesMax);
         return _header.CompactRevision > before;
     }
 

@@ -10,7 +10,8 @@ internal sealed class TxnSteps
 {
     private readonly TreeNode _live;
     private readonly IValueStore _values;
-    private int _keysLeft = StoreLimits.KeysPerRevisionMax;
+    private int _keys;
+    private long _bytes;
 
     public TxnSteps(Txn transaction, TreeNode live, IValueStore values)
     {
@@ -26,11 +27,22 @@ internal sealed class TxnSteps
     /// <summary>For the reply, by step. Those of puts and deletes are filled in when they run.</summary>
     public List<long> Numbers { get; } = [];
 
-    /// <summary>The conditions and <see cref="Visit"/> have met more keys than a transaction may, so what they have found is incomplete.</summary>
-    public bool HasTooManyKeys => _keysLeft < 0;
+    /// <summary>The transaction has met more keys or stored bytes than it may, so what it has found is incomplete.</summary>
+    public bool IsTooLarge { get; private set; }
+
+    /// <summary>In the unit of <see cref="StoreEngine.Work"/>.</summary>
+    public long Work => Operations.Count + _keys + (_bytes >> 10);
 
     /// <summary>The live records of a range, as long as the transaction may meet more.</summary>
-    public IEnumerable<KeyValueRecord> Visit(KeyRange keys) => TreeReader.Range(_live, keys).TakeWhile(_ => --_keysLeft >= 0);
+    public IEnumerable<KeyValueRecord> Visit(KeyRange keys) => TreeReader.Range(_live, keys).TakeWhile(_ => !(IsTooLarge |= ++_keys > StoreLimits.KeysPerRevisionMax));
+
+    /// <summary>Counts a stored value that is to be read. False: the transaction has read too much.</summary>
+    public bool MayLoad(KeyValueRecord record)
+    {
+        IsTooLarge |= _bytes >= StoreLimits.StoredBytesMax;
+        if (!IsTooLarge) _bytes += _values.LengthOf(record);
+        return !IsTooLarge;
+    }
 
     private static bool Fits(int order, CompareResult result) => result switch
     {
@@ -63,6 +75,9 @@ internal sealed class TxnSteps
         {
             if (!Holds(condition, record)) return false;
             isEmpty = false;
+
+            // Txn.Exists: what holds for one key that exists holds for all.
+            if (condition is { Target: CompareTarget.CreateRevision, Result: CompareResult.Greater, Number: 0 }) break;
         }
 
         return !isEmpty || Holds(condition, null);
@@ -71,7 +86,7 @@ internal sealed class TxnSteps
     private bool Holds(TxnCondition condition, KeyValueRecord? record)
     {
         if (condition.Target == CompareTarget.Value)
-            return record is not null && Fits(_values.Load(record).Value.Span.SequenceCompareTo(condition.Value.Span), condition.Result);
+            return record is not null && MayLoad(record) && Fits(_values.Load(record).Value.Span.SequenceCompareTo(condition.Value.Span), condition.Result);
         RecordFacts facts = record?.Facts ?? default;
         long number = condition.Target switch
         {

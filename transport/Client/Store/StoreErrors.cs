@@ -15,7 +15,8 @@ internal static class StoreErrors
         StoreStatus.FutureRevision => new InvalidRequestException($"The revision lies in the future: the store is at {detail}.", ErrorCodes.FutureRevision),
         StoreStatus.QuotaExceeded => QuotaExceeded(),
         StoreStatus.TooManyKeys => new InvalidRequestException(
-            $"Nothing was done: one request may compare and delete {StoreLimits.KeysPerRevisionMax} keys, and one lease may have as many. Use narrower ranges, or more leases.",
+            $"Nothing was done: one request may compare and delete {StoreLimits.KeysPerRevisionMax} keys, and compare or keep {StoreLimits.StoredBytesMax >> 20} MiB "
+            + $"of values; one lease may have {StoreLimits.KeysPerRevisionMax} keys. Use narrower ranges, or more leases.",
             ErrorCodes.TooLarge),
         StoreStatus.TooManyLeases => new OverloadedException($"The store has {StoreLimits.LeasesMax} leases, and grants no more until some have ended."),
         StoreStatus.UpgradeRequired => UpgradeRequired(),

@@ -23,7 +23,7 @@ internal enum StoreStatus : byte
     /// <summary>The detail is the quota.</summary>
     QuotaExceeded = 6,
 
-    /// <summary>See <see cref="StoreLimits.KeysPerRevisionMax"/>.</summary>
+    /// <summary>See <see cref="StoreLimits.KeysPerRevisionMax"/> and <see cref="StoreLimits.StoredBytesMax"/>.</summary>
     TooManyKeys = 7,
 
     /// <summary>See <see cref="StoreLimits.LeasesMax"/>.</summary>

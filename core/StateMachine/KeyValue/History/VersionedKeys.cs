@@ -76,7 +76,8 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     }
 
     /// <summary>Drops the oldest changes below a revision, and what they replaced. It stops at the end of a revision once it has dropped so many.</summary>
-    public void DropBelow(long revision, int changesMax)
+    /// <returns>How many it has dropped.</returns>
+    public int DropBelow(long revision, int changesMax)
     {
         int count = 0;
         for (long last = 0; count < _changes.Count; count++)
@@ -89,6 +90,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         }
 
         _changes.DropFirst(count);
+        return count;
     }
 
     /// <summary>For tests and the simulator: walks everything.</summary>

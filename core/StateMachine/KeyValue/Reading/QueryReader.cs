@@ -49,7 +49,7 @@ internal static class QueryReader
     private static StoreAnswer Evaluate(PublishedRoot root, Txn transaction)
     {
         var steps = new TxnSteps(transaction, root.Tree, root.Values);
-        if (steps.HasTooManyKeys) return Begin(root, StoreStatus.TooManyKeys);
+        if (steps.IsTooLarge) return Begin(root, StoreStatus.TooManyKeys);
         if (RefusalOf(root, steps.Operations.OfType<GetOperation>().Select(static get => get.Options)) is { } refusal) return refusal;
         var reply = new StoreReply(StoreStatus.Ok, steps.Succeeded, root.AppliedIndex, root.StoreRevision, [.. steps.Numbers]);
         return ReadPages(root, new TxnOutcome(transaction, reply).Reads) with { Reply = reply };

@@ -61,7 +61,19 @@ public sealed class TransactionTests
         VersionedKeys keys = ((IStore)_store.Store).Engine.Keys;
         for (int i = 0; i <= StoreLimits.KeysPerRevisionMax; i++) keys.RestoreBase([(byte)(i >> 16), (byte)(i >> 8), (byte)i], [], new(1, 1, 1, 0));
         Assert.Equal(StoreStatus.TooManyKeys, _store.Do(Delete(KeyRange.All)).Status);
+        Assert.True(_store.Apply(If(Exists(KeyRange.All)).Then(Delete("none"))).Succeeded);
         Assert.Equal(1 << 16, _store.Do(Delete(KeyRange.Prefix((byte[])[0]))).Detail);
+    }
+
+    [Fact]
+    public void A_short_transaction_cannot_make_the_store_read_or_copy_without_bound()
+    {
+        string[] keys = [.. Enumerable.Range(0, 9).Select(key => $"{key}")];
+        foreach (string key in keys) _store.Do(Put(key, new byte[1 << 20]));
+        TxnOperation[] keeping = [.. keys.Select(key => Put(key, "", new() { KeepValue = true }))];
+        Assert.Equal(StoreStatus.TooManyKeys, _store.Apply(If(Value(KeyRange.All).IsNot("x")).Then(Delete("0"))).Status);
+        Assert.Equal(StoreStatus.TooManyKeys, _store.Do(keeping).Status);
+        Assert.Equal(StoreStatus.Ok, _store.Do(keeping[1..]).Status);
     }
 
     [Fact]
