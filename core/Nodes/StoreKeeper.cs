@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Makes time pass for the store. As leader it proposes the entries that end leases, compact history and set the quota, one at a time. They pass the limits of
+/// Makes time pass for the store. As leader it proposes the entries that end leases, compact history and set the quota, one round at a time. They pass the limits of
 /// waiting commands, or an overloaded cluster would expire and compact nothing (V3).
 /// </summary>
 internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bounds)
@@ -23,11 +23,19 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     /// <summary>A compaction frees at least this share of a bound, so that not every write causes one.</summary>
     private const int SlackShare = 32;
 
+    /// <summary>Expiry that is so late has fallen behind the writers.</summary>
+    private const long LatenessMsMax = 1000;
+
+    /// <summary>So many entries end and drop more than all waiting writes can add.</summary>
+    private const int RoundEntriesMax = 2048;
+
     /// <summary>When this node saw which revision, oldest first. Followers keep them too, for when they lead.</summary>
     private readonly Queue<(TimeSpan At, long Revision)> _marks = new();
     private (TimeSpan At, long Revision) _newestMark;
     private long _settledRevision;
     private long _agedRevision;
+    private int _roundEntries = 1;
+    private int _changesAtRound;
     private LogPosition _proposed;
     private TimeSpan _proposedAt;
 
@@ -51,16 +59,29 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         long compactRevision = CompactionTarget(engine);
         TimeSpan? leasesAt = LeasesDueAt(engine, now);
         if (leasesAt <= now || compactRevision > engine.Header.CompactRevision || engine.HasChangesToDrop || engine.Header.QuotaBytes != bounds.QuotaBytes)
-            Propose(new StoreCommand.Maintain(compactRevision, bounds.QuotaBytes), now);
+            ProposeRound(engine, new StoreCommand.Maintain(compactRevision, bounds.QuotaBytes), now);
         else
             NextDeadline = leasesAt;
     }
 
-    private void Propose(StoreCommand command, TimeSpan now)
+    /// <summary>
+    /// Each entry does a bounded amount, so that other writes get their turn. Writers can add more than that in one round trip: so a round has twice the entries
+    /// of the last while the backlog grows, and half as many when there is none.
+    /// </summary>
+    private void ProposeRound(StoreEngine engine, StoreCommand.Maintain command, TimeSpan now)
     {
-        bool isProposed = raft.Propose(EntryKind.Command, command.Encode().Fill(0, 0, 0), now, out _proposed);
-        Invariant.Holds(isProposed, "a leader that takes proposals takes its own");
-        _proposedAt = now;
+        int changes = engine.Keys.Changes.Count;
+        bool isLate = engine.HasLeftExpiredLeases && engine.Header.Clock.NowMs - engine.Leases.Earliest?.DeadlineMs > LatenessMsMax;
+        if (isLate || (engine.HasChangesToDrop && changes > _changesAtRound)) _roundEntries = Math.Min(2 * _roundEntries, RoundEntriesMax);
+        else if (!engine.HasChangesToDrop) _roundEntries = Math.Max(_roundEntries / 2, 1);
+        (_changesAtRound, _proposedAt) = (changes, now);
+
+        ReadOnlyMemory<byte> payload = command.Encode().Fill(0, 0, 0);
+        for (int i = 0; i < _roundEntries; i++)
+        {
+            bool isProposed = raft.Propose(EntryKind.Command, payload, now, out _proposed);
+            Invariant.Holds(isProposed, "a leader that takes proposals takes its own");
+        }
     }
 
     private TimeSpan? LeasesDueAt(StoreEngine engine, TimeSpan now)
@@ -93,9 +114,12 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     {
         VersionedKeys keys = engine.Keys;
         long target = Math.Max(engine.Header.CompactRevision, Math.Min(_agedRevision, engine.Header.Revision));
+
+        // What is compacted already goes first, so that no change is looked at twice here.
+        if (engine.HasChangesToDrop) return target;
         long excessBytes = ExcessOf(keys.HistoryBytes, bounds.HistoryBytesMax), excessRevisions = ExcessOf(keys.HistoryRevisions, bounds.HistoryRevisionsMax);
         ChangeList changes = keys.Changes;
-        for (int i = 0; (excessBytes > 0 || excessRevisions > 0) && i < Math.Min(changes.Count, StoreEngine.DroppedChangesMax); i++)
+        for (int i = 0; (excessBytes > 0 || excessRevisions > 0) && i < changes.Count; i++)
         {
             // The newest revision stays, for the store's own must always be readable.
             long revision = changes[i].Revision;
