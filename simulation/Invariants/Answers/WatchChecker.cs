@@ -27,7 +27,8 @@ internal sealed class WatchChecker(string who, WatchRequest asked)
 
     public void AskForProgress(CommittedStates states, PublishedRoot root)
     {
-        if (_cursor.Progress(root) is { } progress) Judge(states, root.AppliedIndex, progress);
+        // A node that has not come as far as the watch has nothing new to say.
+        if (_cursor.NextRevision - 1 <= root.AppliedIndex) Judge(states, root.AppliedIndex, _cursor.Progress());
     }
 
     /// <summary>Reads all that a state has for the watch.</summary>

@@ -32,14 +32,12 @@ internal sealed partial class StoreService
             using CancellationTokenRegistration closing = cancellationToken.UnsafeRegister(_ => hub.Close(watch), null);
             request = await BeginAsync(hub, watch, cancellationToken).ConfigureAwait(false);
             var cursor = new WatchCursor(request);
-            List<WatchBatch> batches = request.Options.WithProgress ? [PositionBefore(request)] : [];
+            List<WatchBatch> batches = request.Options.WithProgress ? [cursor.Progress()] : [];
             while (true)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 bool isBehind = hub.Read(watch, cursor, batches);
-
-                // A read that gives nothing never ends inside a revision.
-                if (batches.Count == 0 && hub.Guard.Now >= watch.ProgressAt) batches.Add(new WatchBatch(cursor.NextRevision - 1, []));
+                if (batches.Count == 0 && hub.Guard.Now >= watch.ProgressAt) batches.Add(cursor.Progress());
                 foreach (WatchBatch batch in batches)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
@@ -56,13 +54,6 @@ internal sealed partial class StoreService
             hub.Close(watch);
         }
     }
-
-    /// <summary>
-    /// The batch behind which the same request follows. For a future revision it claims more than the store has, and rightly: the watch wants nothing older, and
-    /// a caller that resumed from the store's revision would get it.
-    /// </summary>
-    private static WatchBatch PositionBefore(WatchRequest request) =>
-        new(request.Options.FromRevision - (request.Offset > 0 ? 0 : 1), []) { Offset = request.Offset };
 
     /// <returns>The watch's request, with the revision that "now" stands for.</returns>
     private async ValueTask<WatchRequest> BeginAsync(WatchHub hub, OpenWatch watch, CancellationToken cancellationToken)

@@ -3,7 +3,7 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// A watch's place in the list of changes. It holds no event: whatever it has not delivered is in history, so a slow watcher costs no memory, and one that has
+/// A watch's place in the list of changes. It holds no event: whatever it has not delivered is in history, so a slow watcher needs no queue, and one that has
 /// fallen behind a compaction is told so. Replicas have the same list, so a watch goes on at any of them (V1). One thread at a time, off the loop.
 /// </summary>
 /// <param name="request">With a first revision of 1 or more.</param>
@@ -12,8 +12,8 @@ internal sealed class WatchCursor(WatchRequest request)
     /// <summary>Changes that one read looks at, matching or not, so that it keeps its thread for a short time only.</summary>
     private const int ChangesMax = 65_536;
 
-    /// <summary>A read begins no further revision once it has so many bytes.</summary>
-    private const int ReadBytesMax = 256 << 10;
+    /// <summary>A read begins no further revision once it has so many bytes, for a reader that stalls keeps what it has read.</summary>
+    private const int ReadBytesMax = 32 << 10;
 
     private int _offset = request.Offset;
 
@@ -27,8 +27,11 @@ internal sealed class WatchCursor(WatchRequest request)
     /// <summary>Whether a read of this state would go on.</summary>
     public bool IsBehind(PublishedRoot root) => NextRevision <= root.AppliedIndex;
 
-    /// <summary>A batch without events that tells how far the watch is; null inside a revision, and while the state has not reached the watch's start.</summary>
-    public WatchBatch? Progress(PublishedRoot root) => _offset == 0 && NextRevision - 1 <= root.AppliedIndex ? new WatchBatch(NextRevision - 1, []) : null;
+    /// <summary>
+    /// The batch without events behind which the watch goes on. Before a start in the future it claims more than the store has, and rightly: the watch wants
+    /// nothing older, and a caller that resumed from the store's revision would get it.
+    /// </summary>
+    public WatchBatch Progress() => new(NextRevision - (_offset > 0 ? 0 : 1), []) { Offset = _offset };
 
     /// <summary>Passes over changes of which the caller knows that none matches.</summary>
     public void SkipTo(long revision)
@@ -46,13 +49,12 @@ internal sealed class WatchCursor(WatchRequest request)
         int position = changes.PositionOf(NextRevision);
         if (_offset > 0) position += Math.Min(_offset, changes.PositionOf(NextRevision + 1) - position);
         long end = Math.Min((long)position + ChangesMax, changes.Count);
-        (int events, long bytes) = (0, 0);
+        long bytes = 0;
 
-        while (position < end && events < StoreLimits.PageEntriesMax && bytes < ReadBytesMax)
+        while (position < end && bytes < ReadBytesMax)
         {
             if (ReadRevision(root, ref position, ref bytes) is not { } batch) continue;
             output.Add(batch);
-            events += batch.Events.Count;
             if (batch.More) return StoreStatus.Ok;
         }
 
