@@ -44,7 +44,7 @@ internal sealed partial class StoreService
                     yield return batch;
                 }
 
-                if (batches.Count > 0 && request.Options.WithProgress) watch.ProgressAt = hub.Guard.Now + hub.ProgressInterval;
+                if (batches.Count > 0 && request.Options.WithProgress) (watch.ProgressAt, watch.ToldRevision) = (hub.Guard.Now + hub.ProgressInterval, batches[^1].Revision);
                 batches.Clear();
                 if (!isBehind) await watch.WaitAsync().ConfigureAwait(false);
             }

@@ -14,6 +14,7 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     private RevisionSpan _found;
     private long _nextRevision = request.Options.FromRevision;
     private long _progressAtTicks = long.MaxValue;
+    private long _toldRevision = long.MaxValue;
 
     public WatchRequest Request => request;
 
@@ -29,6 +30,13 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     {
         get => new(Volatile.Read(ref _progressAtTicks));
         set => Volatile.Write(ref _progressAtTicks, value.Ticks);
+    }
+
+    /// <summary>Of the last batch that a watch with progress has delivered: where its caller would resume.</summary>
+    public long ToldRevision
+    {
+        get => Volatile.Read(ref _toldRevision);
+        set => Volatile.Write(ref _toldRevision, value);
     }
 
     /// <summary>Never runs the reader on the calling thread.</summary>

@@ -15,6 +15,9 @@ internal sealed class WatchHub : IDisposable
     /// <summary>While there are watches, the dispatcher looks this often for those that are owed progress or have to end.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>Watches that get early progress in one tick. It bounds what idle watches cost a store that compacts all the time.</summary>
+    private const int EarlyProgressMax = 25;
+
     private readonly Lock _gate = new();
     private readonly HashSet<OpenWatch> _watches = [];
     private readonly WatchIndex _index = new();
@@ -31,6 +34,7 @@ internal sealed class WatchHub : IDisposable
     /// <summary>A state that the dispatcher has not walked. It keeps changes that a compaction drops before the dispatcher gets to run.</summary>
     private PublishedRoot? _unwalked;
     private TimeSpan _nextProgressAt;
+    private long _tendedCompactRevision;
     private ulong _branch;
 
     public WatchHub(IStore store, WatchOptions options, WatchGuard guard, Action<Exception> onFatal)
@@ -208,6 +212,7 @@ internal sealed class WatchHub : IDisposable
     {
         _isTickDue = false;
         Guard.ListenForLeader();
+        KeepAheadOfCompaction();
         (TimeSpan now, ulong branch, bool isLeaderless) = (Guard.Now, Guard.Branch, Guard.IsLeaderless);
         bool wakesAll = Guard.EndsAll || branch != _branch;
         if (!wakesAll && !isLeaderless && now < _nextProgressAt) return;
@@ -220,6 +225,31 @@ internal sealed class WatchHub : IDisposable
                 if (wakesAll || progressAt <= now || (isLeaderless && watch.IsRemote)) watch.Wake();
                 if (progressAt > now && progressAt < _nextProgressAt) _nextProgressAt = progressAt;
             }
+        }
+    }
+
+    /// <summary>
+    /// A remote caller resumes where it was last told to be. Under heavy writes history is shorter than the interval of progress, so an idle watch gets progress
+    /// as soon as that place is in the older half of history.
+    /// </summary>
+    private void KeepAheadOfCompaction()
+    {
+        lock (_gate)
+        {
+            if (Guard.IsStopped) return;
+            StoreHeader header = Newest.Header;
+            if (header.CompactRevision == _tendedCompactRevision) return;
+            long middle = header.CompactRevision + ((header.Revision - header.CompactRevision) / 2);
+            int left = EarlyProgressMax;
+            foreach (OpenWatch watch in _watches)
+            {
+                if (!watch.IsRemote || watch.ToldRevision >= middle || watch.ProgressAt == TimeSpan.Zero) continue;
+                if (left-- == 0) return;
+                watch.ProgressAt = TimeSpan.Zero;
+                watch.Wake();
+            }
+
+            _tendedCompactRevision = header.CompactRevision;
         }
     }
 }
