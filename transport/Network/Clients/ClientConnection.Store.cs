@@ -19,6 +19,12 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     /// <summary>Where the writing task encodes an attachment, to learn its length.</summary>
     private ArrayBufferWriter<byte> _attachment = new();
 
+    /// <summary>Queries that may walk a whole range. They run beside the writing task, one at a time, so that renewals of leases are answered meanwhile.</summary>
+    private readonly Queue<ClientRead> _longQueries = new();
+
+    /// <summary>The answer to the first of them.</summary>
+    private Task<StoreAnswer>? _longAnswer;
+
     /// <summary>Null: the client speaks an older version.</summary>
     public ClientStore? Store { get; init; }
 
@@ -52,10 +58,46 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
 
     void IStoreRequestHandler.OnWatchCancel(in ClientWatchCancel message) => _watches?.Cancel(message.Id);
 
-    /// <summary>Null: this node may lag, so the query waits again, for a linearizable read.</summary>
+    private static bool MayBeLong(KeyRange keys, RangeOptions options) =>
+        !keys.IsSingleKey && options is not { OrderBy: RangeOrder.Key, WithCount: false, CountOnly: false, MinRevision: 0, MaxRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
+
+    private static bool MayBeLong(TxnOperation operation) => operation is Txn transaction
+        ? transaction.Conditions.Any(static condition => !condition.Keys.IsSingleKey) || transaction.Success.Concat(transaction.Failure).Any(MayBeLong)
+        : operation is GetOperation get && MayBeLong(get.Keys, get.Options);
+
+    /// <summary>Null: the query is served again when its answer is there.</summary>
+    private StoreAnswer? AnswerOf(ClientRead read)
+    {
+        if (_longQueries.TryPeek(out ClientRead? first) && first == read)
+        {
+            Task<StoreAnswer> done = _longAnswer!;
+            _longQueries.Dequeue();
+            BeginLongQuery();
+            return done.GetAwaiter().GetResult();
+        }
+
+        StoreQuery query = StoreCodec.TryReadQuery(read.Query)!;
+        bool mayBeLong = query is StoreQuery.Ranges ranges
+            ? ranges.Queries.Any(static range => MayBeLong(range.Keys, range.Options))
+            : query is StoreQuery.Evaluate evaluate && MayBeLong(evaluate.Transaction);
+        if (!mayBeLong) return Store!.Answer(query);
+        _longQueries.Enqueue(read);
+        if (_longQueries.Count == 1) BeginLongQuery();
+        return null;
+    }
+
+    private void BeginLongQuery()
+    {
+        _longAnswer = null;
+        if (!_longQueries.TryPeek(out ClientRead? read)) return;
+        _longAnswer = Task.Run(() => Store!.Answer(StoreCodec.TryReadQuery(read.Query)!));
+        _ = _longAnswer.ContinueWith(_ => DecideHere(read, ReadStatus.Ready), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+    }
+
+    /// <summary>Null: the query waits again, for its answer, or for a linearizable read because this node may lag.</summary>
     private ReadStatus? ServeQuery(ClientRead read, FrameBuffer frames)
     {
-        StoreAnswer answer = Store!.Answer(StoreCodec.TryReadQuery(read.Query)!);
+        if (AnswerOf(read) is not { } answer) return null;
         if (!answer.MayBeOutdated || read.Consistency == ReadConsistency.Linearizable) return WriteAnswer(frames, read.Id, answer);
         Confirm(read, ReadConsistency.Linearizable);
         return null;
