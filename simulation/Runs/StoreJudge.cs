@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DEngine.Core.Nodes;
 using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants.Answers;
@@ -49,7 +50,7 @@ internal static class StoreJudge
         (long revisions, long bytes) = (0, 0);
         for (long index = Newest(states).CompactRevision; index <= states.LastIndex; index++)
         {
-            IReadOnlyList<ModelEvent> events = states.At(index).Store.Events;
+            ImmutableList<ModelEvent> events = states.At(index).Store.Events;
             revisions += Math.Sign(events.Count);
             bytes += events.Sum(change => change.Record.Key.Length + (change.Previous?.Value.Length ?? 0));
         }

@@ -77,7 +77,8 @@ public sealed class RemoteWatchTests
         await using var cluster = new EngineCluster(3);
         using var toThird = new LoopbackProxy(cluster.PortOf(3));
         for (int node = 1; node <= 3; node++)
-            await cluster.StartNodeAsync(node, options => options.Cluster.InitialCluster[2] = new ClusterMember { Id = 3, Address = toThird.Address });
+            await cluster.StartNodeAsync(node, options =>
+                options.Cluster.InitialCluster = [.. options.Cluster.InitialCluster.Take(2), new ClusterMember { Id = 3, Address = toThird.Address }]);
         await using DEngineClient remote = await ConnectToThirdAsync(cluster);
         await using IAsyncEnumerator<WatchBatch> watch = await BeginAsync(remote, "key");
 
