@@ -1,5 +1,6 @@
 using DEngine.Engine;
 using DEngine.Engine.Texts;
+using DEngine.Protocol.Identity;
 
 namespace DEngine;
 
@@ -7,6 +8,9 @@ namespace DEngine;
 public sealed partial class EmbeddedEngine
 {
     private readonly IHttpApi? _http;
+
+    /// <summary>What this node's revisions belong to.</summary>
+    internal HistoryId History => _loop.Counters.Members.History;
 
     /// <summary>First step of a stop: requests under way are answered while the node still runs.</summary>
     private Task DrainHttpAsync() => _http is null || Volatile.Read(ref _hasFailed) != 0 ? Task.CompletedTask : _http.DrainAsync();

@@ -30,6 +30,8 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
     /// <summary>What long requests and answers share.</summary>
     public ByteBudget Memory { get; } = new(new DEngineOptions().Backpressure.MaxPendingWriteBytes);
 
+    public ByteBudget WatchMemory { get; } = new(new DEngineOptions().Backpressure.MaxPendingWriteBytes);
+
     public Action<DEngineOptions>? Configure { get; init; }
 
     public async Task InitializeAsync()
@@ -50,7 +52,7 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
             ReadConsistency = { LeaseDurationMs = 300 },
         };
         Configure?.Invoke(options);
-        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, Memory);
+        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, Memory) { WatchMemory = WatchMemory };
         HandedOverConnections connections = new(NullLogger.Instance);
         Dictionary<string, HttpRoute> routes = Routes.Api(_node, limits, options.ReadConsistency);
         Paths = [.. routes.Keys];

@@ -9,10 +9,11 @@ internal sealed class EventSource(HttpResponseMessage response, IAsyncEnumerator
 {
     public HttpResponseMessage Response => response;
 
-    public static async Task<EventSource> OpenAsync(HttpClient client, string query, long? lastEventId = null)
+    public static async Task<EventSource> OpenAsync(HttpClient client, string query, long? lastEventId = null, string? history = null)
     {
         using HttpRequestMessage request = new(HttpMethod.Get, new Uri($"/watch?{query}", UriKind.Relative));
         if (lastEventId is not null) request.Headers.Add("Last-Event-ID", $"{lastEventId}");
+        if (history is not null) request.Headers.Add("DEngine-History", history);
         HttpResponseMessage response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         if (!response.IsSuccessStatusCode) await response.Content.LoadIntoBufferAsync();
         return new EventSource(response, SseParser.Create(await response.Content.ReadAsStreamAsync()).EnumerateAsync().GetAsyncEnumerator());

@@ -56,23 +56,38 @@ public sealed class WatchApiTests(ServedNode node)
     }
 
     [Fact]
+    public async Task A_watch_resumes_only_in_the_history_that_it_has_begun_in()
+    {
+        long seen = await node.Put("branched", "1");
+        using EventSource first = await EventSource.OpenAsync(node.Client, "key=branched");
+        string history = Assert.Single(first.Response.Headers.GetValues("DEngine-History"));
+
+        using EventSource same = await EventSource.OpenAsync(node.Client, "key=branched", seen, history);
+        using EventSource other = await EventSource.OpenAsync(node.Client, "key=branched", seen, $"{history[..16]}-{1:x16}");
+
+        Assert.Equal(HttpStatusCode.OK, same.Response.StatusCode);
+        Assert.Equal((410, "history_changed"), (await Answer.Of(other.Response)).Error());
+    }
+
+    [Fact]
     public async Task A_revision_of_several_batches_is_one_event_and_waits_for_room()
     {
         string value = new('v', 1 << 20);
         for (int i = 0; i < 5; i++) await node.Put($"wide/{i}", value);
         using EventSource watch = await EventSource.OpenAsync(node.Client, "prefix=wide/&previous=true");
         long held = 0;
-        await RealCluster.UntilAsync(() => Task.FromResult(node.Memory.TryHold(ref held, 1L << 40)));
+        await RealCluster.UntilAsync(() => Task.FromResult(node.WatchMemory.TryHold(ref held, 1L << 40)));
 
         await node.Send("/delete", "{'prefix':'wide/'}");
         await node.Put("wide/last", "v");
-        node.Memory.Release(ref held);
+        await node.Put("not-held-up", value);
+        node.WatchMemory.Release(ref held);
 
         Assert.Equal(
             Enumerable.Range(0, 5).Select(i => ($"wide/{i}", value.Length)),
             (await watch.NextEventsAsync()).Select(change => (change.GetProperty("key").GetString()!, change.GetProperty("previous").GetProperty("value").GetString()!.Length)));
         Assert.Equal("wide/last", Assert.Single(await watch.NextEventsAsync()).GetProperty("key").GetString());
-        await RealCluster.UntilAsync(() => Task.FromResult(node.Memory.Held == 0));
+        await RealCluster.UntilAsync(() => Task.FromResult(node.WatchMemory.Held == 0));
     }
 
     [Fact]

@@ -82,6 +82,12 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
     /// <summary>The same for the longest transaction, which is at least as long as a swap.</summary>
     public long TxnBodyBytesMax { get; } = (2 * new TxnRules(KeyBytesMax, ValueBytesMax).TransactionBytesMax) + (StoreLimits.PartsMax * 256L);
 
+    /// <summary>For the events of watches. Their readers may stall for long, and must not take the room of requests.</summary>
+    public ByteBudget WatchMemory { get; init; } = Memory;
+
     public static RequestLimits Of(DEngineOptions options) =>
-        new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(2 * options.Backpressure.MaxPendingWriteBytes));
+        new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(2 * options.Backpressure.MaxPendingWriteBytes))
+        {
+            WatchMemory = new ByteBudget(8 * options.Backpressure.MaxPendingWriteBytes),
+        };
 }

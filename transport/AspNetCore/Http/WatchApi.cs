@@ -1,4 +1,6 @@
 using System.Globalization;
+using DEngine.Protocol.Identity;
+using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
@@ -6,6 +8,9 @@ namespace DEngine.Server.Http;
 internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
 {
     public const string LastEventHeader = "Last-Event-ID";
+
+    /// <summary>Names the history that revisions belong to. A client that sends it back when it resumes cannot go on in another one unawares.</summary>
+    public const string HistoryHeader = "DEngine-History";
 
     private static readonly string[] Names = ["key", "prefix", "start", "end", "from_revision", "previous", "skip_puts", "skip_deletes", "encoding"];
 
@@ -27,6 +32,7 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
             WithProgress = true,
         };
         EmbeddedEngine engine = node.RequireReady();
+        NameHistory(context, engine.History);
 
         // Each watch keeps a connection for good. A quarter of them stays for the requests that watchers wait for.
         int openMax = Math.Max(1, engine.Metrics.ClientConnectionsMax * 3 / 4);
@@ -42,13 +48,21 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
             using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
             if (lastSeen is { } seen && seen > engine.Metrics.AppliedIndex)
                 await ConfirmHistoryAsync(engine.Client, seen, ending.Token).ConfigureAwait(false);
-            using WatchStream stream = new(context, engine, wantsBase64, limits.Memory, ending.Token);
+            using WatchStream stream = new(context, engine, wantsBase64, limits.WatchMemory, ending.Token);
             await stream.RunAsync(keys, options).ConfigureAwait(false);
         }
         finally
         {
             _ = Interlocked.Decrement(ref _open);
         }
+    }
+
+    private static void NameHistory(HttpContext context, HistoryId history)
+    {
+        if (!history.IsFormed) return;
+        string name = $"{history.Root:x16}-{history.Branch:x16}";
+        if (context.Request.Headers[HistoryHeader].ToString() is { Length: > 0 } seen && seen != name) throw StoreErrors.HistoryChanged();
+        context.Response.Headers[HistoryHeader] = name;
     }
 
     /// <summary>A node may lag behind what a client has seen, but the cluster does so only if it has gone back.</summary>

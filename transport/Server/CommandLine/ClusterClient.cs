@@ -64,6 +64,9 @@ internal sealed class ClusterClient : IDisposable
     /// <summary>The revision up to which a watch has its events; further requests resume behind it.</summary>
     public long? LastEventId { get; set; }
 
+    /// <summary>The history in which a watch has begun.</summary>
+    private string? WatchedHistory { get; set; }
+
     public ConnectionOptions Dialing { get; init; } = new();
 
     /// <summary>The last one; null before the first request.</summary>
@@ -219,12 +222,16 @@ internal sealed class ClusterClient : IDisposable
                 request.Headers.Add(LeaderRelay.Header, "leader");
             if (LastEventId is { } seen && receive is not null)
                 request.Headers.Add(WatchApi.LastEventHeader, $"{seen}");
+            if (WatchedHistory is not null)
+                request.Headers.Add(WatchApi.HistoryHeader, WatchedHistory);
             HttpCompletionOption wait = receive is null ? HttpCompletionOption.ResponseContentRead : HttpCompletionOption.ResponseHeadersRead;
             using HttpResponseMessage response = await _http.SendAsync(request, wait, timeout.Token).ConfigureAwait(false);
             if (response.Headers.TryGetValues(NodeHandle.StandingHeader, out IEnumerable<string>? standing))
                 _warn($"{endpoint} does not count as a member ({standing.First()}): its data may be old or missing. Name another node with --endpoints");
             if (receive is not null && response.StatusCode == HttpStatusCode.OK)
             {
+                if (response.Headers.TryGetValues(WatchApi.HistoryHeader, out IEnumerable<string>? history))
+                    WatchedHistory = history.First();
                 await ReceiveAsync(endpoint, response, receive, timeout, cancellationToken).ConfigureAwait(false);
                 return new(new ClusterReply(response.StatusCode, []), "", TryEnd.Answered);
             }
