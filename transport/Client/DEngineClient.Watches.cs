@@ -54,7 +54,9 @@ public sealed partial class DEngineClient
             }
 
             cancellationToken.ThrowIfCancellationRequested();
-            if (stream.Error is { } error) throw error;
+
+            // After a failover the watches of a whole node arrive at the others, and one that has begun waits for a place.
+            if (stream.Error is { } error && !(error is OverloadedException && position.HasBegun)) throw error;
             if (stream.WasRefused) await Task.Delay(WatchRetryInterval, cancellationToken).ConfigureAwait(false);
         }
     }

@@ -13,6 +13,9 @@ internal sealed class WatchPosition(WatchRequest asked)
     /// <summary>What to ask a node for. Progress pins a watch "from now", and keeps an idle one ahead of compaction.</summary>
     public WatchRequest Next { get; private set; } = asked with { Options = asked.Options with { WithProgress = true } };
 
+    /// <summary>A node has sent a batch.</summary>
+    public bool HasBegun { get; private set; }
+
     /// <summary>A node names its history. False: the watch has begun in another one, whose revisions mean nothing in this.</summary>
     public bool Admits(HistoryId history)
     {
@@ -24,6 +27,7 @@ internal sealed class WatchPosition(WatchRequest asked)
     /// <returns>Whether the caller gets the batch.</returns>
     public bool Advance(WatchBatch batch)
     {
+        HasBegun = true;
         if (batch.Revision >= Next.Options.FromRevision) Next = Next.Behind(batch);
         if (batch.Events.Count == 0 && (!asked.Options.WithProgress || batch.More || batch.Revision < _deliveredRevision)) return false;
         _deliveredRevision = batch.Revision;

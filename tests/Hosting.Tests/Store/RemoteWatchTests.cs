@@ -34,6 +34,16 @@ public sealed class RemoteWatchTests
     }
 
     [Fact]
+    public async Task An_idle_watch_is_moved_ahead_of_a_compaction_before_its_progress_is_due()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Watch.HeartbeatIntervalMs = 3_600_000);
+        await using DEngineClient remote = Connect(cluster.EndpointOf(1));
+        await using Watcher idle = await Watcher.BeginAsync(remote, "idle");
+        long compacted = await remote.CompactAsync(await remote.PutAsync("busy", "1"));
+        Assert.InRange((await idle.NextAsync()).Revision, compacted, long.MaxValue);
+    }
+
+    [Fact]
     public async Task A_stalled_reader_holds_up_nothing_else_and_is_told_of_the_compaction_after_what_it_was_sent()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
