@@ -1,0 +1,79 @@
+using DEngine.Core.Members;
+using DEngine.Core.Nodes;
+using DEngine.Core.Tests.Nodes;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using static DEngine.Txn;
+
+namespace DEngine.Core.Tests.StateMachine.Store;
+
+/// <summary>A leader under more work for the store than one entry, or one pass, does.</summary>
+public sealed class StoreLoadTests
+{
+    private readonly LoneNode _world = new();
+    private readonly Node _node;
+    private TimeSpan _now = TimeSpan.FromSeconds(10);
+
+    public StoreLoadTests()
+    {
+        var members = new Membership([new Member(new NodeId(1), MembershipRole.Voter)], level: FeatureLevel.Second);
+        var options = new NodeOptions { Store = new StoreBounds { HistoryRevisionsMax = 1, HistoryAgeMin = TimeSpan.Zero } };
+        _node = _world.Start(1, start => start with { Membership = members, Options = options });
+        for (int i = 0; i < 4; i++) RoundTrip();
+    }
+
+    [Fact]
+    public void Expiry_keeps_up_with_writers_that_add_more_in_a_round_trip_than_one_entry_ends()
+    {
+        const int PerRound = 10 * 128;
+        var brief = new PutOptions { TimeToLive = TimeSpan.FromMilliseconds(100) };
+        for (int round = 0; round < 40; round++)
+        {
+            foreach (int[] keys in Enumerable.Range(round * PerRound, PerRound).Chunk(128)) Submit(Do(keys.Select(key => Put($"{key}", "", brief))));
+            RoundTrip();
+        }
+
+        // A round trip takes a quarter of a second here.
+        Assert.InRange(_node.Store!.Leases.Count, 1, 10 * PerRound);
+    }
+
+    [Fact]
+    public void Compaction_keeps_up_with_writers_that_add_more_in_a_round_trip_than_one_entry_drops()
+    {
+        const int Transactions = 300;
+        Txn puts = Do(Enumerable.Range(0, 128).Select(key => Put($"{key}", "")));
+        for (int round = 0; round < 14; round++)
+        {
+            for (int i = 0; i < Transactions; i++) Submit(puts);
+            RoundTrip();
+        }
+
+        Assert.InRange(_node.Store!.Keys.Changes.Count, 1, 5 * Transactions * 128);
+    }
+
+    [Fact]
+    public void A_pass_ends_between_transactions_that_walk_many_keys()
+    {
+        for (int i = 0; i < 200; i++) Submit(Do(Enumerable.Range(128 * i, 128).Select(key => Put($"{key}", ""))));
+        RoundTrip();
+        long before = _node.AppliedIndex;
+        for (int i = 0; i < 50; i++) Submit(If(Version(KeyRange.All).Is(1)).Then(Delete("none")));
+        _node.Pump(_now);
+        _world.Persist(_node, _now);
+        _node.Pump(_now);
+        Assert.InRange(_node.AppliedIndex - before, 1, 5);
+    }
+
+    private void Submit(Txn transaction) => _node.SubmitCommand(0, EntryKind.Command, new StoreCommand.Transact(transaction).Encode().Fill(0, 0, 0), _now);
+
+    private void RoundTrip()
+    {
+        _node.Tick(_now += TimeSpan.FromMilliseconds(250));
+        _node.Pump(_now);
+        _world.Persist(_node, _now);
+        do _node.Pump(_now);
+        while (_node.AppliedIndex < _node.Raft.CommitIndex);
+    }
+}
