@@ -37,6 +37,7 @@ public sealed class LongHistoriesTests
     [Theory]
     [InlineData(0)]
     [InlineData(5)]
+    [Trait("Size", "Long")]
     public void Few_values_without_unknown_outcomes_leave_a_lost_write_no_excuse(int seed)
     {
         // A read of a value that is in use, but nowhere near this read.

@@ -12,6 +12,7 @@ public sealed partial class BrowserTests
     private const int PictureBytesMin = 60_000;
 
     [BrowserFact]
+    [Trait("Size", "Long")]
     public void A_run_of_50_000_events_is_shown_without_an_error()
     {
         string page = ReportPageTests.PageOf(ReportPageTests.Busy);

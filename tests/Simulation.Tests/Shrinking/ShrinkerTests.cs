@@ -21,6 +21,7 @@ public sealed class ShrinkerTests
 
     /// <summary>Clocks far beyond the bound that leases allow for: reads by lease are stale, and the run fails as it should.</summary>
     [Fact]
+    [Trait("Size", "Long")]
     public void A_failing_run_becomes_a_short_scenario_that_fails_in_the_same_way()
     {
         ShrinkResult result = Shrunk.Value;
@@ -43,6 +44,7 @@ public sealed class ShrinkerTests
 
     /// <summary>It failed at the tenth of a microsecond, and rounding its end was undone by cutting the run off where it fails.</summary>
     [Fact]
+    [Trait("Size", "Long")]
     public void The_end_of_a_shrunk_run_is_a_round_instant_behind_the_failure()
     {
         ShrinkResult result = Shrunk.Value;
@@ -53,6 +55,7 @@ public sealed class ShrinkerTests
     }
 
     [Fact]
+    [Trait("Size", "Long")]
     public void The_remarks_on_top_are_about_the_shrunk_run_itself()
     {
         ShrinkResult result = Shrunk.Value;
