@@ -80,6 +80,9 @@ done
 program testing storage/Testing/README.md Microsoft.NET.Sdk "DEngine.Testing=$version"
 says testing '[1-9][0-9]* promises kept'
 
+program store docs/store.md Microsoft.NET.Sdk "DEngine=$version"
+says store 'offer: Delete'
+
 program machine docs/state-machines.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$newest_hosting"
 says machine 'bob: False, seat 7: ada'
 
