@@ -61,9 +61,9 @@ packages: ## the NuGet packages, with their symbols: artifacts/packages
 test: ## the tests; the last line is the total
 	@.ci/test.sh
 
-test-long: build ## the long tests of real processes; then core, storage and simulator at full size; PROPERTY_SEEDS=360
+test-long: build ## the long tests of real processes; then core, storage, simulator and engine at full size; PROPERTY_SEEDS=360
 	@FILTER=Size=Long DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
-	@FILTER='Size=Long|Size!=Long' DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation))
+	@FILTER='Size=Long|Size!=Long' DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation Hosting))
 	@TRIMMED=1 .ci/test-packages.sh
 
 test-store: build ## leases, watches and transactions on real nodes that are killed and frozen; KILL_SECONDS=300
