@@ -7,6 +7,7 @@ namespace DEngine.Simulation.World;
 /// <param name="nominalRate">Local seconds per true second when nothing is wrong with it.</param>
 internal sealed class SimulatedClock(double nominalRate)
 {
+    private readonly List<(TimeSpan At, TimeSpan By)> _jumps = [];
     private TimeSpan _trueBase;
     private TimeSpan _localBase;
 
@@ -18,8 +19,8 @@ internal sealed class SimulatedClock(double nominalRate)
     /// <summary>The fastest that it has run.</summary>
     public double RateMax { get; private set; } = nominalRate;
 
-    /// <summary>All its jumps together.</summary>
-    public TimeSpan Jumped { get; private set; }
+    /// <summary>Its jumps from a true instant on, together.</summary>
+    public double JumpedMsSince(TimeSpan trueTime) => _jumps.Where(jump => jump.At >= trueTime).Sum(jump => jump.By.TotalMilliseconds);
 
     public TimeSpan ToLocal(TimeSpan trueTime) => new((long)((trueTime.Ticks - _trueBase.Ticks) * Rate) + _localBase.Ticks);
 
@@ -39,7 +40,7 @@ internal sealed class SimulatedClock(double nominalRate)
     public void Jump(TimeSpan now, TimeSpan by)
     {
         Restart(now, ToLocal(now) + by);
-        Jumped += by;
+        _jumps.Add((now, by));
     }
 
     public void SetRate(TimeSpan now, double rate)

@@ -64,8 +64,9 @@ internal sealed class KeyLeaseChecker(SimulatedWorld world)
 
     private bool IsPromised(ModelLease lease, TimeSpan at)
     {
+        if (!_renewedAt.TryGetValue((lease.Id, lease.Granted), out TimeSpan sentAt)) return false;
         SimulatedClock[] clocks = [.. world.Nodes.ToArray().Select(node => node.Clock)];
-        double countedMs = lease.TimeToLiveMs - clocks.Sum(clock => clock.Jumped.TotalMilliseconds);
-        return _renewedAt.TryGetValue((lease.Id, lease.Granted), out TimeSpan sentAt) && (at - sentAt).TotalMilliseconds * clocks.Max(clock => clock.RateMax) < countedMs;
+        double countedMs = lease.TimeToLiveMs - clocks.Sum(clock => clock.JumpedMsSince(sentAt));
+        return (at - sentAt).TotalMilliseconds * clocks.Max(clock => clock.RateMax) < countedMs;
     }
 }
