@@ -64,7 +64,7 @@ public sealed class TcpPort : IAsyncDisposable
         _places = new ConnectionPlaces(options.ConnectionsMax, options.SparePlaces);
         _memory = new ByteBudget(options.ClientBytesMax);
         _readMemory = new ByteBudget(options.ClientBytesMax / 2);
-        ushort version = services.Clients.StoreService is null ? Receipt.WireVersion : Handshake.StoreVersion;
+        ushort version = services.Clients?.StoreService is null ? Receipt.WireVersion : Handshake.StoreVersion;
         _identity = services.Identity with { VersionMax = Math.Max(services.Identity.VersionMax, version) };
     }
 

@@ -26,7 +26,7 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("/replica", 503)]
     [InlineData("/nowhere", 404)]
     [InlineData("/put", 405)]
-    [InlineData("/watch?key=k", 501)]
+    [InlineData("/v3/watch", 501)]
     public async Task Pages_answer_with_their_status(string path, int status)
     {
         // A probe that meets a pause of the machine says "not ready", as it should.
