@@ -22,6 +22,8 @@ public sealed class NoDescriptorsTests
         await using DEngineClient client = await cluster.ConnectAsync();
         await PutAsync(client, 1);
 
+        // The thread that writes the node's log ends when it is idle, and cannot be started again without descriptors. One case waits for that.
+        if (newFile == "*.snap") await UntilAsync(cluster[1], () => !HasThread(cluster[1], "dengine-log"));
         await LimitAsync(cluster[1], 0);
         Task writing = PutAsync(client, megabytes);
         await UntilAsync(cluster[1], () => cluster[1].Said.Contains(Waits, StringComparison.Ordinal));
@@ -32,6 +34,19 @@ public sealed class NoDescriptorsTests
         for (byte key = 1; key <= megabytes; key++) Assert.NotNull(await client.GetAsync(new[] { key }));
         Assert.False(cluster.HasLogged(1, "is full"));
         Assert.Equal(0, await cluster[1].TerminateAsync());
+    }
+
+    private static bool HasThread(RealNode node, string name)
+    {
+        try
+        {
+            return Directory.GetDirectories($"/proc/{node.Id}/task").Any(thread => File.ReadAllText($"{thread}/comm").TrimEnd() == name);
+        }
+        catch (IOException)
+        {
+            // A thread has ended meanwhile.
+            return true;
+        }
     }
 
     private static async Task PutAsync(DEngineClient client, int megabytes)

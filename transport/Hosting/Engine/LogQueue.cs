@@ -45,9 +45,7 @@ internal sealed partial class LogQueue
             _lines.Enqueue(write);
             _added++;
             Monitor.PulseAll(_gate);
-            if (_writer is not null) return;
-            _writer = new Thread(Run) { Name = "dengine-log", IsBackground = true };
-            _writer.UnsafeStart();
+            if (_writer is null) StartWriter();
         }
     }
 
@@ -66,6 +64,22 @@ internal sealed partial class LogQueue
                 _overdue = last;
                 return;
             }
+        }
+    }
+
+    /// <summary>Under the gate.</summary>
+    private void StartWriter()
+    {
+        try
+        {
+            _writer = new Thread(Run) { Name = "dengine-log", IsBackground = true };
+            _writer.UnsafeStart();
+        }
+        catch (Exception error) when (error is OutOfMemoryException or ThreadStartException)
+        {
+            // A process without descriptors can start no thread, and that is what the line may be about. The caller writes it.
+            _writer = null;
+            for (; _lines.TryDequeue(out Action? write); _written++) Forgive(write);
         }
     }
 
