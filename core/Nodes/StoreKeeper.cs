@@ -27,7 +27,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     private const long LatenessMsMax = 1000;
 
     /// <summary>So many entries end and drop more than all waiting writes can add.</summary>
-    private const int RoundEntriesMax = 2048;
+    private const int RoundEntriesMax = 8192;
 
     /// <summary>When this node saw which revision, oldest first. Followers keep them too, for when they lead.</summary>
     private readonly Queue<(TimeSpan At, long Revision)> _marks = new();
@@ -36,6 +36,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     private long _agedRevision;
     private int _roundEntries = 1;
     private int _changesAtRound;
+    private int _leasesAtRound;
     private LogPosition _proposed;
     private TimeSpan _proposedAt;
 
@@ -70,11 +71,11 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     /// </summary>
     private void ProposeRound(StoreEngine engine, StoreCommand.Maintain command, TimeSpan now)
     {
-        int changes = engine.Keys.Changes.Count;
+        (int changes, int leases) = (engine.Keys.Changes.Count, engine.Leases.Count);
         bool isLate = engine.HasLeftExpiredLeases && engine.Header.Clock.NowMs - engine.Leases.Earliest?.DeadlineMs > LatenessMsMax;
-        if (isLate || (engine.HasChangesToDrop && changes > _changesAtRound)) _roundEntries = Math.Min(2 * _roundEntries, RoundEntriesMax);
-        else if (!engine.HasChangesToDrop) _roundEntries = Math.Max(_roundEntries / 2, 1);
-        (_changesAtRound, _proposedAt) = (changes, now);
+        if ((isLate && leases >= _leasesAtRound) || (engine.HasChangesToDrop && changes > _changesAtRound)) _roundEntries = Math.Min(2 * _roundEntries, RoundEntriesMax);
+        else if (!isLate && !engine.HasChangesToDrop) _roundEntries = Math.Max(_roundEntries / 2, 1);
+        (_changesAtRound, _leasesAtRound, _proposedAt) = (changes, leases, now);
 
         ReadOnlyMemory<byte> payload = command.Encode().Fill(0, 0, 0);
         for (int i = 0; i < _roundEntries; i++)

@@ -6,7 +6,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 internal sealed partial class StoreEngine
 {
     /// <summary>Leases and keys that one entry ends, beyond the first lease. Other writes get their turn between two such entries.</summary>
-    public const int ExpiriesMax = 1000;
+    public const int ExpiriesMax = 200;
 
     /// <summary>The last entry that ended leases could not end all. Not replicated: it only paces the leader.</summary>
     public bool HasLeftExpiredLeases { get; private set; }

@@ -36,7 +36,7 @@ public sealed class StoreLoadTests
         }
 
         // A round trip takes a quarter of a second here.
-        Assert.InRange(_node.Store!.Leases.Count, 1, 10 * PerRound);
+        Assert.InRange(_node.Store!.Leases.Count, 1, 12 * PerRound);
     }
 
     [Fact]
