@@ -55,6 +55,9 @@ public sealed class DEngineOptions
     /// <summary><c>[tls]</c></summary>
     public TlsOptions Tls { get; set; } = new();
 
+    /// <summary><c>[auth]</c></summary>
+    public AuthOptions Auth { get; set; } = new();
+
     /// <summary>Null unless a section of the application's configuration has been read into these options.</summary>
     internal SectionReport? Section { get; set; }
 
@@ -72,6 +75,6 @@ public sealed class DEngineOptions
         (Cluster, Election, Replication, Batching) = (other.Cluster, other.Election, other.Replication, other.Batching);
         (ReadConsistency, Persistence, Snapshot, Backpressure) = (other.ReadConsistency, other.Persistence, other.Snapshot, other.Backpressure);
         (Promotion, Watch, Limits, Store) = (other.Promotion, other.Watch, other.Limits, other.Store);
-        (Storage, Monitoring, Tls) = (other.Storage, other.Monitoring, other.Tls);
+        (Storage, Monitoring, Tls, Auth) = (other.Storage, other.Monitoring, other.Tls, other.Auth);
     }
 }
