@@ -15,7 +15,8 @@ public static class HttpApiExtensions
     public static IServiceCollection AddDEngineHttpApi(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        services.TryAddSingleton(provider => NodeHttp.Factory(provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None));
+        services.TryAddSingleton(
+            provider => NodeHttp.Factory(etcd: null, provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None));
         return services;
     }
 
@@ -23,6 +24,6 @@ public static class HttpApiExtensions
     public static EngineServices WithHttpApi(this EngineServices services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        return services with { HttpApi = NodeHttp.Factory(CancellationToken.None) };
+        return services with { HttpApi = services.HttpApi ?? NodeHttp.Factory(etcd: null, CancellationToken.None) };
     }
 }

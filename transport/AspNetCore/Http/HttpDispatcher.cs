@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace DEngine.Server.Http;
 
 /// <summary>Finds a request's handler, and makes an answer of whatever it throws.</summary>
-internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRoute> routes, UnreadBodies unread, ILogger logger)
+internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRoute> routes, IEtcdApi? etcd, UnreadBodies unread, ILogger logger)
     : IHttpApplication<DefaultHttpContext>
 {
     private readonly string _paths = string.Join(' ', routes.Keys.Where(path => routes[path].Method is not null).Order(StringComparer.Ordinal));
@@ -78,16 +78,21 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
             throw new ApiException(ApiError.InvalidRequest("a web page may not change anything here: leave out the header Origin"));
         if (routes.TryGetValue(request.Path.Value ?? "", out HttpRoute? route) && route.Allows(request.Method))
             return route.Handler(context);
+        if (route is null && etcd is not null && IsEtcdPath(request.Path.Value))
+            return etcd.ServeGatewayAsync(context);
 
         // It may have a place of the health checks.
         context.Response.Headers.Connection = "close";
         if (route is null && request.Path.StartsWithSegments("/v3", StringComparison.Ordinal))
-            throw new ApiException(ApiError.NotImplemented($"the API of etcd is not in this version; there are: {_paths}"));
+            throw new ApiException(ApiError.NotImplemented($"the API of etcd is not served here: an application turns it on with AddDEngineEtcdApi(); there are: {_paths}"));
         if (route is null)
             return ApiResponse.WriteErrorAsync(context, ApiError.NotFound($"there is no {request.Path.Value}; there are: {_paths}"));
         context.Response.Headers.Allow = route.Allowed;
         throw new ApiException(ApiError.MethodNotAllowed($"{request.Path.Value} takes {route.Method}, not {request.Method}"));
     }
+
+    /// <summary>/v3beta and /v3alpha are among them.</summary>
+    private static bool IsEtcdPath(string? path) => path is "/version" or "/health" or "/livez" or ['/', 'v', '3', ..];
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "{Path} is answered {Status}: {Reason}")]
     private static partial void LogRefused(ILogger logger, string? path, int status, string reason);

@@ -45,7 +45,7 @@ internal sealed class HttpServer : IAsyncDisposable
 
     /// <summary>Serves connections that a port has accepted, and counts.</summary>
     public static async Task<HttpServer> StartAsync(
-        HandedOverConnections transport, IReadOnlyDictionary<string, HttpRoute> routes, long bodyBytesMax, ILoggerFactory loggers)
+        HandedOverConnections transport, IReadOnlyDictionary<string, HttpRoute> routes, long bodyBytesMax, ILoggerFactory loggers, IEtcdApi? etcd = null)
     {
         KestrelServerOptions options = new() { AddServerHeader = false };
         options.Limits.MaxRequestLineSize = RequestLineBytesMax;
@@ -56,6 +56,7 @@ internal sealed class HttpServer : IAsyncDisposable
         options.Listen(IPAddress.None, 0, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
+            if (etcd is not null) listen.Use(http1 => Http2Preface.Choose(etcd.ServeHttp2Async, http1));
             listen.Use(JsonRefusals.Around);
         });
 
@@ -64,7 +65,7 @@ internal sealed class HttpServer : IAsyncDisposable
         KestrelServer kestrel = new(Options.Create(options), transport, loggers);
         try
         {
-            await kestrel.StartAsync(new HttpDispatcher(routes, unread, loggers.CreateLogger("DEngine.Http")), CancellationToken.None).ConfigureAwait(false);
+            await kestrel.StartAsync(new HttpDispatcher(routes, etcd, unread, loggers.CreateLogger("DEngine.Http")), CancellationToken.None).ConfigureAwait(false);
             return new HttpServer(kestrel);
         }
         catch

@@ -10,6 +10,7 @@ internal sealed partial class NodeHttp : IHttpApi
 {
     private readonly NodeHandle _node = new();
     private readonly HandedOverConnections _connections;
+    private IEtcdApi? _etcd;
     private HttpServer? _api;
     private HttpServer? _monitoring;
     private MonitoringPort? _monitoringPort;
@@ -20,15 +21,17 @@ internal sealed partial class NodeHttp : IHttpApi
     /// <param name="loggers">For Kestrel and the handlers.</param>
     /// <param name="log">For the port of the metrics.</param>
     /// <param name="onFatal">Told of an unexpected exception at the port of the metrics; null: it is only logged.</param>
+    /// <param name="etcd">Null: etcd's API is not served.</param>
     /// <exception cref="ConfigurationException">The port of the metrics cannot be opened.</exception>
-    public static async Task<NodeHttp> StartAsync(DEngineOptions options, ILoggerFactory loggers, ILogger log, Action<Exception>? onFatal)
+    public static async Task<NodeHttp> StartAsync(DEngineOptions options, ILoggerFactory loggers, ILogger log, Action<Exception>? onFatal, EtcdApiFactory? etcd)
     {
         NodeHttp http = new(loggers);
         try
         {
             RequestLimits limits = RequestLimits.Of(options);
+            http._etcd = etcd?.Invoke(http._node, limits, loggers);
             http._api = await HttpServer.StartAsync(
-                http._connections, Routes.Api(http._node, limits, options.ReadConsistency), limits.TxnBodyBytesMax, loggers).ConfigureAwait(false);
+                http._connections, Routes.Api(http._node, limits, options.ReadConsistency), limits.TxnBodyBytesMax, loggers, http._etcd).ConfigureAwait(false);
             if (!options.Monitoring.PrometheusEnabled)
                 return http;
 
@@ -47,11 +50,12 @@ internal sealed partial class NodeHttp : IHttpApi
     }
 
     /// <summary>For an embedded node, whose application must outlive a fault of the metrics' port.</summary>
+    /// <param name="etcd">Null: etcd's API is not served.</param>
     /// <param name="stopping">Cancelled when the application begins to stop.</param>
-    public static HttpApiFactory Factory(CancellationToken stopping) => async (options, given) =>
+    public static HttpApiFactory Factory(EtcdApiFactory? etcd, CancellationToken stopping) => async (options, given) =>
     {
         ForgivingLoggers loggers = new(given);
-        NodeHttp http = await StartAsync(options, loggers, loggers.CreateLogger(EngineLog.EngineCategory), onFatal: null).ConfigureAwait(false);
+        NodeHttp http = await StartAsync(options, loggers, loggers.CreateLogger(EngineLog.EngineCategory), onFatal: null, etcd).ConfigureAwait(false);
         _ = stopping.Register(http.SetStopping);
         return http;
     };
@@ -71,7 +75,7 @@ internal sealed partial class NodeHttp : IHttpApi
 
     public async ValueTask DisposeAsync()
     {
-        foreach (IAsyncDisposable part in new IAsyncDisposable?[] { _monitoringPort, _monitoring, _api }.OfType<IAsyncDisposable>())
+        foreach (IAsyncDisposable part in new IAsyncDisposable?[] { _monitoringPort, _monitoring, _api, _etcd }.OfType<IAsyncDisposable>())
             await part.DisposeAsync().ConfigureAwait(false);
         _node.Dispose();
     }

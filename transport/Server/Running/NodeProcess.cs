@@ -1,6 +1,7 @@
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
 using DEngine.Engine;
+using DEngine.Etcd;
 using DEngine.Server.CommandLine;
 using DEngine.Server.Http;
 using DEngine.Server.Logging;
@@ -55,7 +56,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
     private async Task<int> RunAsync(StopSignal signal, LoggerFactory loggers, ILogger log)
     {
         using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
-        await using NodeHttp http = await NodeHttp.StartAsync(options, loggers, log, OnFatal).ConfigureAwait(false);
+        await using NodeHttp http = await NodeHttp.StartAsync(options, loggers, log, OnFatal, EtcdApi.Create).ConfigureAwait(false);
         using UnhandledExceptions unhandled = new(OnFatal);
         await using GarbageLimit garbage = new();
         EngineServices services = new() { LoggerFactory = loggers, HttpConnections = http.Offer, OnFatal = OnFatal };

@@ -1,0 +1,33 @@
+using DEngine.Etcd.Gateway;
+using DEngine.Etcd.Serving;
+using DEngine.Server.Http;
+using Microsoft.AspNetCore.Connections;
+
+namespace DEngine.Etcd;
+
+/// <summary>etcd's API at one node. Each of its two halves is built when the first client asks for it.</summary>
+internal sealed class EtcdApi : IEtcdApi
+{
+    private readonly Lazy<JsonGateway> _gateway;
+    private readonly Lazy<Task<GrpcServer>> _grpc;
+
+    private EtcdApi(EtcdNode node)
+    {
+        Lazy<EtcdServices> services = new(() => new EtcdServices(node));
+        _gateway = new(() => new JsonGateway(node, services.Value));
+        _grpc = new(() => Task.Run(() => GrpcServer.StartAsync(node, services.Value)));
+    }
+
+    /// <inheritdoc cref="EtcdApiFactory"/>
+    public static IEtcdApi Create(NodeHandle node, RequestLimits limits, ILoggerFactory loggers) => new EtcdApi(new EtcdNode(node, limits, loggers));
+
+    public Task ServeGatewayAsync(HttpContext context) => _gateway.Value.ServeAsync(context);
+
+    public async Task ServeHttp2Async(ConnectionContext connection) =>
+        await (await _grpc.Value.ConfigureAwait(false)).ServeAsync(connection).ConfigureAwait(false);
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_grpc.IsValueCreated) await (await _grpc.Value.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,20 @@
+using DEngine.Etcd.Rpc;
+using DEngine.Store;
+
+namespace DEngine.Etcd;
+
+/// <summary>What one call works with.</summary>
+/// <param name="Engine">For members and maintenance.</param>
+/// <param name="Client">The store, on behalf of the caller.</param>
+internal readonly record struct EtcdCall(EmbeddedEngine Engine, IKeyValueClient Client)
+{
+    /// <summary>What is behind <see cref="Client"/>.</summary>
+    public StoreCalls Store => StoreCalls.Of(Client);
+
+    /// <summary>The header of an answer, with the revision that this node's store has now.</summary>
+    public ResponseHeader Header() => Header(Engine.StoreRevision);
+
+    /// <summary>A member's id is its node id. The cluster's id is drawn when the cluster is formed, and anew after a restore.</summary>
+    public ResponseHeader Header(long revision) =>
+        new() { ClusterId = Engine.History.Root, MemberId = Engine.NodeId, Revision = revision, RaftTerm = (ulong)Engine.Metrics.Term };
+}

@@ -1,0 +1,89 @@
+using DEngine.Protocol.KeyValue;
+using Grpc.Core;
+
+namespace DEngine.Etcd;
+
+/// <summary>etcd's errors. Its clients compare the whole text, so never change one.</summary>
+internal static partial class EtcdErrors
+{
+    public const string CompactedText = "etcdserver: mvcc: required revision has been compacted";
+
+    /// <summary>The trailer that has DEngine's own message, which says more than etcd's text.</summary>
+    private const string DetailTrailer = "dengine-detail-bin";
+
+    /// <summary>An error with a text of etcd's, which is given without "etcdserver: ".</summary>
+    public static RpcException Of(StatusCode code, string text) => new(new Status(code, "etcdserver: " + text));
+
+    /// <summary>An error for which etcd has no text.</summary>
+    public static RpcException Own(StatusCode code, string message) => new(new Status(code, "dengine: " + message));
+
+    public static RpcException Invalid(string text) => Of(StatusCode.InvalidArgument, text);
+
+    public static RpcException NoLeader() => Of(StatusCode.Unavailable, "no leader");
+
+    public static RpcException Stopped() => Of(StatusCode.Unavailable, "server stopped");
+
+    /// <summary>The outcome of a write is unknown. No client of etcd repeats a write after it.</summary>
+    public static RpcException TimedOut() => Of(StatusCode.Unavailable, "request timed out");
+
+    public static RpcException TooLarge() => Invalid("request is too large");
+
+    public static RpcException TooManyRequests() => Of(StatusCode.ResourceExhausted, "too many requests");
+
+    public static RpcException Compacted() => new(new Status(StatusCode.OutOfRange, CompactedText));
+
+    public static RpcException FutureRevision() => Of(StatusCode.OutOfRange, "mvcc: required revision is a future revision");
+
+    public static RpcException LeaseNotFound() => Of(StatusCode.NotFound, "requested lease not found");
+
+    public static RpcException Of(RequestMistake mistake) => mistake.Kind switch
+    {
+        MistakeKind.EmptyKey => Invalid("key is not provided"),
+        MistakeKind.TooLarge => TooLarge(),
+        MistakeKind.TooManyOperations => Invalid("too many operations in txn request"),
+        MistakeKind.DuplicateKey => Invalid("duplicate key given in txn request"),
+        MistakeKind.TimeToLive => Of(StatusCode.OutOfRange, "too large lease TTL"),
+        _ => Own(StatusCode.InvalidArgument, mistake.Message),
+    };
+
+    /// <summary>The error that a client gets for whatever a service has thrown. An unexpected exception is logged.</summary>
+    public static RpcException From(Exception error, EtcdNode node)
+    {
+        switch (error)
+        {
+            case RpcException known:
+                return known;
+            case DEngineException refusal:
+                return new RpcException(Translate(refusal, node).Status, new Metadata { { DetailTrailer, System.Text.Encoding.UTF8.GetBytes(refusal.Message) } });
+            case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
+                return Stopped();
+            case OperationCanceledException or IOException:
+                return Of(StatusCode.Cancelled, "request canceled");
+            case ObjectDisposedException:
+                return Stopped();
+            default:
+                LogUnexpected(node.Log, error);
+                return Own(StatusCode.Internal, "this node made a mistake; its log says more");
+        }
+    }
+
+    private static RpcException Translate(DEngineException refusal, EtcdNode node) => refusal.Code switch
+    {
+        ErrorCodes.TooLarge => TooLarge(),
+        ErrorCodes.Overloaded => TooManyRequests(),
+        ErrorCodes.NoLeader => NoLeader(),
+        ErrorCodes.NotReady => node.Stopping.IsCancellationRequested ? Stopped() : Own(StatusCode.Unavailable, refusal.Message),
+        ErrorCodes.UnknownOutcome => TimedOut(),
+        ErrorCodes.StorageFull => Of(StatusCode.ResourceExhausted, "mvcc: database space exceeded"),
+        ErrorCodes.LeaseNotFound => LeaseNotFound(),
+        ErrorCodes.LeaseExists => Of(StatusCode.FailedPrecondition, "lease already exists"),
+        ErrorCodes.KeyNotFound => Invalid("key not found"),
+        ErrorCodes.Compacted or ErrorCodes.HistoryChanged => Compacted(),
+        ErrorCodes.FutureRevision => FutureRevision(),
+        ErrorCodes.InvalidRequest => Own(StatusCode.InvalidArgument, refusal.Message),
+        _ => Own(StatusCode.FailedPrecondition, refusal.Message),
+    };
+
+    [LoggerMessage(400, LogLevel.Error, "a call of etcd's API failed unexpectedly")]
+    private static partial void LogUnexpected(ILogger logger, Exception exception);
+}

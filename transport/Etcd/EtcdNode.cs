@@ -1,0 +1,42 @@
+using DEngine.Server.Http;
+using Grpc.Core;
+
+namespace DEngine.Etcd;
+
+/// <summary>The node as etcd's services see it. Any thread.</summary>
+internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerFactory loggers)
+{
+    /// <summary>The release of etcd whose API is served. Clients choose features by it: Kubernetes trusts progress requests from 3.5.13 on.</summary>
+    public const string Version = "3.5.16";
+
+    /// <summary>The metadata by which a client asks for an error instead of a wait while there is no leader.</summary>
+    private const string RequireLeader = "hasleader";
+
+    private IKeyValueClient? _client;
+
+    /// <summary>For what needs no caller, such as health. Calls use <see cref="Enter(HttpContext)"/>.</summary>
+    public NodeHandle Handle => handle;
+
+    /// <summary>Shared with the node's HTTP API.</summary>
+    public RequestLimits Limits => limits;
+
+    public ILoggerFactory Loggers => loggers;
+
+    public ILogger Log { get; } = loggers.CreateLogger("DEngine.Etcd");
+
+    /// <inheritdoc cref="NodeHandle.Stopping"/>
+    public CancellationToken Stopping => handle.Stopping;
+
+    /// <inheritdoc cref="Enter(HttpContext)"/>
+    public EtcdCall Enter(ServerCallContext context) => Enter(context.GetHttpContext());
+
+    /// <summary>Gives a call its engine and its store. Every call, by gRPC or as JSON, begins here.</summary>
+    /// <exception cref="RpcException">The node is starting or stopping, or knows no leader and the client demands one.</exception>
+    public EtcdCall Enter(HttpContext context)
+    {
+        if (Stopping.IsCancellationRequested) throw EtcdErrors.Stopped();
+        EmbeddedEngine engine = handle.Engine ?? throw EtcdErrors.NoLeader();
+        if (engine.Leader is null && context.Request.Headers[RequireLeader] == "true") throw EtcdErrors.NoLeader();
+        return new EtcdCall(engine, _client ??= engine.ClientForRemoteCallers);
+    }
+}

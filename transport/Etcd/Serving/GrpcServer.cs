@@ -1,0 +1,69 @@
+using System.Net;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Options;
+
+namespace DEngine.Etcd.Serving;
+
+/// <summary>
+/// Speaks HTTP/2 on connections that the node's HTTP server has accepted, and goes on owning. It is a second Kestrel because limits belong to a server, and
+/// those of HTTP/1.1 would harm streams.
+/// </summary>
+internal sealed class GrpcServer : IAsyncDisposable
+{
+    private readonly KestrelServer _kestrel;
+    private readonly GrpcMethods _methods;
+    private ConnectionDelegate? _http2;
+
+    private GrpcServer(EtcdNode node, EtcdServices services)
+    {
+        _methods = new GrpcMethods(node, services);
+
+        // TLS ends before Kestrel, which then sees the scheme https on a plain connection.
+        KestrelServerOptions options = new() { AddServerHeader = false, AllowAlternateSchemes = true };
+
+        // With the default of 100, a unary call waits behind as many watches.
+        options.Limits.Http2.MaxStreamsPerConnection = GrpcDispatcher.CallsMax;
+
+        // A least rate would reset the whole connection for one stalled watcher.
+        options.Limits.MinResponseDataRate = null;
+
+        // etcd's clients keep an idle connection for good.
+        options.Limits.KeepAliveTimeout = Timeout.InfiniteTimeSpan;
+        options.Listen(IPAddress.None, 0, listen =>
+        {
+            listen.Protocols = HttpProtocols.Http2;
+            listen.Use(next => _http2 = next);
+        });
+        _kestrel = new KestrelServer(Options.Create(options), new NoListener(), node.Loggers);
+    }
+
+    public static async Task<GrpcServer> StartAsync(EtcdNode node, EtcdServices services)
+    {
+        GrpcServer server = new(node, services);
+        await server._kestrel.StartAsync(new GrpcDispatcher(server._methods), CancellationToken.None).ConfigureAwait(false);
+        return server;
+    }
+
+    public Task ServeAsync(ConnectionContext connection) => _http2!(connection);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _kestrel.StopAsync(CancellationToken.None).ConfigureAwait(false);
+        _kestrel.Dispose();
+        _methods.Dispose();
+    }
+
+    private sealed class NoListener : IConnectionListenerFactory, IConnectionListener
+    {
+        public EndPoint EndPoint { get; } = new IPEndPoint(IPAddress.None, 0);
+
+        public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) => new(this);
+
+        public ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) => default;
+
+        public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => default;
+
+        public ValueTask DisposeAsync() => default;
+    }
+}
