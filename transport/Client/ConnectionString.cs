@@ -26,6 +26,8 @@ internal sealed class ConnectionString
         new(nameof(DEngineClientOptions.RequestsMax), "a number from 1", (o, text) => ToNumber(text) is > 0 and int count ? o with { RequestsMax = count } : null),
         new(nameof(DEngineClientOptions.KeyBytesMax), "a number from 1", (o, text) => ToNumber(text) is > 0 and int bytes ? o with { KeyBytesMax = bytes } : null),
         new(nameof(DEngineClientOptions.ValueBytesMax), "a number from 0", (o, text) => ToNumber(text) is { } bytes ? o with { ValueBytesMax = bytes } : null),
+        new(nameof(DEngineClientOptions.User), "a user's name", (o, text) => text.Length > 0 ? o with { User = text } : null),
+        new(nameof(DEngineClientOptions.Password), "any text", (o, text) => o with { Password = text }),
     ];
 
     private readonly List<NodeAddress> _endpoints = [];
@@ -70,7 +72,7 @@ internal sealed class ConnectionString
         if (NodeAddress.TryParse(bare, out address)) return null;
 
         // These two may hold a password, which must not reach a log.
-        if (text.Contains('@', StringComparison.Ordinal)) return $"found an address with a user name, allowed: {EndpointForms}; this version has no logins";
+        if (text.Contains('@', StringComparison.Ordinal)) return $"found an address with a user name, allowed: {EndpointForms}; say user=NAME,password=SECRET";
         if (text.IndexOf('=', StringComparison.Ordinal) is >= 0 and int equals) return $"found the option {Quote(text[..equals])}, allowed: {EndpointForms}";
 
         string hint = text.StartsWith("https://", StringComparison.OrdinalIgnoreCase) ? "; TLS is not in this version"
@@ -84,12 +86,23 @@ internal sealed class ConnectionString
     /// <param name="place">Where it comes from, for its mistakes; may be empty.</param>
     public void Add(string text, string place)
     {
+        bool followsPassword = false;
         foreach (string part in Split(text))
         {
+            (int mistakes, string? password) = (_mistakes.Count, _options.Password);
             if (part.Split('=', 2, StringSplitOptions.TrimEntries) is [var name, var value] && !name.Contains(':', StringComparison.Ordinal))
                 Set(name, value, place);
             else
                 AddEndpoint(part, place);
+
+            // What follows a password may be the rest of it.
+            if (followsPassword && _mistakes.Count > mistakes)
+            {
+                _mistakes.RemoveAt(mistakes);
+                Report(place, "found a mistake behind the password, which cannot hold ',' or ';' here, allowed: endpoints and options; or set DEngineClientOptions.Password");
+            }
+
+            followsPassword |= _options.Password != password;
         }
     }
 

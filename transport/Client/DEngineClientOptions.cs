@@ -18,6 +18,12 @@ public sealed record DEngineClientOptions
     /// <summary>The cluster that is meant; null for whichever is found.</summary>
     public string? ClusterId { get; init; }
 
+    /// <summary>The user to log in as, on every connection; null for none, or for the name of the client's certificate.</summary>
+    public string? User { get; init; }
+
+    /// <summary>The password of <see cref="User"/>. Without TLS it travels in clear. <see cref="ToString"/> leaves it out.</summary>
+    public string? Password { get; init; }
+
     /// <summary>How long a request may take before it is given up. Above 0, or infinite; default 5 s.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -43,4 +49,7 @@ public sealed record DEngineClientOptions
     /// </param>
     /// <exception cref="ArgumentException">It has mistakes; the message lists all of them.</exception>
     public static DEngineClientOptions Parse(string connectionString) => ConnectionString.Parse(connectionString);
+
+    /// <summary>The endpoints and the user, and no secret.</summary>
+    public override string ToString() => $"{string.Join(',', Endpoints)}{(User is null ? "" : $",user={User}")}";
 }

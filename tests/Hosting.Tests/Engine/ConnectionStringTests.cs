@@ -62,7 +62,7 @@ public sealed class ConnectionStringTests
         Assert.Contains(expected, Assert.Throws<ArgumentException>(() => ConnectionString.Parse(text)).Message, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("a:1,password=secret")]
+    [InlineData("a:1,password=top,secret")]
     [InlineData("http://ada:secret@a:1")]
     [InlineData("http://a:1/?password=secret")]
     public void A_password_is_refused_and_not_repeated(string text)
