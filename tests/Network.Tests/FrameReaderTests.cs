@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire;
@@ -20,7 +21,7 @@ public sealed class FrameReaderTests
             for (int at = 0; at < sent.Length; at += cut) await pair.Left.SendAsync(sent.AsMemory(at, Math.Min(cut, sent.Length - at)));
             pair.Left.Dispose();
         });
-        using var reader = new FrameReader(pair.Right, 1 << 20, default);
+        using var reader = new FrameReader(new NetworkStream(pair.Right), 1 << 20, default);
         var received = new List<byte>();
         while (await reader.ReceiveAsync())
         {
@@ -48,7 +49,7 @@ public sealed class FrameReaderTests
         byte[] large = Frames(1, 100_000, smallest: 90_000);
         await pair.Left.SendAsync((byte[])[.. good, .. large]);
         pair.Left.Dispose();
-        using var reader = new FrameReader(pair.Right, 10_000, default);
+        using var reader = new FrameReader(new NetworkStream(pair.Right), 10_000, default);
         FrameError error = FrameError.None;
         int verified = 0;
         while (error == FrameError.None && await reader.ReceiveAsync()) error = reader.Scan(out verified);
@@ -62,7 +63,7 @@ public sealed class FrameReaderTests
         using SocketPair pair = await SocketPair.CreateAsync();
         byte[] few = Frames(1, 50);
         await pair.Left.SendAsync(few);
-        using var reader = new FrameReader(pair.Right, 10_000, default);
+        using var reader = new FrameReader(new NetworkStream(pair.Right), 10_000, default);
         int verified = 0;
         while (verified == 0 && await reader.ReceiveAsync()) reader.Scan(out verified);
         byte[] given = reader.Detach(verified);

@@ -30,8 +30,8 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
         ConnectTimeout = Patience.Long,
     };
 
-    /// <summary>It does not run, so frames stay in its inbox until that is full.</summary>
-    private readonly LoopAlone _alone = new(new MemoryLog(), new NodeLoopOptions { InboxBytesMax = 1 << 20 }, isStarted: false);
+    /// <summary>It does not run, so tasks read its sockets, and frames stay in its inbox until that is full.</summary>
+    private readonly LoopAlone _alone = new(new MemoryLog(), new NodeLoopOptions { InboxBytesMax = 1 << 20, PollsSockets = false }, isStarted: false);
     private readonly PeerNetworkTests.Observer _observer = new();
     private readonly ConcurrentQueue<MessageKind> _heard = new();
     private readonly TcpPort _port;

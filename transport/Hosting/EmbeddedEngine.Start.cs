@@ -47,7 +47,7 @@ public sealed partial class EmbeddedEngine
             IsMemFirst = options.Persistence.Strategy == PersistenceStrategy.MemFirst,
         };
         var observer = _observer = new EngineObserver(NodeId, loggers, _board, Metrics, _membersLog, DataDirectory);
-        _network = new PeerNetwork(identity, transport, observer, OnFatal, (peer, said) => _loop!.PostGreeting(peer, said));
+        _network = new PeerNetwork(identity, transport, observer, OnFatal, (peer, said) => _loop!.PostGreeting(peer, said)) { Adopt = stream => _loop!.Adopt(stream) };
         NodeOptions node = EngineSettings.ToNode(options);
         node = node with { Raft = node.Raft with { KnownLevel = services.KnownLevel } };
         NodeStart start = storage.Recovery.Begin(identity.Node, listed, node, storage.StateMachine, storage.Life.Stamp);

@@ -11,6 +11,7 @@ using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Greeting;
+using DEngine.Runtime.Polling;
 using DEngine.Threads;
 
 namespace DEngine.Network;
@@ -118,7 +119,7 @@ public sealed class TcpPort : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await StopAcceptingAsync().ConfigureAwait(false);
-        foreach (Socket socket in _connections.Keys) socket.Dispose();
+        foreach (Socket socket in _connections.Keys) PolledStream.Close(socket);
         await Task.WhenAll(_connections.Values).ConfigureAwait(false);
     }
 
@@ -137,7 +138,7 @@ public sealed class TcpPort : IAsyncDisposable
     {
         foreach ((Socket socket, HistoryId history) in _histories)
         {
-            if (!_identity.Directory.History.IsRelatedTo(history)) socket.Dispose();
+            if (!_identity.Directory.History.IsRelatedTo(history)) PolledStream.Close(socket);
         }
     }
 
@@ -278,7 +279,8 @@ public sealed class TcpPort : IAsyncDisposable
 
         deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         await Task.Yield();
-        string? fault = await RunAcceptedAsync(socket, source, hello!, buffer.AsMemory(length..received)).ConfigureAwait(false);
+        using Stream stream = _services.Clients.Loop.Adopt(new NetworkStream(socket, ownsSocket: true));
+        string? fault = await RunAcceptedAsync(socket, stream, source, hello!, buffer.AsMemory(length..received)).ConfigureAwait(false);
         if (fault is not null) Refuse(source, fault);
     }
 
@@ -290,16 +292,16 @@ public sealed class TcpPort : IAsyncDisposable
         return true;
     }
 
-    private Task<string?> RunAcceptedAsync(Socket socket, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received) =>
+    private Task<string?> RunAcceptedAsync(Socket socket, Stream stream, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received) =>
         hello.Role != ConnectionRole.Client
-            ? RunPeerAsync(socket, source, hello, received)
-            : new ClientConnection(socket, _services.Clients, _options, _memory, _readMemory, hello.FrameBytesMax)
+            ? RunPeerAsync(socket, stream, source, hello, received)
+            : new ClientConnection(stream, _services.Clients, _options, _memory, _readMemory, hello.FrameBytesMax)
             {
                 Store = hello.VersionMax >= Handshake.StoreVersion ? _services.Clients.StoreService : null,
                 History = () => _identity.Directory.History,
             }.RunAsync(received);
 
-    private async Task<string?> RunPeerAsync(Socket socket, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received)
+    private async Task<string?> RunPeerAsync(Socket socket, Stream stream, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received)
     {
         NodeId peer = hello.Sender;
         List<Socket> over = [];
@@ -308,12 +310,12 @@ public sealed class TcpPort : IAsyncDisposable
         lock (_peersGate) isOnly = peers.Add(peer, hello.Directory, socket, over);
         try
         {
-            foreach (Socket before in over) before.Dispose();
+            foreach (Socket before in over) PolledStream.Close(before);
             _histories[socket] = hello.Directory.History;
             if (!_identity.Directory.History.IsRelatedTo(hello.Directory.History)) return null;
             if (!isOnly && _twice.IsDue(peer, _clock.Now, out _)) _services.Observer.OnPeerTwice(peer, source.ToString());
             _services.OnPeerSeen(peer, hello.Directory);
-            var connection = new PeerConnection(socket, hello, _services.Clients.Loop, _options, _services.OnPeerHeard);
+            var connection = new PeerConnection(stream, hello, _services.Clients.Loop, _options, _services.OnPeerHeard);
             return await connection.RunAsync(received).ConfigureAwait(false);
         }
         finally

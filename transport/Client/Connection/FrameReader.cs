@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
 
@@ -13,20 +13,20 @@ namespace DEngine.Connection;
 internal sealed class FrameReader : IDisposable
 {
     private readonly int _bufferBytes;
-    private readonly Socket _socket;
+    private readonly Stream _stream;
     private readonly int _frameBytesMax;
     private byte[] _buffer;
     private int _length;
     private int _wanted;
 
-    /// <param name="socket">To receive from.</param>
+    /// <param name="stream">To receive from.</param>
     /// <param name="frameBytesMax">Largest whole frame.</param>
     /// <param name="received">What came with the hello already.</param>
     /// <param name="bufferBytes">Held while no longer frame is under way; a power of two.</param>
-    public FrameReader(Socket socket, int frameBytesMax, ReadOnlySpan<byte> received, int bufferBytes = 64 << 10)
+    public FrameReader(Stream stream, int frameBytesMax, ReadOnlySpan<byte> received, int bufferBytes = 64 << 10)
     {
         _bufferBytes = bufferBytes;
-        _socket = socket;
+        _stream = stream;
         _frameBytesMax = frameBytesMax;
         _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(_bufferBytes, received.Length));
         received.CopyTo(_buffer);
@@ -52,7 +52,7 @@ internal sealed class FrameReader : IDisposable
         Consume(_length);
         while (left > 0)
         {
-            int count = await _socket.ReceiveAsync(_buffer.AsMemory(0, Math.Min(left, _buffer.Length)), cancellationToken).ConfigureAwait(false);
+            int count = await _stream.ReadAsync(_buffer.AsMemory(0, Math.Min(left, _buffer.Length)), cancellationToken).ConfigureAwait(false);
             if (count == 0) return false;
             checksum = Crc32C.Compute(_buffer.AsSpan(0, count), checksum);
             left -= count;
@@ -62,10 +62,11 @@ internal sealed class FrameReader : IDisposable
     }
 
     /// <summary>Receives more; false when the other side has closed.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<bool> ReceiveAsync(CancellationToken cancellationToken = default)
     {
         if (_length == _buffer.Length) Resize((int)Math.Min(Math.Max(_wanted, _length + 1L), _length * 2L));
-        int count = await _socket.ReceiveAsync(_buffer.AsMemory(_length), SocketFlags.None, cancellationToken).ConfigureAwait(false);
+        int count = await _stream.ReadAsync(_buffer.AsMemory(_length), cancellationToken).ConfigureAwait(false);
         _length += count;
         ReceivedBytes += count;
         return count > 0;

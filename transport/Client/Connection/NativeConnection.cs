@@ -40,7 +40,7 @@ internal sealed class NativeConnection : IAsyncDisposable
 
     private static readonly TimeSpan LastFramesTime = TimeSpan.FromMilliseconds(500);
 
-    private readonly Socket _socket;
+    private readonly Stream _stream;
     private readonly INativeReceiver _receiver;
     private readonly IStoreResponseHandler? _store;
     private readonly ConnectionOptions _options;
@@ -53,9 +53,9 @@ internal sealed class NativeConnection : IAsyncDisposable
     private Task _receiving = Task.CompletedTask;
     private Task _writing = Task.CompletedTask;
 
-    private NativeConnection(Socket socket, ServerHello answer, INativeReceiver receiver, ConnectionOptions options)
+    private NativeConnection(Stream stream, ServerHello answer, INativeReceiver receiver, ConnectionOptions options)
     {
-        _socket = socket;
+        _stream = stream;
         _receiver = receiver;
         _store = answer.Version >= Handshake.StoreVersion ? receiver as IStoreResponseHandler : null;
         _options = options;
@@ -109,7 +109,7 @@ internal sealed class NativeConnection : IAsyncDisposable
             throw new IOException($"node {answer.Node.Value} of cluster \"{answer.ClusterId}\" refuses: {reason}");
         }
 
-        var connection = new NativeConnection(socket, answer, receiver, options);
+        var connection = new NativeConnection(new NetworkStream(socket, ownsSocket: true), answer, receiver, options);
         connection._receiving = connection.ReceiveAsync();
         connection._writing = connection.WriteAsync();
         return connection;
@@ -187,7 +187,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     private void Close()
     {
         _isClosed = true;
-        _socket.Dispose();
+        _stream.Dispose();
         _work.Set();
     }
 
@@ -199,8 +199,8 @@ internal sealed class NativeConnection : IAsyncDisposable
             {
                 await _work.WaitAsync().ConfigureAwait(false);
                 bool isLast = _isFinishing;
-                while (TakePending() && !_isClosed) await TcpSockets.SendAllAsync(_socket, _sending.WrittenMemory).ConfigureAwait(false);
-                if (isLast) _socket.Shutdown(SocketShutdown.Send);
+                while (TakePending() && !_isClosed) await _stream.WriteAsync(_sending.WrittenMemory).ConfigureAwait(false);
+                if (isLast) await TcpSockets.EndSendingAsync(_stream).ConfigureAwait(false);
             }
         }
         finally
@@ -226,7 +226,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         string reason = "closed by the other side";
         try
         {
-            using var reader = new FrameReader(_socket, _options.ClientFrameBytesMax, default);
+            using var reader = new FrameReader(_stream, _options.ClientFrameBytesMax, default);
             while (await reader.ReceiveAsync().ConfigureAwait(false))
             {
                 if (Handle(reader) is not { } fault) continue;
@@ -238,7 +238,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         catch (Exception error)
 #pragma warning restore CA1031
         {
-            reason = error.Message;
+            reason = TcpSockets.ReasonOf(error);
         }
 
         Close();

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using DEngine.Protocol.Wire.Greeting;
@@ -55,12 +56,21 @@ internal static class TcpSockets
         }
     }
 
+    /// <summary>Tells the other side that nothing more is sent.</summary>
+    public static Task EndSendingAsync(Stream stream)
+    {
+        if (stream is SslStream secure) return secure.ShutdownAsync();
+        ((NetworkStream)stream).Socket.Shutdown(SocketShutdown.Send);
+        return Task.CompletedTask;
+    }
+
     /// <summary>Whether an exception is one of a connection that is gone, rather than of a mistake in here.</summary>
     public static bool IsConnectionGone(Exception error) =>
         error is SocketException or IOException or ObjectDisposedException or OperationCanceledException;
 
     /// <summary>For people. The system's words for a name that cannot be resolved do not say that this is the matter.</summary>
-    public static string ReasonOf(Exception error) => IsUnresolved(error) ? "its name cannot be resolved" : error.Message;
+    public static string ReasonOf(Exception error) =>
+        IsUnresolved(error) ? "its name cannot be resolved" : error is IOException { InnerException: SocketException cause } ? cause.Message : error.Message;
 
     public static bool IsUnresolved(Exception error) =>
         error is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData or SocketError.NoRecovery };

@@ -3,7 +3,7 @@ using System.Threading.Tasks.Sources;
 namespace DEngine.Threads;
 
 /// <summary>
-/// Wakes one waiting task; a signal that comes while no task waits is kept, several count as one. <see cref="Set"/> may be called by any thread and never runs
+/// Wakes one waiting task; a signal that comes while no task waits is kept, several count as one. <see cref="Set()"/> may be called by any thread and never runs
 /// the waiter on it; <see cref="WaitAsync"/> by one task at a time. Allocates nothing.
 /// </summary>
 internal sealed class AsyncSignal<TThreads> : IValueTaskSource
@@ -13,10 +13,15 @@ internal sealed class AsyncSignal<TThreads> : IValueTaskSource
     private const int Signalled = 1;
     private const int Waiting = 2;
 
-    private ManualResetValueTaskSourceCore<bool> _core = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<bool> _core;
     private int _state;
 
-    public void Set()
+    public void Set() => Set(runsWaiter: false);
+
+    /// <summary>Like <see cref="Set()"/>, but a task that waits goes on here, until it waits again.</summary>
+    public void SetAndRun() => Set(runsWaiter: true);
+
+    private void Set(bool runsWaiter)
     {
         while (true)
         {
@@ -27,6 +32,7 @@ internal sealed class AsyncSignal<TThreads> : IValueTaskSource
             TThreads.Step();
             if (Interlocked.CompareExchange(ref _state, Idle, Waiting) != Waiting) continue;
             TThreads.Step();
+            _core.RunContinuationsAsynchronously = !runsWaiter;
             _core.SetResult(true);
             return;
         }

@@ -53,6 +53,15 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
         }
     }
 
+    /// <summary>Whether a read waits to be served. The writing task.</summary>
+    public bool HasReads
+    {
+        get
+        {
+            using (_gate.Hold()) return _servable.Count > 0;
+        }
+    }
+
     /// <summary>Completes when there may be room, or the exchange is closed. The reading task.</summary>
     public ValueTask WaitForRoomAsync() => _room.WaitAsync();
 
@@ -85,6 +94,9 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
 
     /// <summary>Has the writing task look. Any thread.</summary>
     public void Wake() => _output.Set();
+
+    /// <summary>Runs the writing task here, unless it is busy. Loop thread.</summary>
+    public void Flush() => _output.SetAndRun();
 
     /// <summary>Both tasks end: no request is taken on any more that would not be answered. Any thread.</summary>
     public void Close()

@@ -6,6 +6,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
+using DEngine.Runtime.Polling;
 
 namespace DEngine.Network.Clients;
 
@@ -86,13 +87,15 @@ internal sealed partial class ClientConnection
             for (int turns = 0; !_answers.IsClosed;)
             {
                 await _answers.WaitAsync().ConfigureAwait(false);
-                while (Gather(out int answers) is { Length: > 0 } frames && !_answers.IsClosed)
+                while (!_answers.IsClosed)
                 {
+                    if (Poller.IsOnLoop && (_answers.HasReads || _watches is { HasOutput: true })) await Task.Yield();
+                    if (Gather(out int answers) is not { Length: > 0 } frames) break;
                     using CancellationTokenSource? slow = _answerShare > 0 ? new(_options.LongFrameTimeout) : null;
-                    await TcpSockets.SendAllAsync(_socket, frames.WrittenMemory, slow?.Token ?? default).ConfigureAwait(false);
+                    await _stream.WriteAsync(frames.WrittenMemory, slow?.Token ?? default).ConfigureAwait(false);
                     _memory.Release(ref _answerShare);
                     _answers.OnSent(answers);
-                    if (++turns % TurnsMax == 0) await Task.Yield();
+                    if (++turns % TurnsMax == 0 && !Poller.IsOnLoop) await Task.Yield();
                 }
             }
         }
@@ -104,7 +107,7 @@ internal sealed partial class ClientConnection
         {
             // However it ends, it can send no more answers: so no further request is taken on.
             _answers.Close();
-            _socket.Dispose();
+            _stream.Dispose();
             _memory.Release(ref _answerShare);
         }
     }
@@ -115,6 +118,9 @@ internal sealed partial class ClientConnection
         FrameBuffer frames = _answers.Take(out answers);
         if (_watchesMembers && _services.Members.Current is var members && members != _toldMembers)
             MessageEncoder.Write(frames, new ClientMembers(_toldMembers = members));
+
+        // A read that has come just now is followed by a wake-up.
+        if (Poller.IsOnLoop) return frames;
         while (frames.Length < ByteBudget.FreeBytes && _answers.TryTakeRead(out ClientRead? read))
         {
             if ((read.Status == ReadStatus.Ready ? Serve(read, frames) : read.Status) is not { } status) continue;

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
-using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Core.EventLoop;
 using DEngine.Core.StateMachine.KeyValue;
@@ -12,13 +11,14 @@ using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Runtime.EventLoop;
+using DEngine.Runtime.Polling;
 using DEngine.Threads;
 
 namespace DEngine.Network.Clients;
 
 /// <summary>
-/// An accepted connection of a native client. One task reads requests and hands them to the loop, one writes answers. Values are read from the
-/// published state by the writing task, so that the loop never copies one. A client that does not read its answers is not read from any more.
+/// An accepted connection of a native client. One task reads requests and hands them to the loop, one writes answers. Both may run on the loop's thread, but values
+/// are read from the published state on the pool, so that the loop never copies one. A client that does not read its answers is not read from any more.
 /// </summary>
 internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
 {
@@ -31,7 +31,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     /// <summary>Calls of a busy socket complete at once. After so many the thread goes back to the pool, which also serves the peers.</summary>
     private const int TurnsMax = 16;
 
-    private readonly Socket _socket;
+    private readonly Stream _stream;
     private readonly ClientServices _services;
     private readonly TransportOptions _options;
 
@@ -48,17 +48,17 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     private bool _isDirty;
     private volatile bool _watchesMembers;
 
-    /// <param name="socket">Greeted already; the caller's to dispose of.</param>
+    /// <param name="stream">Greeted already; the caller's to dispose of.</param>
     /// <param name="services">What requests need.</param>
     /// <param name="options">Limits.</param>
     /// <param name="memory">For long requests and answers; shared with the other clients.</param>
     /// <param name="readMemory">For reads that wait, shared too. They have no time limit, so they must not take the room of those.</param>
     /// <param name="answerBytesMax">Largest whole frame that the client accepts.</param>
-    public ClientConnection(Socket socket, ClientServices services, TransportOptions options, ByteBudget memory, ByteBudget readMemory, int answerBytesMax)
+    public ClientConnection(Stream stream, ClientServices services, TransportOptions options, ByteBudget memory, ByteBudget readMemory, int answerBytesMax)
     {
         _memory = memory;
         _readMemory = readMemory;
-        _socket = socket;
+        _stream = stream;
         _services = services;
         _options = options;
         _frameBytesMax = answerBytesMax;
@@ -80,10 +80,12 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         }
         finally
         {
+            // What follows may run code of the application.
+            if (Poller.IsOnLoop) await Task.Yield();
             if (_watchesMembers) _services.Members.Changed -= _answers.Wake;
             _memory.Release(ref _requestShare);
             _answers.Close();
-            _socket.Dispose();
+            _stream.Dispose();
             await Task.WhenAll(writing, _watches?.CloseAsync() ?? Task.CompletedTask).ConfigureAwait(false);
             _readMemory.Release(ref _readShare);
         }
@@ -91,13 +93,13 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
 
     private async Task<string?> ReadAsync(ReadOnlyMemory<byte> received)
     {
-        using var reader = new FrameReader(_socket, _options.ClientFrameBytesMax, received.Span, ByteBudget.FreeBytes);
+        using var reader = new FrameReader(_stream, _options.ClientFrameBytesMax, received.Span, ByteBudget.FreeBytes);
         using var slow = new CancellationTokenSource();
         using CancellationTokenRegistration hangUp = slow.Token.Register(_answers.Close);
         int turns = 0;
         do
         {
-            if (++turns % TurnsMax == 0) await Task.Yield();
+            if (++turns % TurnsMax == 0 && !Poller.IsOnLoop) await Task.Yield();
             FrameError error = reader.Scan(out int verified);
             for (int at = 0; at < verified;)
             {
@@ -176,7 +178,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     void IFlushable.Flush()
     {
         _isDirty = false;
-        _answers.Wake();
+        _answers.Flush();
     }
 
     private void WatchMembers()

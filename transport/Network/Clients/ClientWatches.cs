@@ -36,6 +36,9 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
     /// <summary>Writes one batch as a frame, or says why it cannot.</summary>
     public delegate ReadStatus BatchWriter(FrameBuffer frames, ulong id, WatchBatch batch);
 
+    /// <summary>Whether <see cref="Gather"/> would add something. The writing task.</summary>
+    public bool HasOutput => !_queue.IsEmpty || history() != _toldHistory;
+
     /// <summary>The reading task. The watch's first message counts as the request's answer. False: the id is in use.</summary>
     public bool TryBegin(ulong id, Func<CancellationToken, IAsyncEnumerable<WatchBatch>> batches)
     {

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using DEngine.Runtime.Polling;
 using DEngine.Threads;
 
 namespace DEngine.Network.Limits;
@@ -50,7 +51,7 @@ internal sealed class Places(int max)
             _arrivals[socket] = ++_arrived;
         }
 
-        oldest.Dispose();
+        PolledStream.Close(oldest);
     }
 
     /// <summary>Moves a connection here, after a moment's wait if that spares another one. False: it has lost its place meanwhile.</summary>

@@ -98,12 +98,12 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
         _isUnflushed = true;
     }
 
-    /// <summary>Loop thread. Has the sender send what was appended.</summary>
+    /// <summary>Loop thread. Runs the sender here, unless it is busy: a write does not block.</summary>
     public void Flush()
     {
         if (!_isUnflushed) return;
         _isUnflushed = false;
-        _work.Set();
+        _work.SetAndRun();
     }
 
     /// <summary>Has the sender look up, whether there is something to send or not. Any thread.</summary>

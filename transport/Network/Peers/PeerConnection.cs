@@ -1,4 +1,4 @@
-using System.Net.Sockets;
+using System.Diagnostics;
 using DEngine.Connection;
 using DEngine.Core.EventLoop;
 using DEngine.Protocol.Primitives;
@@ -6,37 +6,48 @@ using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Runtime.EventLoop;
+using DEngine.Runtime.Polling;
 
 namespace DEngine.Network.Peers;
 
 /// <summary>An accepted connection of a peer: verified frames go to the loop, as many at a time as have come. Only receipts are sent on it.</summary>
-internal sealed class PeerConnection(Socket socket, ClientHello hello, NodeLoop loop, TransportOptions options, Action<NodeId, MessageKind>? onHeard)
+internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop loop, TransportOptions options, Action<NodeId, MessageKind>? onHeard)
 {
     private readonly bool _sendsReceipts = hello.VersionMax >= Receipt.WireVersion;
+    private readonly byte[] _receipt = new byte[Receipt.Bytes];
     private long _receivedBytes;
+    private long _receiptAt = Stopwatch.GetTimestamp();
+    private int _isSendingReceipt;
     private volatile bool _isHeldUp;
 
     /// <summary>Until the other side closes, or sends what is no frame; then the result says what.</summary>
     public async Task<string?> RunAsync(ReadOnlyMemory<byte> received)
     {
-        using var ending = new CancellationTokenSource();
-        Task receipts = _sendsReceipts ? SendReceiptsAsync(ending.Token) : Task.CompletedTask;
+        // Both the pool and the loop look after receipts, because either may be held up while the connection is sound.
+        using Timer? timer = _sendsReceipts ? new Timer(_ => SendReceiptIfDue(), null, options.ReceiptInterval, options.ReceiptInterval) : null;
+        if (_sendsReceipts && stream is PolledStream polled) polled.Poller.AddTicks(polled, SendReceiptIfDue);
         try
         {
             return await ReceiveAsync(received).ConfigureAwait(false);
         }
         finally
         {
-            await ending.CancelAsync().ConfigureAwait(false);
-            await receipts.ConfigureAwait(false);
+            // What follows may run code of the application.
+            if (Poller.IsOnLoop) await Task.Yield();
         }
     }
 
     private async Task<string?> ReceiveAsync(ReadOnlyMemory<byte> received)
     {
         // A node that is no member may be one of a flood, and gets its buffer only when it has something to say.
-        if (received.IsEmpty && await FirstBytes.ReceiveAsync(socket, new byte[1], SocketFlags.Peek, default).ConfigureAwait(false) == 0) return null;
-        using var reader = new FrameReader(socket, options.PeerFrameBytesMax, received.Span);
+        if (received.IsEmpty)
+        {
+            byte[] first = new byte[1];
+            if (await stream.ReadAsync(first).ConfigureAwait(false) == 0) return null;
+            received = first;
+        }
+
+        using var reader = new FrameReader(stream, options.PeerFrameBytesMax, received.Span);
         do
         {
             Volatile.Write(ref _receivedBytes, reader.ReceivedBytes);
@@ -55,17 +66,22 @@ internal sealed class PeerConnection(Socket socket, ClientHello hello, NodeLoop 
         for (int at = 0; at < length; at += FrameWalk.LengthAt(frames, at)) onHeard?.Invoke(hello.Sender, SilenceWatch.KindOf(frames.AsSpan(at)));
     }
 
-    private async Task SendReceiptsAsync(CancellationToken cancellationToken)
+    /// <summary>Any thread.</summary>
+    private void SendReceiptIfDue()
     {
-        byte[] bytes = new byte[Receipt.Bytes];
-        using var timer = new PeriodicTimer(options.ReceiptInterval);
+        if (Stopwatch.GetElapsedTime(Volatile.Read(ref _receiptAt)) < options.ReceiptInterval * 0.9 || Interlocked.Exchange(ref _isSendingReceipt, 1) != 0) return;
+        Volatile.Write(ref _receiptAt, Stopwatch.GetTimestamp());
+        _ = SendReceiptAsync();
+    }
+
+    private async Task SendReceiptAsync()
+    {
         try
         {
-            while (await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false))
-            {
-                new Receipt(Volatile.Read(ref _receivedBytes), _isHeldUp).Write(bytes);
-                await TcpSockets.SendAllAsync(socket, bytes, cancellationToken).ConfigureAwait(false);
-            }
+            bool isHeldUp = _isHeldUp || (stream is PolledStream polled && polled.Poller.Absence > options.ReceiptInterval);
+            new Receipt(Volatile.Read(ref _receivedBytes), isHeldUp).Write(_receipt);
+            await stream.WriteAsync(_receipt).ConfigureAwait(false);
+            Volatile.Write(ref _isSendingReceipt, 0);
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {

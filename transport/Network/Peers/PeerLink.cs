@@ -5,6 +5,7 @@ using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Greeting;
+using DEngine.Runtime.Polling;
 using DEngine.Threads;
 
 namespace DEngine.Network.Peers;
@@ -54,6 +55,9 @@ internal sealed class PeerLink
 
     /// <summary>Told the address and the reason when a connection is given up as silent. Any thread.</summary>
     public Action<string, string>? OnSilent { get; init; }
+
+    /// <summary>Gives a connection to the loop's poll, if there is one.</summary>
+    public required Func<Stream, Stream> Adopt { get; init; }
 
     public IReadOnlyList<string> Addresses => _addresses;
 
@@ -205,7 +209,8 @@ internal sealed class PeerLink
 
                 _answer = answer;
                 _answeredAt = _address;
-                await SendUntilLostAsync(socket, greeting, answer.Version >= Receipt.WireVersion, cancellationToken).ConfigureAwait(false);
+                using Stream stream = Adopt(new NetworkStream(socket, ownsSocket: true));
+                await SendUntilLostAsync(stream, greeting, answer.Version >= Receipt.WireVersion, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
@@ -223,7 +228,7 @@ internal sealed class PeerLink
         return accepted;
     }
 
-    private async Task SendUntilLostAsync(Socket socket, int greeting, bool hasReceipts, CancellationToken cancellationToken)
+    private async Task SendUntilLostAsync(Stream stream, int greeting, bool hasReceipts, CancellationToken cancellationToken)
     {
         using var sending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _sending = sending;
@@ -234,8 +239,8 @@ internal sealed class PeerLink
         _refusals.Clear();
         using CancellationTokenRegistration stop = cancellationToken.Register(static state => ((PeerLink)state!)._frames.Wake(), this);
         using var ticks = new PeriodicTimer(_options.PeerSilenceTimeout / SilenceWatch.TicksPerTimeout);
-        Task closed = ReceiveUntilClosedAsync(socket, hasReceipts);
-        Task watching = CloseIfSilentAsync(socket, ticks);
+        Task closed = ReceiveUntilClosedAsync(stream, hasReceipts);
+        Task watching = CloseIfSilentAsync(stream, ticks);
         try
         {
             while (!cancellationToken.IsCancellationRequested && !closed.IsCompleted && _frames.IsOpen)
@@ -244,22 +249,25 @@ internal sealed class PeerLink
                 while (_frames.TryTake(out ReadOnlyMemory<byte> frames))
                 {
                     _watch.OnSending(frames.Length);
-                    await TcpSockets.SendAllAsync(socket, frames, sending.Token).ConfigureAwait(false);
+                    await stream.WriteAsync(frames, sending.Token).ConfigureAwait(false);
                 }
             }
         }
         finally
         {
             _frames.Close();
-            socket.Dispose();
+            stream.Dispose();
             ticks.Dispose();
             await Task.WhenAll(closed, watching).ConfigureAwait(false);
+
+            // The observer may run code of the application.
+            if (Poller.IsOnLoop) await Task.Yield();
         }
 
         if (!cancellationToken.IsCancellationRequested && _frames.Greeting == greeting) ReportLost(wasConnected: true, _silence ?? "closed by the other side");
     }
 
-    private async Task CloseIfSilentAsync(Socket socket, PeriodicTimer ticks)
+    private async Task CloseIfSilentAsync(Stream stream, PeriodicTimer ticks)
     {
         while (await ticks.WaitForNextTickAsync().ConfigureAwait(false))
         {
@@ -267,20 +275,20 @@ internal sealed class PeerLink
             string reason = $"the connection was open, but nothing got through for {(ticks.Period * silentTicks).TotalSeconds:0.#} s "
                 + "(the node is frozen, or a proxy or the network drops what is sent)";
             _silence = reason;
-            socket.Dispose();
+            stream.Dispose();
             OnSilent?.Invoke(_address, reason);
             return;
         }
     }
 
     /// <summary>The peer sends nothing but receipts on this connection. Where it sends none, whatever comes is the end.</summary>
-    private async Task ReceiveUntilClosedAsync(Socket socket, bool hasReceipts)
+    private async Task ReceiveUntilClosedAsync(Stream stream, bool hasReceipts)
     {
         byte[] bytes = new byte[Receipt.Bytes];
         int length = 0;
         try
         {
-            while (await socket.ReceiveAsync(bytes.AsMemory(length), SocketFlags.None).ConfigureAwait(false) is > 0 and var count && hasReceipts)
+            while (await stream.ReadAsync(bytes.AsMemory(length)).ConfigureAwait(false) is > 0 and var count && hasReceipts)
             {
                 length = (length + count) % bytes.Length;
                 if (length == 0) _watch.OnReceipt(Receipt.Read(bytes));

@@ -32,6 +32,9 @@ public sealed class PeerNetwork(
     /// <summary>Frames that were dropped because too many were waiting. Any thread.</summary>
     public long DroppedFrames => Volatile.Read(ref _droppedBefore) + _links.Sum(link => link.DroppedFrames);
 
+    /// <inheritdoc cref="PeerLink.Adopt"/>
+    internal Func<Stream, Stream> Adopt { get; init; } = static stream => stream;
+
     /// <summary>What this node says of its directory from now on: every peer is told at once, in a new greeting. Loop thread, or before it starts.</summary>
     public void SetDirectory(in DirectoryStamp stamp)
     {
@@ -122,6 +125,8 @@ public sealed class PeerNetwork(
     {
         PeerLink link = Find(route.Peer) ?? new PeerLink(HelloTo(route.Peer), options, observer, onGreeting)
         {
+            Adopt = Adopt,
+
             // The second link takes the same way. If it carries only answers to a peer without receipts, it cannot notice the silence itself.
             OnSilent = (_, _) => Find(_ahead, route.Peer)?.Renew(),
         };
@@ -133,6 +138,7 @@ public sealed class PeerNetwork(
     {
         var link = new PeerLink(HelloTo(beside.Peer) with { Role = ConnectionRole.Heartbeats }, options, observer: null, onGreeting: null)
         {
+            Adopt = Adopt,
             OnSilent = (address, reason) => observer.OnPeerLost(beside.Peer, address, $"for heartbeats, {reason}"),
         };
         link.SetAddresses(beside.Addresses);

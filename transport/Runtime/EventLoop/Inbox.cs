@@ -1,15 +1,19 @@
 using System.Diagnostics;
 using DEngine.Core.EventLoop;
+using DEngine.Runtime.Polling;
 using DEngine.Runtime.Threads;
 using DEngine.Threads;
 
 namespace DEngine.Runtime.EventLoop;
 
 /// <summary>The lock around an <see cref="InboxQueue"/>, and the waiting at it: many producers, one consumer.</summary>
-internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax) : IInbox
+/// <param name="itemsMax">Places of peers, and of clients.</param>
+/// <param name="bytesMax">Bytes of each.</param>
+/// <param name="poller">The consumer sleeps there, and reads its sockets before it takes.</param>
+internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? poller = null) : IInbox
     where TThreads : struct, IThreads
 {
-    private readonly Gate<TThreads> _gate = new();
+    private readonly Gate<TThreads> _gate = new(poller);
     private readonly InboxQueue _queue = new(itemsMax, bytesMax, static () => Stopwatch.GetElapsedTime(0));
     private TaskCompletionSource? _room;
 
@@ -69,9 +73,10 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax) : IInbox
     {
         TaskCompletionSource? room;
         int count;
+        if (poller is not null) Poll(poller, wait);
         using (_gate.Hold())
         {
-            if (_queue.LetsSleep(wait)) _gate.Wait(wait);
+            if (poller is null && _queue.LetsSleep(wait)) _gate.Wait(wait);
             count = _queue.Take(output);
             room = _room;
             _room = null;
@@ -94,5 +99,15 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax) : IInbox
         }
 
         room?.SetResult();
+    }
+
+    private void Poll(Poller sockets, TimeSpan wait)
+    {
+        using (_gate.Hold())
+        {
+            if (_queue.LetsSleep(wait)) _gate.Wait(wait);
+        }
+
+        sockets.Turn();
     }
 }

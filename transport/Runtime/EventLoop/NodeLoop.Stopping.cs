@@ -1,4 +1,5 @@
 using DEngine.Core.Stopping;
+using DEngine.Runtime.Threads;
 
 namespace DEngine.Runtime.EventLoop;
 
@@ -35,6 +36,10 @@ public sealed partial class NodeLoop
             _endRequested = true;
             _inbox.Close();
             await _ended.Task.ConfigureAwait(false);
+        }
+        else if (_poller is not null)
+        {
+            NodeThread.Create(_thread.Name!, _poller.Drain).Start();
         }
 
         await Task.WhenAny(ReleaseStorageAsync(), Task.Delay(_options.ThreadsEnd)).ConfigureAwait(false);

@@ -12,6 +12,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Runtime.Disk;
+using DEngine.Runtime.Polling;
 using DEngine.Runtime.Snapshots;
 using DEngine.Runtime.Threads;
 using DEngine.Threads;
@@ -29,6 +30,7 @@ public sealed partial class NodeLoop : ILoopHost
 
     private readonly NodeLoopOptions _options;
     private readonly MonotonicClock _clock;
+    private readonly Poller? _poller;
     private readonly Inbox<RealThreads> _inbox;
     private readonly DiskWorker<RealThreads> _disk;
     private readonly SnapshotWorker _snapshots;
@@ -56,7 +58,8 @@ public sealed partial class NodeLoop : ILoopHost
         _clock = ports.Clock;
         _onFatal = ports.OnFatal;
         _onDirectory = ports.OnDirectory;
-        _inbox = new Inbox<RealThreads>(options.InboxItemsMax, options.InboxBytesMax);
+        _poller = options.PollsSockets ? Poller.TryCreate() : null;
+        _inbox = new Inbox<RealThreads>(options.InboxItemsMax, options.InboxBytesMax, _poller);
         _onScrubbed = ports.OnScrubbed;
         Action<TimeSpan>? onDiskSync = ports.OnDiskSync is { } report ? new SyncReports(report).Add : null;
         _disk = new DiskWorker<RealThreads>(
@@ -152,6 +155,9 @@ public sealed partial class NodeLoop : ILoopHost
     /// <summary>A peer has said in a greeting what its directory is. Any thread; dropped when the inbox is full, for peers greet again.</summary>
     public void PostGreeting(NodeId from, DirectoryStamp sender) => _body.PostGreeting(from, sender);
 
+    /// <inheritdoc cref="Poller.Adopt"/>
+    internal Stream Adopt(Stream stream) => _poller?.Adopt(stream) ?? stream;
+
     /// <summary>Completes when the inbox has room again.</summary>
     internal Task WaitForRoomAsync() => _inbox.WaitForRoomAsync();
 
@@ -160,6 +166,7 @@ public sealed partial class NodeLoop : ILoopHost
 
     private void Run()
     {
+        Poller.IsOnLoop = true;
         try
         {
             using var looking = new Timer(_ => _stalls.Look(_clock.Now), null, LookInterval, LookInterval);
@@ -180,6 +187,7 @@ public sealed partial class NodeLoop : ILoopHost
 
         _body.End();
         _ended.SetResult();
+        _poller?.Drain();
     }
 
     void ILoopHost.Yield() => Thread.Yield();

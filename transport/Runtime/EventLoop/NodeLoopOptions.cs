@@ -27,6 +27,9 @@ public sealed record NodeLoopOptions
     /// <summary>How fast what is on disk is read again, to find damage; null: not at all.</summary>
     public ScrubLimits? Scrub { get; init; }
 
+    /// <summary>Whether the loop reads its sockets itself, where the system allows it. Else tasks of the pool do.</summary>
+    internal bool PollsSockets { get; init; } = Environment.GetEnvironmentVariable("DENGINE_SOCKETS") != "portable";
+
     /// <summary>How long a stop waits for what is under way before it is answered as it stands.</summary>
     public TimeSpan StopDrain { get; init; } = TimeSpan.FromMilliseconds(500);
 

@@ -9,7 +9,7 @@ namespace DEngine.Runtime.Threads;
 /// often runs it at once in place of the waker, and it would spin for a lock that the waker still holds.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "A caller may post at any time, also after the node has stopped. The event holds no descriptor.")]
-internal sealed class Gate<TThreads>
+internal sealed class Gate<TThreads>(IAlarm? alarm = null)
     where TThreads : struct, IThreads
 {
     private AutoResetEvent? _signal;
@@ -27,10 +27,11 @@ internal sealed class Gate<TThreads>
     /// <summary>Releases the gate until <see cref="Wake"/>, at most that long; may return early. Holder only, and always the same thread.</summary>
     public void Wait(TimeSpan time)
     {
-        _signal ??= new AutoResetEvent(initialState: false);
+        if (alarm is null) _signal ??= new AutoResetEvent(initialState: false);
         _hasWaiter = true;
         TThreads.Exit(this);
-        TThreads.Wait(_signal, time);
+        if (alarm is null) TThreads.Wait(_signal!, time);
+        else alarm.Wait(time);
         TThreads.Enter(this, nameof(Wait));
         _hasWaiter = false;
     }
@@ -47,7 +48,9 @@ internal sealed class Gate<TThreads>
         bool isWakeDue = _isWakeDue;
         _isWakeDue = false;
         TThreads.Exit(this);
-        if (isWakeDue) TThreads.Set(_signal!);
+        if (!isWakeDue) return;
+        if (alarm is null) TThreads.Set(_signal!);
+        else alarm.Set();
     }
 
     /// <summary>The gate is held.</summary>

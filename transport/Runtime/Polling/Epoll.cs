@@ -1,0 +1,98 @@
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace DEngine.Runtime.Polling;
+
+/// <summary>Linux's epoll, edge-triggered, with an eventfd by which any thread ends a wait.</summary>
+internal sealed partial class Epoll : IDisposable
+{
+    public const uint Readable = 0x1;
+    public const uint Writable = 0x4;
+
+    /// <summary>An error, or the other side has closed.</summary>
+    public const uint Ended = 0x8 | 0x10 | 0x2000;
+
+    private const uint EdgeTriggered = 1u << 31;
+    private const int CloseOnExec = 0x80000;
+    private const int AddOperation = 1;
+    private const int Interrupted = 4;
+    private const int EventsMax = 256;
+
+    /// <summary>The kernel packs <c>epoll_event</c> on x86 only.</summary>
+    private static readonly int EventBytes = RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 ? 12 : 16;
+
+    private readonly SafeFileHandle _poll = new(Create(CloseOnExec), ownsHandle: true);
+    private readonly SafeFileHandle _alarm = new(CreateEventFd(0, CloseOnExec), ownsHandle: true);
+    private readonly byte[] _events = new byte[EventsMax * EventBytes];
+
+    /// <summary>Null: this is not Linux, or it has no descriptors left.</summary>
+    public static Epoll? TryCreate()
+    {
+        if (!OperatingSystem.IsLinux()) return null;
+        var epoll = new Epoll();
+        if (!epoll._poll.IsInvalid && !epoll._alarm.IsInvalid && epoll.TryAdd(epoll._alarm, Readable, id: 0)) return epoll;
+        epoll.Dispose();
+        return null;
+    }
+
+    /// <summary>Reports the socket under this id, which is not 0, until it is closed.</summary>
+    public bool TryAdd(Socket socket, long id) => TryAdd(socket.SafeHandle, Readable | Writable | Ended, id);
+
+    /// <summary>Waits for events, at most that long; how many there are. One thread.</summary>
+    public int Wait(TimeSpan time)
+    {
+        int count = Wait(_poll, _events, EventsMax, (int)Math.Ceiling(time.TotalMilliseconds));
+        if (count < 0 && Marshal.GetLastPInvokeError() != Interrupted) throw new IOException($"epoll_wait failed: {Marshal.GetLastPInvokeErrorMessage()}");
+        return Math.Max(count, 0);
+    }
+
+    /// <summary>An event of the last wait; id 0 is <see cref="Interrupt"/>.</summary>
+    public (long Id, uint Events) EventAt(int index)
+    {
+        ReadOnlySpan<byte> bytes = _events.AsSpan(index * EventBytes, EventBytes);
+        return (MemoryMarshal.Read<long>(bytes[^sizeof(long)..]), MemoryMarshal.Read<uint>(bytes));
+    }
+
+    /// <summary>Ends the present or the next wait. Each write is an edge, so the counter is never read. Any thread.</summary>
+    public void Interrupt()
+    {
+        try
+        {
+            _ = Write(_alarm, 1, sizeof(ulong));
+        }
+        catch (ObjectDisposedException)
+        {
+            // No wait is left to end.
+        }
+    }
+
+    public void Dispose()
+    {
+        _poll.Dispose();
+        _alarm.Dispose();
+    }
+
+    private bool TryAdd(SafeHandle descriptor, uint events, long id)
+    {
+        Span<byte> bytes = stackalloc byte[EventBytes];
+        MemoryMarshal.Write(bytes, events | EdgeTriggered);
+        MemoryMarshal.Write(bytes[^sizeof(long)..], id);
+        return Control(_poll, AddOperation, descriptor, bytes) == 0;
+    }
+
+    [LibraryImport("libc", EntryPoint = "epoll_create1")]
+    private static partial int Create(int flags);
+
+    [LibraryImport("libc", EntryPoint = "eventfd")]
+    private static partial int CreateEventFd(uint initial, int flags);
+
+    [LibraryImport("libc", EntryPoint = "epoll_ctl")]
+    private static partial int Control(SafeHandle poll, int operation, SafeHandle descriptor, ReadOnlySpan<byte> pollEvent);
+
+    [LibraryImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
+    private static partial int Wait(SafeHandle poll, Span<byte> events, int eventsMax, int milliseconds);
+
+    [LibraryImport("libc", EntryPoint = "write")]
+    private static partial nint Write(SafeHandle descriptor, in ulong value, nuint bytes);
+}

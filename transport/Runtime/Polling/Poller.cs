@@ -1,0 +1,141 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Net.Sockets;
+using DEngine.Runtime.Threads;
+
+namespace DEngine.Runtime.Polling;
+
+/// <summary>
+/// The loop's own poll. The loop sleeps here, reads the sockets that are ready, and runs their readers on its thread, so a frame reaches its pass without
+/// the thread pool.
+/// </summary>
+internal sealed class Poller : IAlarm
+{
+    /// <summary>Reads of one connection before a pass: a busy one fills a batch, and cannot keep the pass from beginning.</summary>
+    private const int RoundsMax = 16;
+
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
+
+    [ThreadStatic]
+    private static bool _isOnLoop;
+
+    private readonly Epoll _epoll;
+    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<long, PolledStream> _streams = new();
+    private readonly ConcurrentDictionary<long, Action> _ticking = new();
+
+    /// <summary>Streams whose reader waits although bytes may be there: no event will name them.</summary>
+    private readonly ConcurrentQueue<PolledStream> _ready = new();
+    private readonly List<PolledStream> _round = [];
+    private long _lastId;
+    private long _tickedAt;
+    private long _polledAt = Stopwatch.GetTimestamp();
+    private volatile bool _isWaiting;
+    private int _events = -1;
+    private bool _isDraining;
+
+    private Poller(Epoll epoll) => _epoll = epoll;
+
+    /// <summary>Whether the calling thread is a node's loop, with a poll or without.</summary>
+    public static bool IsOnLoop
+    {
+        get => _isOnLoop;
+        set => _isOnLoop = value;
+    }
+
+    /// <summary>For how long the loop has been too busy to look at its sockets. Any thread.</summary>
+    public TimeSpan Absence => _isWaiting ? TimeSpan.Zero : Stopwatch.GetElapsedTime(Volatile.Read(ref _polledAt));
+
+    /// <summary>Null: the system has no such poll.</summary>
+    public static Poller? TryCreate() => Epoll.TryCreate() is { } epoll ? new Poller(epoll) : null;
+
+    /// <summary>The same connection, read by the loop from now on; the stream itself if that cannot be. No read or write may be under way. Any thread.</summary>
+    public Stream Adopt(Stream stream)
+    {
+        if (stream is not NetworkStream { Socket: var socket }) return stream;
+        lock (_gate)
+        {
+            if (_isDraining) return stream;
+            var polled = new PolledStream(socket, this, ++_lastId);
+            _streams[polled.Id] = polled;
+            if (polled.TryBegin(_epoll)) return polled;
+            _streams.TryRemove(polled.Id, out _);
+            return stream;
+        }
+    }
+
+    /// <summary>Calls back on the loop about ten times a second while the stream is open, as far as the loop wakes. Any thread.</summary>
+    public void AddTicks(PolledStream stream, Action tick)
+    {
+        lock (_gate)
+        {
+            if (_streams.ContainsKey(stream.Id)) _ticking[stream.Id] = tick;
+        }
+    }
+
+    /// <summary>Any thread.</summary>
+    public void OnClosed(PolledStream stream)
+    {
+        lock (_gate)
+        {
+            _streams.TryRemove(stream.Id, out _);
+            _ticking.TryRemove(stream.Id, out _);
+            if (_isDraining) Set();
+        }
+    }
+
+    /// <summary>Has the stream read in the next turn. Any thread.</summary>
+    public void OnReady(PolledStream stream)
+    {
+        _ready.Enqueue(stream);
+        if (!IsOnLoop) Set();
+    }
+
+    /// <inheritdoc/>
+    public void Set() => _epoll.Interrupt();
+
+    /// <summary>Sleeps until a socket is ready or <see cref="Set"/> is called; <see cref="Turn"/> follows.</summary>
+    public void Wait(TimeSpan time)
+    {
+        _isWaiting = true;
+        _events = _epoll.Wait(_ready.IsEmpty ? time : TimeSpan.Zero);
+        Volatile.Write(ref _polledAt, Stopwatch.GetTimestamp());
+        _isWaiting = false;
+    }
+
+    /// <summary>Reads and writes the sockets that are ready. Does not wait.</summary>
+    public void Turn()
+    {
+        if (_events < 0) Wait(TimeSpan.Zero);
+        for (int i = 0; i < _events; i++)
+        {
+            (long id, uint events) = _epoll.EventAt(i);
+            if (id != 0 && _streams.TryGetValue(id, out PolledStream? stream)) stream.OnEvents(events);
+        }
+
+        for (int rounds = 0; rounds < RoundsMax && !_ready.IsEmpty; rounds++)
+        {
+            while (_ready.TryDequeue(out PolledStream? stream)) _round.Add(stream);
+            foreach (PolledStream stream in _round) stream.Read();
+            _round.Clear();
+        }
+
+        _events = -1;
+        if (Stopwatch.GetElapsedTime(_tickedAt, _polledAt) < TickInterval) return;
+        _tickedAt = _polledAt;
+        foreach (KeyValuePair<long, Action> ticking in _ticking) ticking.Value();
+    }
+
+    /// <summary>The loop has ended. Serves the connections until their owners have closed them, so that the last answers leave.</summary>
+    public void Drain()
+    {
+        lock (_gate) _isDraining = true;
+        while (!_streams.IsEmpty)
+        {
+            Wait(TickInterval);
+            Turn();
+        }
+
+        _epoll.Dispose();
+    }
+}
