@@ -17,8 +17,10 @@ public sealed class NoDescriptorsTests
         if (!OperatingSystem.IsLinux()) return;
         using RealCluster cluster = new(settings, nodes: 1);
 
-        // The runtime ends a process whose pool cannot start a thread, and that takes descriptors too. This pool starts none.
-        cluster.Start(1, "env", "DOTNET_ThreadPool_ForceMinWorkerThreads=1", "DOTNET_ThreadPool_ForceMaxWorkerThreads=1");
+        // The runtime ends a process when it cannot start a thread of its own, and that takes descriptors too. So its threads stay, and no new ones start.
+        cluster.Start(
+            1, "env", "DOTNET_ThreadPool_ForceMinWorkerThreads=1", "DOTNET_ThreadPool_ForceMaxWorkerThreads=1", "DOTNET_ThreadPool_ThreadsToKeepAlive=-1",
+            "DOTNET_TC_BackgroundWorkerTimeoutMs=FFFFFF", "DOTNET_gcConcurrent=0");
         await using DEngineClient client = await cluster.ConnectAsync();
         await PutAsync(client, 1);
 
