@@ -1,3 +1,5 @@
+using DEngine.Protocol.KeyValue;
+
 namespace DEngine;
 
 /// <summary>What a watch delivers.</summary>
@@ -15,6 +17,9 @@ public sealed record KeyWatchOptions
 
     /// <summary>Deliver a batch without events when the watch has begun, and now and then while nothing matches.</summary>
     public bool WithProgress { get; init; }
+
+    /// <summary>Not on the wire.</summary>
+    internal IWatchProbe? Probe { get; init; }
 }
 
 /// <summary>The changes of one revision that a watch matches, in the order in which they were made.</summary>

@@ -1,0 +1,11 @@
+namespace DEngine.Protocol.KeyValue;
+
+/// <summary>Lets a reader inside the node ask how far its watch is, without waiting for the next progress batch.</summary>
+internal interface IWatchProbe
+{
+    /// <param name="wake">Makes the watch look at the newest state, and then call <see cref="OnCaughtUp"/>. Any thread.</param>
+    void OnOpened(Action wake);
+
+    /// <summary>The reader has come back from every batch up to this revision. Called on its task.</summary>
+    void OnCaughtUp(long revision);
+}
