@@ -341,7 +341,7 @@ public sealed partial class SessionClient
                 break;
             case CommandStatus.Malformed:
                 // An earlier attempt may have met a node with other limits or state machines.
-                Finish(operation, operation.MayBeApplied ? OperationOutcome.Unknown : OperationOutcome.Malformed, default);
+                Finish(operation, operation.MayBeApplied ? OperationOutcome.Unknown : OperationOutcome.Malformed, reply);
                 break;
             case CommandStatus.Unknown:
                 operation.MayBeApplied = true;
