@@ -90,6 +90,7 @@ public sealed partial class Node
     /// <summary>A forwarded command is never forwarded again: the follower that sent it will learn of the new leader and decide.</summary>
     private void OnForwardedCommand(NodeId from, in ForwardedCommand command, ReadOnlySpan<byte> payload, TimeSpan now)
     {
+        _raft.OnForwardedBy(from, now);
         var target = ReplyTarget.ForPeer(from, command.Id);
         if (MustWaitForCheck(payload.Length)) WaitForCheck(new UncheckedCommand(target, command.Kind, payload.ToArray(), command.LeaderTerm, now));
         else ExecuteForwarded(target, command.Kind, command.LeaderTerm, payload, waited: default, now);

@@ -106,6 +106,7 @@ public sealed partial class Node
 
     private void OnReadIndexRequest(NodeId from, in ReadIndexRequest request, TimeSpan now)
     {
+        _raft.OnForwardedBy(from, now);
         var batch = new ReadBatch(null, from, request.Id);
         if (_raft.IsLeader) ConfirmAsLeader(batch, request.Consistency, now);
         else Finish(batch, index: -1);

@@ -32,6 +32,7 @@ public sealed partial class RaftNode
             return false;
         }
 
+        _notices.OnProposed(now);
         position = AppendToLog(kind, payload);
         return true;
     }
@@ -91,6 +92,7 @@ public sealed partial class RaftNode
         if (Role != Role.Leader) return;
         long reached = _progress.MatchedByQuorum(Membership, own: Counts ? DurableIndex : 0);
         if (!_commitment.TryAdvance(reached, Term, Log)) return;
+        _notices.OnCommitted(_now);
         ConfirmReads();
         EndRecoveryIfDone();
         OnLeaderCommitted();
@@ -195,18 +197,6 @@ public sealed partial class RaftNode
     {
         long round = _rounds.Start(_now);
         foreach (PeerProgress peer in Peers) SendHeartbeat(peer, round);
-    }
-
-    /// <summary>
-    /// Tells peers of a new commit index when nothing else that was sent in this pass did: a follower serves forwarded reads only once it has
-    /// applied. Round 0: no answer wanted.
-    /// </summary>
-    private void SendCommitNotices()
-    {
-        foreach (PeerProgress peer in Peers)
-        {
-            if (Math.Min(CommitIndex, peer.Match) > peer.CommitSent) SendHeartbeat(peer, round: 0);
-        }
     }
 
     private void SendHeartbeat(PeerProgress peer, long round)

@@ -31,6 +31,7 @@ public sealed partial class RaftNode
                 if (patience < next) next = patience;
             }
 
+            if (_notices.Deadline is { } notice && notice < next) next = notice;
             if (_reads.HasNew && NextRoundAt is var round && round < next) next = round;
             if (NextSnapshotBytesAt() is { } at && at < next) next = at;
             return next;

@@ -82,6 +82,7 @@ public sealed partial class RaftNode
         _clusterClock = new ClusterClock(now);
         _election = new Election(options.ElectionTimeoutMin);
         _heartbeat = new HeartbeatTimer(options.HeartbeatInterval);
+        _notices = new CommitNoticeTimer(options.CommitNoticeDelay);
         _rounds = new ConfirmationRounds(options.RoundsRemembered);
         _tickets = new PersistTickets(log.LastIndex, hardState);
         for (long index = snapshot.Last.Index + 1; index <= log.LastIndex; index++)

@@ -49,6 +49,9 @@ public sealed record RaftOptions
     /// </summary>
     public FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;
 
+    /// <summary>How long a new commit index may wait for the next append while writes follow each other closely; zero: it never waits.</summary>
+    internal TimeSpan CommitNoticeDelay { get; init; }
+
     /// <summary>Of so many confirmation rounds a leader knows when they began; a power of two.</summary>
     internal int RoundsRemembered { get; init; } = 256;
 

@@ -107,6 +107,9 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     /// <summary>The highest commit index that has been sent to the peer.</summary>
     public long CommitSent { get; set; }
 
+    /// <summary>The peer's own clients may wait for commits until then, so it hears of each at once.</summary>
+    internal TimeSpan HasClientsUntil { get; set; }
+
     /// <summary>Forgets everything; called when this node becomes leader.</summary>
     public void Reset(long next, TimeSpan now)
     {

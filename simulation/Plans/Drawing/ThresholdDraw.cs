@@ -12,7 +12,14 @@ internal static class ThresholdDraw
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Thresholds);
         plan = plan with { Node = Draw(plan.Node, ref random), Disk = Draw(plan.Disk, ref random) };
         if (random.Chance(0.25)) plan = NarrowWindow(plan, ref random);
-        return random.Chance(0.5) ? DeepTree(plan, ref random) : plan;
+        if (random.Chance(0.5)) plan = DeepTree(plan, ref random);
+        return random.Chance(0.7) ? DelayCommitNotices(plan, ref random) : plan;
+    }
+
+    private static RunPlan DelayCommitNotices(RunPlan plan, ref DeterministicRandom random)
+    {
+        TimeSpan delay = random.Between(TimeSpan.FromMicroseconds(100), plan.Node.Raft.HeartbeatInterval / 2);
+        return plan with { Node = plan.Node with { Raft = plan.Node.Raft with { CommitNoticeDelay = delay } } };
     }
 
     private static NodeOptions Draw(NodeOptions node, ref DeterministicRandom random)

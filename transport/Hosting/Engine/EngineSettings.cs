@@ -39,6 +39,7 @@ internal static class EngineSettings
             ElectionTimeoutMax = TimeSpan.FromMilliseconds(options.Election.ElectionTimeoutMaxMs),
             HeartbeatInterval = TimeSpan.FromMilliseconds(options.Replication.HeartbeatIntervalMs),
             LeaseDuration = TimeSpan.FromMilliseconds(options.ReadConsistency.LeaseDurationMs),
+            CommitNoticeDelay = TimeSpan.FromMilliseconds(1),
             AppendEntriesMax = options.Replication.AppendEntriesMaxEntries,
             Bootstrap = options.Cluster.Bootstrap,
             LearnerLagMax = options.Promotion.LearnerCatchupThreshold,
