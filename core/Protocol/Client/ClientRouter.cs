@@ -26,6 +26,8 @@ public sealed partial class ClientRouter
     private int _payloadBytesMax;
     private TimeSpan _lastHeard;
     private TimeSpan? _leaderlessSince;
+    private TimeSpan? _probeAt;
+    private bool _awaitsLeader;
     private NodeId _leader;
     private NodeIdentity _directory;
     private bool _isStopped;
@@ -63,6 +65,7 @@ public sealed partial class ClientRouter
             if (_isStopped) return null;
             TimeSpan next = _session.NextDeadline ?? TimeSpan.MaxValue;
             next = Min(next, NextOfReads());
+            if (_probeAt is { } probe && _session.Count > 0) next = Min(next, probe);
             next = Min(next, _connection == 0 ? _dialer.NextDeadline : LeaveAt());
             return next == TimeSpan.MaxValue ? null : next;
         }
@@ -164,12 +167,19 @@ public sealed partial class ClientRouter
         if (!leader.IsNone) _leader = leader;
         _unanswered.Remove(attempt);
         _session.OnResult(attempt, status, reply, now);
+        WatchForLeader(status, now);
     }
 
     /// <summary>Lets time pass: dials, repeats, gives up what has come to its deadline, leaves a node that is of no use.</summary>
     public void Tick(TimeSpan now)
     {
         if (_isStopped) return;
+        if (now >= _probeAt)
+        {
+            _probeAt = null;
+            _session.Probe(now);
+        }
+
         _session.Tick(now);
         TickReads(now);
         if (_connection != 0 && now >= LeaveAt()) Leave(now);
@@ -207,6 +217,24 @@ public sealed partial class ClientRouter
         if (foundLeader == true) _home.OnServed();
         if (foundLeader == true) _leaderlessSince = null;
         else if (foundLeader == false) _leaderlessSince ??= now;
+    }
+
+    /// <summary>
+    /// Writes back off, and would find a new leader long after its election. So one of them is repeated as often as a read, which costs the log nothing while
+    /// it is refused, and the first answer of a leader ends the wait of the others.
+    /// </summary>
+    private void WatchForLeader(CommandStatus status, TimeSpan now)
+    {
+        if (status == CommandStatus.NoLeader)
+        {
+            _awaitsLeader = true;
+            _probeAt ??= now + _options.ReadRetryInterval;
+        }
+        else if (_awaitsLeader && ProofOf(status) == true)
+        {
+            (_awaitsLeader, _probeAt) = (false, null);
+            _session.OnLeaderKnown(now);
+        }
     }
 
     /// <summary>When the node at the other end is of no use any more: it is silent, or finds no leader.</summary>

@@ -136,6 +136,15 @@ public sealed partial class SessionClient
         Wake(now);
     }
 
+    /// <summary>Like <see cref="OnLeaderKnown"/>, for one attempt only: its answer tells whether there is a leader again.</summary>
+    internal void Probe(TimeSpan now)
+    {
+        if (_registration is { IsNeeded: true, Attempt: 0, Unknowns: <= 1 }) _registration.NextStep = now;
+        else if (_bySequence.TryGetValue(AcknowledgedBelow(), out Operation? oldest) && oldest is { Attempt: 0, Unknowns: <= 1 }) oldest.NextStep = now;
+        else return;
+        Wake(now);
+    }
+
     /// <summary>Lets time pass: repeats attempts, gives up operations whose deadline has come.</summary>
     public void Tick(TimeSpan now)
     {

@@ -72,6 +72,26 @@ public sealed class ClientRouterTests
     }
 
     [Fact]
+    public void Writes_that_have_backed_off_find_a_new_leader_soon_and_only_one_of_them_asks_that_often()
+    {
+        Open();
+        int answered = _nodes.Sent.Count;
+        for (ulong id = 1; id <= 20; id++) Submit(id);
+        for (int ms = 0; ms < 400; ms++) AnswerAllAndPass(CommandStatus.NoLeader);
+        Assert.InRange(_nodes.Sent.Count, 20, 20 * 6);
+        for (int ms = 0; ms < 30; ms++) AnswerAllAndPass(CommandStatus.Applied);
+        Assert.Equal(20, _nodes.Completed.Count(done => done.Outcome == OperationOutcome.Applied));
+
+        void AnswerAllAndPass(CommandStatus status)
+        {
+            for (; answered < _nodes.Sent.Count; answered++)
+                _router.OnResult(_nodes.Sent[answered].Connection, _nodes.Sent[answered].Attempt, status, NodeId.None, default, _now);
+            _now += TimeSpan.FromMilliseconds(1);
+            if (_router.NextDeadline <= _now) _router.Tick(_now);
+        }
+    }
+
+    [Fact]
     public void What_was_never_sent_has_certainly_not_happened()
     {
         Open();
