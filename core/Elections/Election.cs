@@ -12,9 +12,14 @@ namespace DEngine.Core.Elections;
 /// <param name="leaderProtection">How long no other node may be elected after a leader has been heard from (thesis §4.2.3, R3).</param>
 internal sealed class Election(TimeSpan leaderProtection)
 {
+    /// <summary>An early pre-vote is refused by a voter that heard the leader a little later, so it is tried this often.</summary>
+    private const int EarlyTries = 3;
+
     private readonly Dictionary<NodeId, NodeIdentity> _votes = [];
     private TimeSpan? _leaderContact;
     private TimeSpan _boundUntil = TimeSpan.MinValue;
+    private int _earlyTriesLeft;
+    private TimeSpan _earlyInterval;
 
     /// <summary>When the election timeout ends.</summary>
     public TimeSpan Deadline { get; private set; }
@@ -44,6 +49,27 @@ internal sealed class Election(TimeSpan leaderProtection)
     {
         Invariant.Holds(timeout > TimeSpan.Zero, "an election timeout takes time", timeout, now);
         Deadline = now + timeout;
+        _earlyTriesLeft = 0;
+    }
+
+    /// <summary>The election timeout has ended. The next one is short while the leader is suspected.</summary>
+    public void OnTimeout(TimeSpan now, TimeSpan timeout)
+    {
+        int triesLeft = Math.Max(_earlyTriesLeft - 1, 0);
+        ResetTimer(now, triesLeft > 0 && _earlyInterval < timeout ? _earlyInterval : timeout);
+        _earlyTriesLeft = triesLeft;
+    }
+
+    /// <summary>The leader may be gone: the timeout ends sooner, but not while that leader is protected (R3). <see cref="ResetTimer"/> undoes this.</summary>
+    /// <param name="now">The instant of the suspicion.</param>
+    /// <param name="delay">From the end of the protection to the first try.</param>
+    /// <param name="interval">Between tries.</param>
+    public void Suspect(TimeSpan now, TimeSpan delay, TimeSpan interval)
+    {
+        TimeSpan free = _boundUntil > now ? _boundUntil : now;
+        if (_leaderContact + leaderProtection is { } end && end > free) free = end;
+        if (free + delay < Deadline) Deadline = free + delay;
+        (_earlyTriesLeft, _earlyInterval) = (EarlyTries, interval);
     }
 
     /// <summary>A leader has been heard from.</summary>

@@ -92,6 +92,9 @@ internal sealed class LoopBody : IPassPort, IStopView
     /// <summary>Dropped when the inbox is full, for peers greet again.</summary>
     public void PostGreeting(NodeId from, DirectoryStamp sender) => _inbox.TryPost(InboxItem.Action((node, now) => node?.OnGreeting(from, sender, now)));
 
+    /// <summary>Dropped when the inbox is full, for the election timeout does the same a little later.</summary>
+    public void PostSuspicion(NodeId peer) => _inbox.TryPost(InboxItem.Action((node, now) => node?.Suspect(peer, now)));
+
     public void PostDurable(long ticket) => _inbox.Post(InboxItem.Persisted(ticket));
 
     public void PostSnapshot(SnapshotResult result) => _inbox.Post(InboxItem.Snapshot(result));

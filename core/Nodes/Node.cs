@@ -166,6 +166,9 @@ public sealed partial class Node
     /// <param name="now">The instant of arrival.</param>
     public void OnGreeting(NodeId from, in DirectoryStamp sender, TimeSpan now) => _raft.OnGreeting(from, sender, _now = now);
 
+    /// <inheritdoc cref="RaftNode.Suspect"/>
+    internal void Suspect(NodeId peer, TimeSpan now) => _raft.Suspect(peer, _now = now);
+
     /// <summary>A whole frame has come from a peer whose handshake was accepted.</summary>
     /// <param name="from">The peer.</param>
     /// <param name="sender">What the peer said of its directory when it sent this, or when it opened the connection that this came over.</param>

@@ -49,7 +49,7 @@ public sealed partial class RaftNode
         }
 
         if (now < _election.Deadline) return;
-        ResetElectionTimer();
+        _election.OnTimeout(now, DrawElectionTimeout());
         if ((IsWitness || Membership.WasRemoved(Id)) && !Leader.IsNone) BecomeFollower(Term, NodeId.None);
         if (_election.IsBound(now)) return;
 
@@ -134,8 +134,9 @@ public sealed partial class RaftNode
         if (TryHandOver(LeaderTrouble.DiskFull)) _nextHandOverForRoomAt = _now + (_options.ElectionTimeoutMax * 10);
     }
 
-    private void ResetElectionTimer() =>
-        _election.ResetTimer(_now, IsFounder ? _options.HeartbeatInterval : _random.Between(_options.ElectionTimeoutMin, _options.ElectionTimeoutMax));
+    private void ResetElectionTimer() => _election.ResetTimer(_now, DrawElectionTimeout());
+
+    private TimeSpan DrawElectionTimeout() => IsFounder ? _options.HeartbeatInterval : _random.Between(_options.ElectionTimeoutMin, _options.ElectionTimeoutMax);
 
     /// <summary>
     /// The first voter of a new cluster. There is no leader to wait for, and all voters must take part (<see cref="Membership.IsInitial"/>), so one of them

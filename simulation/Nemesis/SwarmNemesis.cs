@@ -84,6 +84,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         ScheduleNext();
         _steps.Draw(plan.Faults.Pick(ref random), ref random);
         Backups.AfterFault();
+        DrawSuspicions();
     }
 
     /// <summary>Something befalls a node that was elected a moment ago.</summary>
@@ -136,6 +137,17 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         if (world.IsSettled) return;
         DeterministicRandom random = _draws.Of(Concern.Strike, node, ordinal);
         _steps.DrawStrike(_struck[ordinal - 1], node, ref random);
+    }
+
+    /// <summary>Drawn with another fault, because a false suspicion can do harm only where the leader is not heard and still holds its lease.</summary>
+    private void DrawSuspicions()
+    {
+        DeterministicRandom random = _draws.Of(Concern.Suspicion, 0, _faults);
+        if (!random.Chance(0.25)) return;
+        for (int node = 0; node < plan.NodeCount; node++)
+        {
+            if (world.Nodes[node].Node is { Raft: { IsLeader: false, Leader.IsNone: false } } && random.Chance(0.7)) world.Perform(new SuspectStep(node));
+        }
     }
 
     private void ScheduleNext()

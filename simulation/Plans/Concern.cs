@@ -191,4 +191,7 @@ internal enum Concern
 
     /// <summary>What such an operation asks for; by client and number.</summary>
     StoreRequest,
+
+    /// <summary>Which followers suspect their leader after a fault, by the fault's ordinal; and in which runs crashes reset connections.</summary>
+    Suspicion = 3700,
 }

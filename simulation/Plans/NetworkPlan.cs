@@ -43,6 +43,9 @@ public sealed record NetworkPlan
     /// <summary>A kind of message that fares worse than the others: most of its frames are late, or come twice; null: none does.</summary>
     public MessageKind? Harried { get; init; }
 
+    /// <summary>The peers of a process that ends find its connections reset, unless its machine loses power. Otherwise it only falls silent.</summary>
+    internal bool ResetsPeers { get; init; }
+
     internal static NetworkPlan Draw(ref DeterministicRandom random, long scale)
     {
         TimeSpan max = TimeSpan.FromMilliseconds(scale) * (0.2 + (2 * random.NextDouble()));

@@ -129,6 +129,9 @@ internal sealed partial class SimulatedWorld
                 Watcher?.OnLost(Queue.Now, happened.Number);
                 node.OnDamagedFrame(happened.From, happened.Frame!);
                 break;
+            case EventKind.PeerResets:
+                node.Suspect(IdOf(happened.From));
+                break;
             case EventKind.DiskDone:
                 node.OnDiskDone();
                 break;

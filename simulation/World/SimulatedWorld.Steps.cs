@@ -203,6 +203,9 @@ internal sealed partial class SimulatedWorld
             case AcceptLossStep:
                 AcceptLoss(node);
                 return false;
+            case SuspectStep:
+                if (node.PausedUntil <= Queue.Now) node.Suspect(node.Node.Raft.Leader);
+                return true;
             case UpgradeStep:
                 if (node.PausedUntil <= Queue.Now) node.Upgrade();
                 return false;

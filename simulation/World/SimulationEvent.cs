@@ -74,6 +74,9 @@ internal enum EventKind : byte
     /// <summary>An operator asks again for node <c>Number</c> to be replaced; <c>From</c> is the request's ordinal.</summary>
     OperatorAsks,
 
+    /// <summary><c>Node</c> finds its connection from <c>From</c> reset, because that process has ended.</summary>
+    PeerResets,
+
     /// <summary>Decides: the next fault is due.</summary>
     Fault,
 

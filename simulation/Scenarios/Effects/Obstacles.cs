@@ -53,13 +53,14 @@ internal static class Obstacles
     private static string? ToProcess(NodeStep step, SimulatedNode node, SimulatedWorld world) => step switch
     {
         not (StopStep or CrashInPassStep or PauseStep or ResumeStep or SlowStep or ProposeStep or ReadStormStep or ThreadReadStep or WrongEffectStep
-            or ForgeStep or SendStep or AcceptLossStep or SaveSnapshotStep or MembershipStep or OrderStep or TransferStep or UpgradeStep) => null,
+            or ForgeStep or SendStep or AcceptLossStep or SaveSnapshotStep or MembershipStep or OrderStep or TransferStep or UpgradeStep or SuspectStep) => null,
         _ when node.Node is null => IfDown(node),
         _ when node.HasLeftLoop || (step is StopStep && node.IsStopping) => $"{node.Id} is stopping",
-        MembershipStep or OrderStep or TransferStep or UpgradeStep or ForgeStep when node.PausedUntil > world.Queue.Now => $"{node.Id} is paused",
+        MembershipStep or OrderStep or TransferStep or UpgradeStep or ForgeStep or SuspectStep when node.PausedUntil > world.Queue.Now => $"{node.Id} is paused",
         ResumeStep when node.PausedUntil <= world.Queue.Now => $"{node.Id} is not paused",
         MembershipStep or TransferStep or UpgradeStep or ReadStormStep when !node.IsLeader => $"{node.Id} does not lead",
-        ProposeStep when node.Node.Raft.Leader.IsNone => $"{node.Id} knows no leader",
+        SuspectStep when node.IsLeader => $"{node.Id} leads",
+        ProposeStep or SuspectStep when node.Node.Raft.Leader.IsNone => $"{node.Id} knows no leader",
         AcceptLossStep when !node.Node.Raft.IsRecovering => $"{node.Id} is not recovering",
         SaveSnapshotStep when node.Node.AppliedIndex == node.Node.Raft.Snapshot.Last.Index => $"{node.Id} has applied nothing that a snapshot lacks",
         SendStep send => IfDown(world.Nodes[send.From]) ?? IfCut(send.From, send.Node, world),

@@ -33,6 +33,7 @@ internal sealed class StepParser(RunPlan plan)
         ["accept-loss"] = words => new AcceptLossStep(words.Node(plan)),
         ["install"] = words => new InstallStep(words.Node(plan), ReadLevel(words)),
         ["upgrade"] = words => new UpgradeStep(words.Node(plan)),
+        ["suspect"] = words => new SuspectStep(words.Node(plan)),
         ["corrupt"] = words => new WrongEffectStep(words.Node(plan)),
         ["echo"] = ReadEcho,
         ["heal"] = _ => new HealStep(),

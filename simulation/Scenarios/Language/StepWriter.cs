@@ -45,6 +45,7 @@ internal static class StepWriter
         SaveSnapshotStep save => $"snapshot n{save.Node + 1}",
         AcceptLossStep accept => $"accept-loss n{accept.Node + 1}",
         InstallStep install => $"install n{install.Node + 1} {install.Level}",
+        SuspectStep suspect => $"suspect n{suspect.Node + 1}",
         UpgradeStep upgrade => $"upgrade n{upgrade.Node + 1}",
         WrongEffectStep wrong => $"corrupt n{wrong.Node + 1}",
         CutStep cut => $"{LinkShapes.Write(cut.Links, nodes)}{For(cut.Duration)}",

@@ -240,6 +240,7 @@ internal sealed partial class SimulatedNode
         if (Node is not null) _worker.Crash(Life);
         _snapshots.Crash();
         if (Node is not null) _world.Wires.OnProcessEnded(this, unsynced == Unsynced.Stays);
+        if (Node is not null && unsynced == Unsynced.Stays && _plan.Network.ResetsPeers) ResetPeerConnections();
         Node = null;
         _stop = null;
         HasLeftLoop = false;

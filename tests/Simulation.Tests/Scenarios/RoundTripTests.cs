@@ -56,6 +56,7 @@ public sealed class RoundTripTests
         new SaveSnapshotStep(2),
         new InstallStep(1, FeatureLevel.First),
         new UpgradeStep(0),
+        new SuspectStep(1),
         new WrongEffectStep(1),
         new CutStep(Links, Time),
         new CutStep([], Time),
