@@ -20,6 +20,7 @@ internal sealed class ClusterCommand(TimeSpan duration)
     {
         var command = new ClusterCommand(duration);
         await command.LoadServersAsync(executable, stop);
+        await GuideScenarios.RunAsync(executable, WarmUp, duration, stop);
         await new StalledFollower(WarmUp, duration).RunAsync(executable, stop);
         await command.LoadEmbeddedAsync(stop);
         return 0;

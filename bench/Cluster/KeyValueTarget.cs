@@ -5,11 +5,31 @@ namespace DEngine.Bench.Cluster;
 /// <summary>Load through <see cref="IKeyValueClient"/>s: workers are dealt out to them in turn.</summary>
 internal sealed class KeyValueTarget(params IReadOnlyList<IKeyValueClient> clients)
 {
+    private const int FillWorkers = 500;
+
     public Keys Keys { get; init; } = Keys.Default;
 
     public static void CheckTransaction(bool succeeded)
     {
         if (!succeeded) throw new InvalidDataException("A transaction did not find the key that was written.");
+    }
+
+    /// <summary>Writes every key once.</summary>
+    public Task FillAsync(CancellationToken cancellationToken) => Task.WhenAll(Enumerable.Range(0, FillWorkers).Select(async worker =>
+    {
+        for (int key = worker; key < Keys.Bytes.Length; key += FillWorkers)
+            await clients[worker % clients.Count].PutAsync(Keys.Bytes[key], Keys.Value, cancellationToken);
+    }));
+
+    /// <summary>So many of 100 requests are reads with the node's default consistency, and the others are puts.</summary>
+    public Request Mix(int worker, int readPercent)
+    {
+        IKeyValueClient client = clients[worker % clients.Count];
+        return async key =>
+        {
+            if (Random.Shared.Next(100) < readPercent) Keys.CheckRead((await client.GetAsync(Keys.Bytes[key]))?.Value.Length);
+            else await client.PutAsync(Keys.Bytes[key], Keys.Value);
+        };
     }
 
     public Request Put(int worker)

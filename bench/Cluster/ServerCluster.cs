@@ -26,12 +26,15 @@ internal sealed class ServerCluster : IDisposable
     /// <summary>A follower, the same at every call; the last of <see cref="Endpoints"/>.</summary>
     public ServerProcess LastFollower => _servers[^1];
 
-    public static async Task<ServerCluster> StartAsync(string executable, CancellationToken cancellationToken)
+    public static Task<ServerCluster> StartAsync(string executable, CancellationToken cancellationToken) => StartAsync(executable, "", cancellationToken);
+
+    /// <summary>With further lines of TOML in each node's file.</summary>
+    public static async Task<ServerCluster> StartAsync(string executable, string settings, CancellationToken cancellationToken)
     {
         var cluster = new ServerCluster();
         try
         {
-            cluster.StartServers(executable);
+            cluster.StartServers(executable, settings);
             await cluster.PutLeaderFirstAsync(cancellationToken);
             return cluster;
         }
@@ -72,12 +75,12 @@ internal sealed class ServerCluster : IDisposable
         return path;
     }
 
-    private void StartServers(string executable)
+    private void StartServers(string executable, string settings)
     {
         string[] endpoints = [.. FreePorts.Take(Nodes).Select(port => $"127.0.0.1:{port}")];
         for (int i = 0; i < Nodes; i++)
         {
-            _servers.Add(new ServerProcess(executable, WriteConfig(_directory.FullName, endpoints, i), endpoints[i]));
+            _servers.Add(new ServerProcess(executable, WriteConfig(_directory.FullName, endpoints, i, settings), endpoints[i]));
             _data.Add(_servers[i], new DirectoryInfo(Path.Combine(_directory.FullName, "db", $"{i + 1}")));
         }
     }

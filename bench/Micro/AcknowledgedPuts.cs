@@ -19,6 +19,9 @@ public enum KeptWhen
 
     /// <summary>MemFirst, synced behind 1,000 entries or 100 ms.</summary>
     FlushedBy1000,
+
+    /// <summary>MemFirst, synced every 2 ms: the threshold of 5,000 entries is never reached.</summary>
+    FlushedEvery2Ms,
 }
 
 /// <summary>
@@ -31,48 +34,23 @@ public class AcknowledgedPuts
 {
     internal const int Puts = 1_000;
 
-    private DirectoryInfo _directory = null!;
-    private EmbeddedEngine _engine = null!;
+    private SingleEngine _engine = null!;
 
-    [Params(KeptWhen.Synced, KeptWhen.FlushedAtOnce, KeptWhen.FlushedBy100, KeptWhen.FlushedBy1000)]
+    [ParamsAllValues]
     public KeptWhen Kept { get; set; }
 
     /// <summary>Each with one put under way at a time.</summary>
     [Params(1, 100)]
     public int Writers { get; set; }
 
-    /// <summary>Not a task: within the process BenchmarkDotNet would not wait for it.</summary>
     [GlobalSetup]
-    public void Start() => StartAsync().GetAwaiter().GetResult();
+    public void Start() => _engine = new SingleEngine(Persistence());
 
     [GlobalCleanup]
-    public void Stop()
-    {
-        _engine.StopAsync().GetAwaiter().GetResult();
-        _directory.Delete(recursive: true);
-    }
+    public void Stop() => _engine.Dispose();
 
     [Benchmark(OperationsPerInvoke = Puts)]
     public Task PutAsync() => Task.WhenAll(Enumerable.Range(0, Writers).Select(writer => Task.Run(() => WriteAsync(writer))));
-
-    private async Task StartAsync()
-    {
-        _directory = Directory.CreateTempSubdirectory("dengine-bench-");
-        string address = $"127.0.0.1:{FreePorts.Take(1)[0]}";
-        _engine = await EmbeddedEngine.StartAsync(new DEngineOptions
-        {
-            Cluster = new ClusterOptions
-            {
-                NodeId = 1,
-                ListenAddress = address,
-                InitialCluster = [new ClusterMember { Id = 1, Address = address }],
-                DbRootDir = Path.Combine(_directory.FullName, "db"),
-                LogDir = Path.Combine(_directory.FullName, "logs"),
-            },
-            Persistence = Persistence(),
-        });
-        await _engine.WaitReadyAsync();
-    }
 
     private async Task WriteAsync(int writer)
     {
@@ -82,11 +60,10 @@ public class AcknowledgedPuts
     private PersistenceOptions Persistence() => Kept switch
     {
         KeptWhen.Synced => new PersistenceOptions(),
-        KeptWhen.FlushedAtOnce => MemoryFirst(FlushPolicy.Immediate),
-        KeptWhen.FlushedBy100 => MemoryFirst(new FlushPolicy { Batch = new BatchFlush() }),
-        KeptWhen.FlushedBy1000 => MemoryFirst(new FlushPolicy { Batch = new BatchFlush { Threshold = 1_000, IntervalMs = 100 } }),
+        KeptWhen.FlushedAtOnce => SingleEngine.MemoryFirst(FlushPolicy.Immediate),
+        KeptWhen.FlushedBy100 => SingleEngine.MemoryFirst(new FlushPolicy { Batch = new BatchFlush() }),
+        KeptWhen.FlushedBy1000 => SingleEngine.MemoryFirst(new FlushPolicy { Batch = new BatchFlush { Threshold = 1_000, IntervalMs = 100 } }),
+        KeptWhen.FlushedEvery2Ms => SingleEngine.MemoryFirst(new FlushPolicy { Batch = new BatchFlush { Threshold = 5_000, IntervalMs = 2 } }),
         _ => throw new InvariantViolationException($"unknown strategy {Kept}"),
     };
-
-    private static PersistenceOptions MemoryFirst(FlushPolicy policy) => new() { Strategy = PersistenceStrategy.MemFirst, FlushPolicy = policy };
 }
