@@ -101,7 +101,12 @@ public sealed partial class Node
         _nextFillAt = now;
 
         // Before anything is served: the node had shown it (R8).
-        while (AppliedIndex < _raft.CommitIndex) ApplyCommitted();
+        while (AppliedIndex < _raft.CommitIndex)
+        {
+            start.OnApplying?.Invoke(AppliedIndex - start.Snapshot.Last.Index, _raft.CommitIndex - start.Snapshot.Last.Index);
+            ApplyCommitted();
+        }
+
         if (!MayShow) Gate.Hide();
     }
 
@@ -276,7 +281,11 @@ public readonly record struct NodeStart(
     NodeId Id, Membership Membership, NodeOptions Options, HardState HardState, RaftLog Log, IStateMachine StateMachine,
     SnapshotId Snapshot = default, SnapshotRestore? Restore = null, RecoveryReason Recovery = RecoveryReason.None,
     IReadOnlyList<IReadOnlyList<Entry>>? Pieces = null, bool MayBeFilled = false, DirectoryStamp Directory = default, long Committed = 0,
-    Membership? Listed = null);
+    Membership? Listed = null)
+{
+    /// <summary>Told how many of the committed entries after the snapshot the start has applied, and how many there are.</summary>
+    internal Action<long, long>? OnApplying { get; init; }
+}
 
 /// <summary>The world outside a node.</summary>
 /// <param name="Network">How frames leave.</param>

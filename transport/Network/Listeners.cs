@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
@@ -6,6 +7,8 @@ namespace DEngine.Network;
 /// <summary>The listening sockets of one port: one for each address of its host.</summary>
 internal sealed class Listeners(IReadOnlyList<Socket> sockets) : IDisposable
 {
+    private readonly ConcurrentQueue<Socket> _waiting = new();
+
     /// <summary>The system's choice where port 0 was asked for.</summary>
     public int Port => ((IPEndPoint)sockets[0].LocalEndPoint!).Port;
 
@@ -39,8 +42,16 @@ internal sealed class Listeners(IReadOnlyList<Socket> sockets) : IDisposable
     /// <param name="accept">Runs the <see cref="AcceptLoop"/> of one.</param>
     public Task AcceptAsync(Func<Socket, Task> accept) => Task.WhenAll(sockets.Select(accept));
 
+    /// <summary>Keeps a connection that was accepted before the port serves, with nothing read of it.</summary>
+    public void Keep(Socket connection) => _waiting.Enqueue(connection);
+
+    public IEnumerable<Socket> TakeWaiting()
+    {
+        while (_waiting.TryDequeue(out Socket? connection)) yield return connection;
+    }
+
     public void Dispose()
     {
-        foreach (Socket socket in sockets) socket.Dispose();
+        foreach (Socket socket in sockets.Concat(TakeWaiting())) socket.Dispose();
     }
 }

@@ -1,3 +1,4 @@
+using DEngine.Engine;
 using DEngine.Server.Metrics;
 
 namespace DEngine.Server.Http;
@@ -19,6 +20,8 @@ internal sealed class NodeHandle : IDisposable
     /// <summary>Null while it is starting.</summary>
     public MetricsCollector? Metrics => _metrics;
 
+    public StartProgress Progress { get; } = new();
+
     /// <summary>Ends the requests that would never end by themselves.</summary>
     public CancellationToken Stopping => _stopping.Token;
 
@@ -37,7 +40,7 @@ internal sealed class NodeHandle : IDisposable
     }
 
     /// <exception cref="ApiException">The node is still starting.</exception>
-    public EmbeddedEngine Require() => _engine ?? throw new ApiException(ApiError.NotReady("this node is still starting; try again in a moment"));
+    public EmbeddedEngine Require() => _engine ?? throw new ApiException(ApiError.NotReady(Progress.Reason));
 
     /// <exception cref="ApiException">The node is starting or stopping.</exception>
     public EmbeddedEngine RequireReady() =>

@@ -1,0 +1,99 @@
+using System.Net.Sockets;
+using System.Text;
+using DEngine.Connection;
+
+namespace DEngine.Network;
+
+/// <summary>
+/// Answers health checks on a node's port while the node reads its data, so that a supervisor does not end a long start. Other connections wait unread, and
+/// the <see cref="TcpPort"/> gets them from <see cref="Listeners.TakeWaiting"/>.
+/// </summary>
+internal sealed class StartingPort : IAsyncDisposable
+{
+    /// <summary>The oldest connection is closed beyond that, because the storage needs descriptors too.</summary>
+    private const int ConnectionsMax = 64;
+
+    /// <summary>A start with little data is over by then, and pays nothing for this class.</summary>
+    private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(250);
+
+    private readonly Listeners _listeners;
+    private readonly Func<string> _reason;
+    private readonly CancellationTokenSource _started = new();
+    private readonly List<(Socket Socket, Task Answering)> _connections = [];
+    private readonly Task _accepting;
+
+    /// <param name="listeners">Nothing else accepts on them until this is disposed of.</param>
+    /// <param name="reason">Why the node is not ready: ASCII that needs no escaping in JSON.</param>
+    public StartingPort(Listeners listeners, Func<string> reason)
+    {
+        (_listeners, _reason) = (listeners, reason);
+        _accepting = listeners.AcceptAsync(AcceptAsync);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _started.CancelAsync().ConfigureAwait(false);
+        await _accepting.ConfigureAwait(false);
+        foreach ((Socket socket, Task answering) in _connections)
+        {
+            await answering.ConfigureAwait(false);
+            if (!socket.SafeHandle.IsClosed) _listeners.Keep(socket);
+        }
+
+        _started.Dispose();
+    }
+
+    private async Task AcceptAsync(Socket listener)
+    {
+        while (true)
+        {
+            await Task.Delay(Delay, _started.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_started.IsCancellationRequested) return;
+            try
+            {
+                while (true) Take(await listener.AcceptAsync(_started.Token).ConfigureAwait(false));
+            }
+            catch (Exception error) when (TcpSockets.IsConnectionGone(error))
+            {
+                // The node has started, or is out of descriptors for now.
+            }
+        }
+    }
+
+    private void Take(Socket socket)
+    {
+        lock (_connections)
+        {
+            _connections.RemoveAll(connection => connection.Socket.SafeHandle.IsClosed);
+            if (_connections.Count >= ConnectionsMax) _connections[0].Socket.Dispose();
+            _connections.Add((socket, AnswerIfHealthCheckAsync(socket, _started.Token)));
+        }
+    }
+
+    private async Task AnswerIfHealthCheckAsync(Socket socket, CancellationToken started)
+    {
+        byte[] head = new byte[PlainHttp.HeadBytesMax];
+        try
+        {
+            int count = await socket.ReceiveAsync(head, SocketFlags.Peek, started).ConfigureAwait(false);
+            if (AnswerTo(head.AsSpan(0, count)) is not { } answer) return;
+            using (socket) await PlainHttp.AnswerAsync(socket, answer, head, started).ConfigureAwait(false);
+        }
+        catch (Exception error) when (TcpSockets.IsConnectionGone(error))
+        {
+            if (!started.IsCancellationRequested) socket.Dispose();
+        }
+    }
+
+    /// <summary>Null: the request is no health check.</summary>
+    private byte[]? AnswerTo(ReadOnlySpan<byte> head)
+    {
+        if (Encoding.ASCII.GetString(head[..Math.Min(head.Length, 16)]).Split(' ', '?')
+            is not [("GET" or "HEAD") and var method, ("/healthz" or "/readyz" or "/primary" or "/replica") and var path, _, ..]) return null;
+        (string status, string body) = path == "/healthz"
+            ? ("200 OK", "{\"status\":\"alive\"}\n")
+            : ("503 Service Unavailable\r\nRetry-After: 1", $"{{\"error\":\"{ErrorCodes.NotReady}\",\"message\":\"{_reason()}\"}}\n");
+        return Encoding.ASCII.GetBytes(
+            $"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n{(method == "GET" ? body : "")}");
+    }
+}
