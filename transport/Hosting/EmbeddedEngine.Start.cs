@@ -51,6 +51,7 @@ public sealed partial class EmbeddedEngine
         NodeOptions node = EngineSettings.ToNode(options);
         node = node with { Raft = node.Raft with { KnownLevel = services.KnownLevel } };
         NodeStart start = storage.Recovery.Begin(identity.Node, listed, node, storage.StateMachine, storage.Life.Stamp);
+        start = start with { OnApplying = services.Progress!.OnApplying };
         var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, Metrics.RecordSync, OnScrubbed, SetDirectory);
         _loop = new NodeLoop(start, ports, EngineSettings.ToLoop(options) with { HandOverTimeout = services.HandOverTimeout }, RandomSeed());
         _loop.OnStall = new StallLog(_log, NodeId, services.StateMachines.Keys).OnStall;
@@ -125,7 +126,7 @@ public sealed partial class EmbeddedEngine
         cancellationToken.ThrowIfCancellationRequested();
         using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
         IHttpApi? http = services.HttpApi is { } startHttp ? await startHttp(options, services.LoggerFactory ?? NullLoggerFactory.Instance).ConfigureAwait(false) : null;
-        if (http is not null) services = services with { HttpConnections = http.Offer };
+        if (http is not null) services = services with { HttpConnections = http.Offer, Progress = http.Progress };
         if (services is { HttpConnections: null, LoggerFactory: { } loggers }) services = services with { LoggerFactory = CommandAdvice.AddTo(loggers) };
         EmbeddedEngine engine;
         try
@@ -171,6 +172,10 @@ public sealed partial class EmbeddedEngine
         EngineStorage? storage = null;
         try
         {
+            StartProgress progress = services.Progress ?? new StartProgress();
+            using IDisposable logging = progress.LogTo(services.LoggerFactory ?? NullLoggerFactory.Instance, options.Cluster.NodeId);
+            await using StartingPort? checks = services.Progress is null ? null : new StartingPort(listener, () => progress.Reason);
+            services = services with { Progress = progress };
             LostLogNote.ThrowIfIn(EngineStorage.DirectoryOf(options));
 
             // Recovery reads the whole log: not on the caller's thread, which may be one that draws windows.

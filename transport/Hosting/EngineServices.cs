@@ -40,6 +40,9 @@ public sealed record EngineServices
     /// <summary>Set by the package DEngine.AspNetCore; it takes the place of <see cref="HttpConnections"/>.</summary>
     internal HttpApiFactory? HttpApi { get; init; }
 
+    /// <summary>Set with the node's own HTTP API, whose health checks show it; these are then answered on the node's port during the start too.</summary>
+    internal StartProgress? Progress { get; init; }
+
     /// <summary>The newest feature level that the node announces and reads; tests lower it to run the node as an older program.</summary>
     internal FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;
 

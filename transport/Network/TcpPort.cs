@@ -103,8 +103,12 @@ public sealed class TcpPort : IAsyncDisposable
     }
 
     /// <summary>Starts accepting. Once.</summary>
-    public void Start() => _accepting = _listeners.AcceptAsync(
-        listener => VitalTask.RunAsync(() => AcceptLoop.RunAsync(listener, Begin, _services.Observer.OnListenerTrouble), _services.OnFatal));
+    public void Start()
+    {
+        foreach (Socket waiting in _listeners.TakeWaiting()) _ = Begin(waiting);
+        _accepting = _listeners.AcceptAsync(
+            listener => VitalTask.RunAsync(() => AcceptLoop.RunAsync(listener, Begin, _services.Observer.OnListenerTrouble), _services.OnFatal));
+    }
 
     /// <summary>Takes no more connections; those that are there go on.</summary>
     public async Task StopAcceptingAsync()
@@ -322,6 +326,7 @@ public sealed class TcpPort : IAsyncDisposable
         {
             _histories.TryRemove(socket, out _);
             lock (_peersGate) peers.Remove(peer, socket);
+            _services.Clients.Loop.PostSuspicion(peer);
         }
     }
 

@@ -7,6 +7,9 @@ namespace DEngine.Engine;
 /// <summary>A node's HTTP server. The package DEngine.AspNetCore implements it, so that this assembly needs no ASP.NET Core.</summary>
 internal interface IHttpApi : IAsyncDisposable
 {
+    /// <summary>What it tells health checks until it has the node.</summary>
+    StartProgress Progress { get; }
+
     /// <inheritdoc cref="EngineServices.HttpConnections"/>
     bool Offer(Socket socket);
 
