@@ -11,6 +11,7 @@ namespace DEngine;
 internal sealed class ConnectionString
 {
     private const string Scheme = "http://";
+    private const string TlsScheme = "https://";
     private const string EndpointForms = "HOST:PORT, [IPv6]:PORT or http://HOST:PORT";
     private const string TimeoutForms = "a time above 0: milliseconds such as 2000, or 2s, 500ms, 00:00:02, infinite";
     private const int ShownCharactersMax = 80;
@@ -28,12 +29,17 @@ internal sealed class ConnectionString
         new(nameof(DEngineClientOptions.ValueBytesMax), "a number from 0", (o, text) => ToNumber(text) is { } bytes ? o with { ValueBytesMax = bytes } : null),
         new(nameof(DEngineClientOptions.User), "a user's name", (o, text) => text.Length > 0 ? o with { User = text } : null),
         new(nameof(DEngineClientOptions.Password), "any text", (o, text) => o with { Password = text }),
+        new(nameof(DEngineClientOptions.UseTls), "true or false", (o, text) => bool.TryParse(text, out bool on) ? o with { UseTls = on } : null, "tls", "ssl"),
+        new(nameof(DEngineClientOptions.CertificateAuthorityPath), "a path", (o, text) => text.Length > 0 ? o with { CertificateAuthorityPath = text } : null, "cacert"),
+        new(nameof(DEngineClientOptions.CertificatePath), "a path", (o, text) => text.Length > 0 ? o with { CertificatePath = text } : null, "cert"),
+        new(nameof(DEngineClientOptions.PrivateKeyPath), "a path", (o, text) => text.Length > 0 ? o with { PrivateKeyPath = text } : null, "key"),
     ];
 
     private readonly List<NodeAddress> _endpoints = [];
     private readonly List<string> _mistakes = [];
     private DEngineClientOptions _options = new() { Endpoints = [] };
     private bool _hasEndpoint;
+    private bool _hasTlsEndpoint;
 
     /// <summary>Only then is a number a port: behind an option it is a decimal comma, as in <c>requestTimeout=1,5</c>.</summary>
     private bool _followsEndpoint;
@@ -64,20 +70,23 @@ internal sealed class ConnectionString
         return isRead;
     }
 
+    /// <summary>Whether one of the endpoints is an https URL.</summary>
+    public static bool AsksForTls(string endpoints) => Split(endpoints).Any(endpoint => endpoint.StartsWith(TlsScheme, StringComparison.OrdinalIgnoreCase));
+
     /// <summary>Reads one endpoint.</summary>
     /// <returns>The mistake, as "found …, allowed: …"; null when there is none.</returns>
     public static string? ParseEndpoint(string text, out NodeAddress address)
     {
-        string bare = text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? text[Scheme.Length..].TrimEnd('/') : text;
+        string bare = text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? text[Scheme.Length..].TrimEnd('/')
+            : text.StartsWith(TlsScheme, StringComparison.OrdinalIgnoreCase) ? text[TlsScheme.Length..].TrimEnd('/')
+            : text;
         if (NodeAddress.TryParse(bare, out address)) return null;
 
         // These two may hold a password, which must not reach a log.
         if (text.Contains('@', StringComparison.Ordinal)) return $"found an address with a user name, allowed: {EndpointForms}; say user=NAME,password=SECRET";
         if (text.IndexOf('=', StringComparison.Ordinal) is >= 0 and int equals) return $"found the option {Quote(text[..equals])}, allowed: {EndpointForms}";
 
-        string hint = text.StartsWith("https://", StringComparison.OrdinalIgnoreCase) ? "; TLS is not in this version"
-            : NodeAddress.TryParse($"{bare}:9081", out NodeAddress completed) ? $"; add the node's port, as in {completed}"
-            : "";
+        string hint = NodeAddress.TryParse($"{bare}:9081", out NodeAddress completed) ? $"; add the node's port, as in {completed}" : "";
         return $"found {Quote(text)}, allowed: {EndpointForms}{hint}";
     }
 
@@ -111,7 +120,7 @@ internal sealed class ConnectionString
     {
         _followsEndpoint = false;
         string plain = name.Replace("_", "", StringComparison.Ordinal);
-        if (Array.Find(Known, known => known.Name.Equals(plain, StringComparison.OrdinalIgnoreCase)) is not { } option)
+        if (Array.Find(Known, known => known.Aliases.Append(known.Name).Contains(plain, StringComparer.OrdinalIgnoreCase)) is not { } option)
             Report(place, $"found the unknown option {Quote(name)}, allowed: {string.Join(", ", Known.Select(known => known.Name))}");
         else if (option.Apply(_options, value.Trim()) is { } changed)
             _options = changed;
@@ -124,6 +133,7 @@ internal sealed class ConnectionString
     {
         if (!_hasEndpoint) Report(place, $"found no endpoint, allowed: {EndpointForms}, or several with commas between them");
         mistakes = _mistakes;
+        if (_hasTlsEndpoint) _options = _options with { UseTls = true };
         options = _mistakes.Count == 0 ? _options with { Endpoints = [.. _endpoints.Select(endpoint => endpoint.ToString())] } : null;
         return options is not null;
     }
@@ -132,6 +142,7 @@ internal sealed class ConnectionString
     {
         bool mayBePort = _followsEndpoint && _endpoints.Count > 0;
         _hasEndpoint = _followsEndpoint = true;
+        _hasTlsEndpoint |= AsksForTls(text);
         if (mayBePort && ToNumber(text) is > 0 and <= ushort.MaxValue and int port)
             _endpoints.Add(_endpoints[^1] with { Port = port });
         else if (ParseEndpoint(text, out NodeAddress address) is { } mistake)
@@ -173,5 +184,6 @@ internal sealed class ConnectionString
     /// <param name="Name">Of the property.</param>
     /// <param name="Allowed">For messages.</param>
     /// <param name="Apply">The options with this value; null when the text is not allowed.</param>
-    private sealed record Option(string Name, string Allowed, Func<DEngineClientOptions, string, DEngineClientOptions?> Apply);
+    /// <param name="Aliases">As other clients and the command line call it.</param>
+    private sealed record Option(string Name, string Allowed, Func<DEngineClientOptions, string, DEngineClientOptions?> Apply, params string[] Aliases);
 }

@@ -36,6 +36,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
 
     /// <summary>Starts connecting at once; requests wait for it.</summary>
     /// <exception cref="ArgumentException">An endpoint is no HOST:PORT, there is none, or an option is out of its range.</exception>
+    /// <exception cref="IOException">The file of a certificate or key cannot be used.</exception>
     public DEngineClient(DEngineClientOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -50,7 +51,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         _calls = new StoreCalls(this, _requests.Rules);
 
         // As long as any node sends: what a cluster holds can be read, whatever this client may write.
-        _transport = new ConnectionOptions { ClientFrameBytesMax = FrameFormat.PeerFrameBytesMax };
+        _transport = new ConnectionOptions { ClientFrameBytesMax = FrameFormat.PeerFrameBytesMax, Tls = options.LoadTls() };
         var router = new ClientRouterOptions
         {
             Session = new SessionClientOptions { OperationsMax = options.RequestsMax, OperationBytesMax = 256 << 20, WindowMax = 1024 },

@@ -1,12 +1,13 @@
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Tls;
 
 namespace DEngine;
 
 /// <summary>How a <see cref="DEngineClient"/> finds its cluster and what it allows.</summary>
 public sealed record DEngineClientOptions
 {
-    /// <summary>Nodes of the cluster, HOST:PORT or http://HOST:PORT; at least one. Any node will do for any request; more than one, so that one may be down.</summary>
+    /// <summary>Nodes of the cluster, HOST:PORT or http(s)://HOST:PORT; at least one. Any node will do for any request; more than one, so that one may be down.</summary>
     public required IReadOnlyList<string> Endpoints { get; init; }
 
     /// <summary>
@@ -42,9 +43,24 @@ public sealed record DEngineClientOptions
     /// <summary>A node that leaves requests unanswered and says nothing else for so long is left for another. Default 3 s.</summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
+    /// <summary>Whether all connections use TLS. One https endpoint, or any of the certificates below, turns it on as well. Default: false.</summary>
+    public bool UseTls { get; init; }
+
+    /// <summary>PEM file of the authorities that a node's certificate must come from; null for those of the operating system.</summary>
+    public string? CertificateAuthorityPath { get; init; }
+
+    /// <summary>PEM file of the certificate that the client shows; null for none. Each new connection uses the files as they are then.</summary>
+    public string? CertificatePath { get; init; }
+
+    /// <summary>PEM file of its private key; null if the key is in the certificate's file.</summary>
+    public string? PrivateKeyPath { get; init; }
+
+    /// <summary>Certificates given in code, in place of the three files.</summary>
+    public TlsCertificates? Certificates { get; init; }
+
     /// <summary>Reads a connection string: endpoints and options with commas between them, such as <c>a:9081,b:9081,requestTimeout=2000</c>.</summary>
     /// <param name="connectionString">
-    /// An endpoint is HOST:PORT or http://HOST:PORT; a port alone has the host of the endpoint before it. An option is NAME=VALUE, with the name of a property
+    /// An endpoint is HOST:PORT or http(s)://HOST:PORT; a port alone has the host of the endpoint before it. An option is NAME=VALUE, with the name of a property
     /// in any case. A time is milliseconds, or has the unit <c>ms</c> or <c>s</c>.
     /// </param>
     /// <exception cref="ArgumentException">It has mistakes; the message lists all of them.</exception>
@@ -52,4 +68,17 @@ public sealed record DEngineClientOptions
 
     /// <summary>The endpoints and the user, and no secret.</summary>
     public override string ToString() => $"{string.Join(',', Endpoints)}{(User is null ? "" : $",user={User}")}";
+
+    /// <summary>Null: clear text.</summary>
+    /// <exception cref="ArgumentException">Certificates are given twice.</exception>
+    /// <exception cref="IOException">A file cannot be used.</exception>
+    internal TlsDialing? LoadTls()
+    {
+        bool hasFiles = (CertificateAuthorityPath ?? CertificatePath ?? PrivateKeyPath) is not null;
+        if (Certificates is not null)
+            return hasFiles ? throw new ArgumentException($"{nameof(Certificates)} and paths of certificates are both set. Set one of them.") : new TlsDialing(Certificates);
+        return UseTls || hasFiles || Endpoints.Any(ConnectionString.AsksForTls)
+            ? new TlsDialing(TlsCertificates.FromPemFiles(CertificateAuthorityPath, CertificatePath, PrivateKeyPath))
+            : null;
+    }
 }

@@ -39,7 +39,9 @@ public sealed partial class EmbeddedEngine
         _board = new ClusterBoard(AddressOf);
         Metrics = new EngineMetrics(NodeId);
 
-        TransportOptions transport = EngineSettings.ToTransport(options);
+        _tls = options.Tls.EnableTls ? new NodeTls(options, _log, HostsOf) : null;
+        TransportOptions transport = EngineSettings.ToTransport(options) with { Tls = _tls?.Dialing };
+        Dialing = transport;
         HandshakeIdentity identity = EngineSettings.ToIdentity(options, transport);
         Membership listed = EngineSettings.ToInitialMembers(options);
         _membersLog = new MembersLog(identity.Node, storage.Life.Directory, listed, storage.Recovery.Members, loggers)
@@ -84,6 +86,8 @@ public sealed partial class EmbeddedEngine
             OnPeerSeen = _network.OnPeerSeen,
             OnPeerHeard = _network.OnPeerHeard,
             HttpConnections = services.HttpConnections,
+            HttpsConnections = services.HttpsConnections,
+            Tls = _tls?.Acceptor,
         }, transport);
         SetDirectory(_loop.Directory);
         Metrics.ObserveWatches(() => _client.Service.OpenWatches);
@@ -126,7 +130,7 @@ public sealed partial class EmbeddedEngine
         cancellationToken.ThrowIfCancellationRequested();
         using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
         IHttpApi? http = services.HttpApi is { } startHttp ? await startHttp(options, services.LoggerFactory ?? NullLoggerFactory.Instance).ConfigureAwait(false) : null;
-        if (http is not null) services = services with { HttpConnections = http.Offer, Progress = http.Progress };
+        if (http is not null) services = services with { HttpConnections = http.Offer, HttpsConnections = http.Offer, Progress = http.Progress };
         if (services is { HttpConnections: null, LoggerFactory: { } loggers }) services = services with { LoggerFactory = CommandAdvice.AddTo(loggers) };
         EmbeddedEngine engine;
         try
@@ -174,7 +178,8 @@ public sealed partial class EmbeddedEngine
         {
             StartProgress progress = services.Progress ?? new StartProgress();
             using IDisposable logging = progress.LogTo(services.LoggerFactory ?? NullLoggerFactory.Instance, options.Cluster.NodeId);
-            await using StartingPort? checks = services.Progress is null ? null : new StartingPort(listener, () => progress.Reason);
+            await using StartingPort? checks =
+                services.Progress is null || options.Tls is { EnableTls: true, AllowClearText: false } ? null : new StartingPort(listener, () => progress.Reason);
             services = services with { Progress = progress };
             LostLogNote.ThrowIfIn(EngineStorage.DirectoryOf(options));
 
@@ -222,6 +227,7 @@ public sealed partial class EmbeddedEngine
         if (recovery.Members is { } members) _membersLog.CompareWithFile(members);
         _dispatching = VitalTask.RunAsync(DispatchLeaderChangesAsync, OnFatal);
         _watching = VitalTask.RunAsync(WatchDirectoryAsync, OnFatal);
+        _tls?.Start(Metrics.Meter, Completion, OnFatal);
         _network.Start();
         _loop.Start();
         _port.Start();

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
 using DEngine.Engine;
+using DEngine.Network.Tls;
 using DEngine.Protocol.Identity;
 using Microsoft.Extensions.Logging;
 
@@ -27,9 +28,12 @@ public sealed record EngineServices
 
     /// <summary>
     /// Takes over sockets on the node's port on which HTTP is spoken, nothing read yet; false when it does not want one, which is closed then. Null: HTTP
-    /// is refused.
+    /// is refused. It gets no connection with TLS.
     /// </summary>
     public Func<Socket, bool>? HttpConnections { get; init; }
+
+    /// <summary>The same for HTTP inside TLS.</summary>
+    internal Func<TlsConnection, bool>? HttpsConnections { get; init; }
 
     /// <summary>
     /// Called once when the node cannot go on: a broken invariant, or a disk that failed. It has stopped by itself and its process has to end, because

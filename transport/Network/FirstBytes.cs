@@ -23,7 +23,7 @@ internal static class FirstBytes
     }
 
     /// <summary>Disposing of a socket with a receive under way would reset it.</summary>
-    private static void End(Socket socket)
+    public static void End(Socket socket)
     {
         try
         {

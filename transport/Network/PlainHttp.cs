@@ -1,5 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 
 namespace DEngine.Network;
 
@@ -18,6 +20,9 @@ internal static class PlainHttp
 
     public static readonly ReadOnlyMemory<byte> LongHead = Answer("431 Request Header Fields Too Large", ErrorCodes.TooLarge,
         "A request to the port of the metrics has at most 4 KiB. Leave out cookies and tokens: none is looked at.");
+
+    public static readonly ReadOnlyMemory<byte> NeedsTls = Answer("400 Bad Request", ErrorCodes.InvalidRequest,
+        "This node speaks only TLS (tls.enable_tls). Nothing was done. Use https://, and give its authority with --cacert.");
 
     private static readonly TimeSpan HeadPause = TimeSpan.FromMilliseconds(50);
 
@@ -53,9 +58,21 @@ internal static class PlainHttp
         return request.IndexOf("\n\r\n"u8) >= 0 || request.IndexOf("\n\n"u8) >= 0;
     }
 
+    public static byte[] BadCertificate(string reason) =>
+        Answer("401 Unauthorized", "unauthenticated", JsonEncodedText.Encode($"The node refuses the connection: {reason}.", JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value);
+
+    /// <summary>The least that an HTTP/2 client takes for a refusal: empty SETTINGS, then GOAWAY with the reason (RFC 9113, section 6.8).</summary>
+    public static byte[] GoAway(string reason)
+    {
+        const byte Settings = 4, GoAwayFrame = 7, RefusedStream = 7;
+        byte[] payload = [0, 0, 0, 0, 0, 0, 0, RefusedStream, .. Encoding.UTF8.GetBytes(reason)];
+        return [0, 0, 0, Settings, 0, 0, 0, 0, 0, 0, (byte)(payload.Length >> 8), (byte)payload.Length, GoAwayFrame, 0, 0, 0, 0, 0, .. payload];
+    }
+
     private static byte[] Answer(string status, string code, string message)
     {
         string body = $"{{\"error\":\"{code}\",\"message\":\"{message}\"}}\n";
-        return Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n{body}");
+        return Encoding.UTF8.GetBytes(
+            $"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {Encoding.UTF8.GetByteCount(body)}\r\nConnection: close\r\n\r\n{body}");
     }
 }

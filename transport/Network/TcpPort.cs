@@ -7,21 +7,23 @@ using DEngine.Core.Identity;
 using DEngine.Network.Clients;
 using DEngine.Network.Limits;
 using DEngine.Network.Peers;
+using DEngine.Network.Tls;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Runtime.Polling;
 using DEngine.Threads;
+using DEngine.Tls;
 
 namespace DEngine.Network;
 
 /// <summary>
-/// The one port of a node. Peers, native clients and HTTP all come here; the first byte tells them apart. What is none of them is closed, and said so
-/// once a minute for each source.
+/// The one port of a node. Peers, native clients and HTTP all come here; the first byte tells them apart, inside TLS too. What is none of them is
+/// closed, and said so once a minute for each source.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TcpPort : IAsyncDisposable
+public sealed partial class TcpPort : IAsyncDisposable
 {
     private const byte TlsHandshake = 0x16;
     private const int EmptyLineBytesMax = 16;
@@ -207,16 +209,23 @@ public sealed class TcpPort : IAsyncDisposable
         if (await PeekFirstByteAsync(socket, buffer.AsMemory(0, 1), deadline.Token).ConfigureAwait(false) is not { } first) return false;
 
         // For HTTP too: the web server takes what the system has buffered for read, and would wait minutes for a client that reads nothing.
-        if (isForClient || first == Handshake.FirstByte) TcpSockets.Prepare(socket, _options);
+        if (isForClient || first is Handshake.FirstByte or TlsHandshake) TcpSockets.Prepare(socket, _options);
+        if (_services.Tls is { } tls && first == TlsHandshake) return await ServeTlsAsync(tls, socket, source, isForClient, buffer, deadline).ConfigureAwait(false);
+        if (_services.Tls is { AllowsClearText: false })
+        {
+            await RefuseClearTextAsync(socket, source, buffer, deadline.Token).ConfigureAwait(false);
+            return false;
+        }
+
         if (first == Handshake.FirstByte)
         {
-            await GreetAsync(socket, source, isForClient, buffer, deadline).ConfigureAwait(false);
+            await GreetAsync(socket, tls: null, source, isForClient, buffer, deadline).ConfigureAwait(false);
             return false;
         }
 
         if (char.IsAsciiLetterUpper((char)first)) return await ServeHttpAsync(socket, source, isForClient, deadline.Token).ConfigureAwait(false);
         Refuse(source, first == TlsHandshake
-            ? "it speaks TLS, which this version does not"
+            ? "it speaks TLS, and this node does not (tls.enable_tls)"
             : $"what it sends begins with 0x{first:X2}, and so neither as HTTP does nor as nodes and native clients do");
         return false;
     }
@@ -251,20 +260,27 @@ public sealed class TcpPort : IAsyncDisposable
         return false;
     }
 
-    private async Task GreetAsync(Socket socket, IPAddress source, bool isForClient, byte[] buffer, CancellationTokenSource deadline)
+    private async Task GreetAsync(Socket socket, TlsConnection? tls, IPAddress source, bool isForClient, byte[] buffer, CancellationTokenSource deadline)
     {
-        int received = 0;
+        int received = tls?.Received.Length ?? 0;
         ClientHello? hello;
         int length;
         HelloStatus status;
-        do
+        while ((status = Handshake.Parse(buffer.AsSpan(0, received), out hello, out length)) == HelloStatus.NeedMore)
         {
-            int count = await FirstBytes.ReceiveAsync(socket, buffer.AsMemory(received), SocketFlags.None, deadline.Token).ConfigureAwait(false);
+            int count = tls is null
+                ? await FirstBytes.ReceiveAsync(socket, buffer.AsMemory(received), SocketFlags.None, deadline.Token).ConfigureAwait(false)
+                : await tls.Stream.ReadAsync(buffer.AsMemory(received), deadline.Token).ConfigureAwait(false);
             if (count == 0) return;
             received += count;
-            status = Handshake.Parse(buffer.AsSpan(0, received), out hello, out length);
         }
-        while (status == HelloStatus.NeedMore);
+
+        if (tls is not null && hello is { Role: not ConnectionRole.Client } && _services.Tls!.CheckPeer(hello.Sender, tls.Certificate) is { } problem)
+        {
+            RefuseTls(source, TlsFault.NoMember, problem);
+            await AnswerAsync(tls, TlsRefusal.Write(problem), buffer, deadline.Token).ConfigureAwait(false);
+            return;
+        }
 
         HandshakeIdentity identity = _identity;
         bool readable = status == HelloStatus.Ok && hello is not null;
@@ -273,7 +289,8 @@ public sealed class TcpPort : IAsyncDisposable
             answer = answer with { Status = HandshakeStatus.Full, Version = 0 };
         byte[] answerBytes = new byte[Handshake.HelloBytesMax];
         int answerLength = Handshake.Write(answerBytes, answer);
-        await TcpSockets.SendAllAsync(socket, answerBytes.AsMemory(0, answerLength), deadline.Token).ConfigureAwait(false);
+        if (tls is null) await TcpSockets.SendAllAsync(socket, answerBytes.AsMemory(0, answerLength), deadline.Token).ConfigureAwait(false);
+        else await tls.Stream.WriteAsync(answerBytes.AsMemory(0, answerLength), deadline.Token).ConfigureAwait(false);
         if (answer.Status == HandshakeStatus.OtherHistory) _services.Clients.Loop.PostGreeting(hello!.Sender, hello.Directory);
         if (answer.Status != HandshakeStatus.Ok)
         {
@@ -283,8 +300,9 @@ public sealed class TcpPort : IAsyncDisposable
 
         deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         await Task.Yield();
-        using Stream stream = _services.Clients.Loop.Adopt(new NetworkStream(socket, ownsSocket: true));
-        string? fault = await RunAcceptedAsync(socket, stream, source, hello!, buffer.AsMemory(length..received)).ConfigureAwait(false);
+        using Stream stream = tls?.Stream ?? _services.Clients.Loop.Adopt(new NetworkStream(socket, ownsSocket: true));
+        string? name = tls?.Certificate is { } certificate ? CertificateChecks.CommonNameOf(certificate) : null;
+        string? fault = await RunAcceptedAsync(socket, stream, source, name, hello!, buffer.AsMemory(length..received)).ConfigureAwait(false);
         if (fault is not null) Refuse(source, fault);
     }
 
@@ -296,13 +314,14 @@ public sealed class TcpPort : IAsyncDisposable
         return true;
     }
 
-    private Task<string?> RunAcceptedAsync(Socket socket, Stream stream, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received) =>
+    private Task<string?> RunAcceptedAsync(Socket socket, Stream stream, IPAddress source, string? certificateName, ClientHello hello, ReadOnlyMemory<byte> received) =>
         hello.Role != ConnectionRole.Client
             ? RunPeerAsync(socket, stream, source, hello, received)
             : new ClientConnection(stream, _services.Clients, _options, _memory, _readMemory, hello.FrameBytesMax)
             {
                 Store = hello.VersionMax >= Handshake.StoreVersion ? _services.Clients.StoreService : null,
                 History = () => _identity.Directory.History,
+                CertificateName = certificateName,
             }.RunAsync(received);
 
     private async Task<string?> RunPeerAsync(Socket socket, Stream stream, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received)
@@ -382,4 +401,10 @@ public sealed record TcpPortServices
 
     /// <summary>Takes over sockets on which HTTP is spoken, nothing read yet; false when it does not want one. Null: HTTP is refused.</summary>
     public Func<Socket, bool>? HttpConnections { get; init; }
+
+    /// <summary>The same for HTTP inside TLS.</summary>
+    internal Func<TlsConnection, bool>? HttpsConnections { get; init; }
+
+    /// <summary>Null: the port speaks no TLS.</summary>
+    internal TlsAcceptor? Tls { get; init; }
 }

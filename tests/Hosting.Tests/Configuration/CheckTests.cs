@@ -57,7 +57,7 @@ public sealed class CheckTests : IDisposable
             "options: Replication.HeartbeatIntervalMs: found 100, allowed: less than half of Election.ElectionTimeoutMinMs (150 ms): at most 74 ms",
             "options: ReadConsistency.LeaseDurationMs: found 500, allowed: less than Election.ElectionTimeoutMinMs (150 ms) with both clocks 5% wrong: at most 135 ms",
             "options: Cluster.InitialCluster[1].Id: found 1, allowed: an id of its own: Cluster.InitialCluster[0] has it",
-            "options: Tls.EnableTls: found true, allowed: false: TLS is not in this version, and this node does not run without it when asked for it",
+            "options: Tls.EnableTls: found true, allowed: true only with Tls.ServerCertificatePath and Tls.CertificateAuthorityRootPath; `dengine certs init DIRECTORY HOST…` makes the files",
         ], result.Mistakes.Select(m => m.ToString()));
     }
 

@@ -49,7 +49,7 @@ public sealed class ConnectionStringTests
     [InlineData("9081", "found \"9081\"")]
     [InlineData("a:1,70000", "found \"70000\"")]
     [InlineData("localhost", "add the node's port, as in localhost:9081")]
-    [InlineData("https://a:1", "TLS is not in this version")]
+    [InlineData("https://a", "add the node's port, as in a:9081")]
     [InlineData("http://a:1/kv", "found \"http://a:1/kv\"")]
     [InlineData("a\u001b[2J:1", "found \"a\\u001B[2J:1\"")]
     [InlineData("a:1,syncTimeout=5", "unknown option \"syncTimeout\", allowed: ClusterId, RequestTimeout")]

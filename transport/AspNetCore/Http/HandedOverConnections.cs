@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using DEngine.Network.Limits;
+using DEngine.Network.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
@@ -16,17 +17,22 @@ internal sealed class HandedOverConnections(ILogger logger) : IConnectionListene
     public const string Category = "Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets";
 
     /// <summary>Each has a place at its port, so there are no more than those.</summary>
-    private readonly Channel<Socket> _waiting = Channel.CreateUnbounded<Socket>();
+    private readonly Channel<Offered> _waiting = Channel.CreateUnbounded<Offered>();
 
     /// <summary>Takes a connection over. False: it stays the caller's, to be closed. Never waits; any thread.</summary>
-    public bool Offer(Socket socket) => _waiting.Writer.TryWrite(socket);
+    public bool Offer(Socket socket) => _waiting.Writer.TryWrite(new Offered(socket, null));
+
+    /// <inheritdoc cref="Offer(Socket)"/>
+    public bool Offer(TlsConnection connection) => _waiting.Writer.TryWrite(new Offered(connection.Socket, connection));
 
     /// <param name="endpoint">For messages only: nothing is bound.</param>
     /// <param name="cancellationToken">Not needed: nothing is waited for.</param>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
         ValueTask.FromResult<IConnectionListener>(new Listener(endpoint, _waiting, logger));
 
-    private sealed class Listener(EndPoint endpoint, Channel<Socket> waiting, ILogger logger) : IConnectionListener
+    private readonly record struct Offered(Socket Socket, TlsConnection? Tls);
+
+    private sealed class Listener(EndPoint endpoint, Channel<Offered> waiting, ILogger logger) : IConnectionListener
     {
         /// <summary>By default each connection reads a megabyte ahead of its handler, which no limit would know of.</summary>
         private readonly SocketConnectionContextFactory _contexts = new(
@@ -38,7 +44,7 @@ internal sealed class HandedOverConnections(ILogger logger) : IConnectionListene
         {
             while (await waiting.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
             {
-                if (waiting.Reader.TryRead(out Socket? socket) && Wrap(socket) is { } connection)
+                if (waiting.Reader.TryRead(out Offered offered) && Wrap(offered.Socket, offered.Tls) is { } connection)
                     return connection;
             }
             return null;
@@ -47,8 +53,8 @@ internal sealed class HandedOverConnections(ILogger logger) : IConnectionListene
         public ValueTask UnbindAsync(CancellationToken cancellationToken = default)
         {
             _ = waiting.Writer.TryComplete();
-            while (waiting.Reader.TryRead(out Socket? socket))
-                socket.Dispose();
+            while (waiting.Reader.TryRead(out Offered offered))
+                offered.Socket.Dispose();
             return ValueTask.CompletedTask;
         }
 
@@ -59,12 +65,12 @@ internal sealed class HandedOverConnections(ILogger logger) : IConnectionListene
         }
 
         /// <summary>Null when the other side has gone in the meantime: one lost connection must not end the loop that accepts all others.</summary>
-        private ConnectionContext? Wrap(Socket socket)
+        private ConnectionContext? Wrap(Socket socket, TlsConnection? tls)
         {
             try
             {
                 socket.NoDelay = true;
-                return _contexts.Create(socket);
+                return tls is null ? _contexts.Create(socket) : new TlsConnectionContext(tls);
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {

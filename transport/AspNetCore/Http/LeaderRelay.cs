@@ -11,19 +11,6 @@ internal static class LeaderRelay
 {
     public const string Header = "DEngine-Relay";
 
-    private static readonly ConnectionOptions Dialing = new();
-
-    private static readonly HttpClient Http = new(CreateHandler()) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = 1 << 20 };
-
-    /// <summary>For requests to another node: it is dialled as its peers dial it.</summary>
-    public static SocketsHttpHandler CreateHandler() => new()
-    {
-        UseProxy = false,
-        AllowAutoRedirect = false,
-        MaxConnectionsPerServer = 2,
-        ConnectCallback = (connection, cancellationToken) => TcpDialer.OpenStreamAsync(connection.DnsEndPoint, Dialing, cancellationToken),
-    };
-
     /// <summary>False: nothing was passed on, and this node answers itself. The request leaves without the header, so it is passed on only once.</summary>
     /// <param name="context">Gets the leader's answer.</param>
     /// <param name="engine">Of this node.</param>
@@ -36,8 +23,9 @@ internal static class LeaderRelay
         try
         {
             using StringContent body = new(json, Encoding.UTF8, ApiResponse.Json);
-            using HttpResponseMessage answer =
-                await Http.PostAsync(TcpDialer.UrlOf(address, context.Request.Path), body, context.RequestAborted).ConfigureAwait(false);
+            using HttpRequestMessage request = new(HttpMethod.Post, TcpDialer.UrlOf(address, context.Request.Path)) { Content = body };
+            if (context.Request.Headers.Authorization is [{ } token]) request.Headers.TryAddWithoutValidation("Authorization", token);
+            using HttpResponseMessage answer = await NodeCalls.Of(engine).SendAsync(request, context.RequestAborted).ConfigureAwait(false);
             context.Response.StatusCode = (int)answer.StatusCode;
             context.Response.ContentType = ApiResponse.Json;
             await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using DEngine.Protocol.Wire.Frames;
+using DEngine.Tls;
 
 namespace DEngine.Connection;
 
@@ -17,4 +18,7 @@ public record ConnectionOptions
     public int ClientFrameBytesMax { get; init; } = FrameFormat.ClientFrameBytesMax;
 
     internal NameResolver Names { get; init; } = NameResolver.Default;
+
+    /// <summary>Null: connections are dialled in clear text.</summary>
+    internal TlsDialing? Tls { get; init; }
 }

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -86,7 +85,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     /// <param name="receiver">Gets answers. If it is an <see cref="IStoreResponseHandler"/> too, the node is offered wire version 3.</param>
     /// <param name="options">Limits; frames may be as large as they say.</param>
     /// <param name="cancellationToken">Ends the attempt.</param>
-    /// <exception cref="SocketException">There is no answer.</exception>
+    /// <exception cref="System.Net.Sockets.SocketException">There is no answer.</exception>
     /// <exception cref="IOException">What answers is no node, or does not want this client; the message says why.</exception>
     public static async Task<NativeConnection> ConnectAsync(
         string host, int port, string clusterId, INativeReceiver receiver, ConnectionOptions options, CancellationToken cancellationToken)
@@ -101,15 +100,16 @@ internal sealed class NativeConnection : IAsyncDisposable
             Target = NodeId.None,
             FrameBytesMax = options.ClientFrameBytesMax,
         };
-        (Socket socket, ServerHello answer) = await TcpSockets.ConnectAsync(host, port, hello, options, cancellationToken).ConfigureAwait(false);
+        GreetedConnection greeted = await TcpSockets.ConnectAsync(host, port, hello, options, cancellationToken).ConfigureAwait(false);
+        ServerHello answer = greeted.Answer;
         if (answer.Status != HandshakeStatus.Ok)
         {
-            socket.Dispose();
+            await greeted.Stream.DisposeAsync().ConfigureAwait(false);
             string reason = answer.Status == HandshakeStatus.Full ? "it has as many connections as it may" : $"{answer.Status}";
             throw new IOException($"node {answer.Node.Value} of cluster \"{answer.ClusterId}\" refuses: {reason}");
         }
 
-        var connection = new NativeConnection(new NetworkStream(socket, ownsSocket: true), answer, receiver, options);
+        var connection = new NativeConnection(greeted.Stream, answer, receiver, options);
         connection._receiving = connection.ReceiveAsync();
         connection._writing = connection.WriteAsync();
         return connection;

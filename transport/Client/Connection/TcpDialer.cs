@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using DEngine.Tls;
 
 namespace DEngine.Connection;
 
@@ -14,11 +15,40 @@ internal static class TcpDialer
     /// <summary>The URL of a path at a node. Kestrel refuses <c>[::]</c> as the host of a request.</summary>
     public static Uri UrlOf(NodeAddress node, string path) => new($"http://{(node.Host == "::" ? node with { Host = "localhost" } : node)}{path}");
 
-    /// <summary>For the <c>ConnectCallback</c> of an HTTP handler.</summary>
-    public static async ValueTask<Stream> OpenStreamAsync(DnsEndPoint target, ConnectionOptions options, CancellationToken cancellationToken)
+    /// <summary>For the <c>ConnectCallback</c> of an HTTP handler. TLS is done here, so its URLs stay <c>http</c>.</summary>
+    public static async ValueTask<Stream> OpenStreamAsync(DnsEndPoint target, ConnectionOptions options, CancellationToken cancellationToken) =>
+        (await DialStreamAsync(target.Host.Trim('[', ']'), target.Port, options, static (stream, _) => Task.FromResult(stream), cancellationToken)
+            .ConfigureAwait(false)).Answer;
+
+    /// <summary>As <see cref="DialAsync"/>, with the TLS handshake before the greeting if the options ask for it. The stream owns its socket.</summary>
+    /// <inheritdoc cref="DialAsync" path="/exception"/>
+    public static async Task<(Socket Socket, T Answer)> DialStreamAsync<T>(
+        string host, int port, ConnectionOptions options, Func<Stream, CancellationToken, Task<T>> greet, CancellationToken cancellationToken)
     {
-        (Socket socket, _) = await DialAsync(target.Host, target.Port, options, static (_, _) => Task.FromResult(true), cancellationToken).ConfigureAwait(false);
-        return new NetworkStream(socket, ownsSocket: true);
+        try
+        {
+            return await DialAsync(host, port, options, OpenAndGreetAsync, cancellationToken).ConfigureAwait(false);
+        }
+        catch (TlsException error) when (error.IsUnanswered && options.Tls is { AllowsClearText: true })
+        {
+            return await DialStreamAsync(host, port, options with { Tls = null }, greet, cancellationToken).ConfigureAwait(false);
+        }
+
+        async Task<T> OpenAndGreetAsync(Socket socket, CancellationToken lost)
+        {
+            Stream stream = options.Tls is { } tls
+                ? await WithinTimeoutAsync(options, deadline => tls.SecureAsync(socket, host, deadline), lost).ConfigureAwait(false)
+                : new NetworkStream(socket, ownsSocket: true);
+            try
+            {
+                return await greet(stream, lost).ConfigureAwait(false);
+            }
+            catch
+            {
+                await stream.DisposeAsync().ConfigureAwait(false);
+                throw;
+            }
+        }
     }
 
     /// <summary>The first connection over which <paramref name="greet"/> succeeds, and its result. All others are closed.</summary>

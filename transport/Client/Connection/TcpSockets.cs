@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using DEngine.Protocol.Wire.Greeting;
+using DEngine.Tls;
 
 namespace DEngine.Connection;
 
@@ -70,26 +71,28 @@ internal static class TcpSockets
 
     /// <summary>For people. The system's words for a name that cannot be resolved do not say that this is the matter.</summary>
     public static string ReasonOf(Exception error) =>
-        IsUnresolved(error) ? "its name cannot be resolved" : error is IOException { InnerException: SocketException cause } ? cause.Message : error.Message;
+        IsUnresolved(error) ? "its name cannot be resolved" : error is IOException { InnerException: SocketException cause } and not TlsException ? cause.Message : error.Message;
 
     public static bool IsUnresolved(Exception error) =>
         error is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData or SocketError.NoRecovery };
 
     /// <summary>Dials, greets, and reads the answer.</summary>
     /// <inheritdoc cref="TcpDialer.DialAsync" path="/exception"/>
-    public static async Task<(Socket Socket, ServerHello Answer)> ConnectAsync(
+    public static async Task<GreetedConnection> ConnectAsync(
         string host, int port, ClientHello hello, ConnectionOptions options, CancellationToken cancellationToken)
     {
         // A peer greets at one address at a time: a node closes a peer's connection when a later one greets.
         using var turn = new SemaphoreSlim(hello.Role == ConnectionRole.Client ? int.MaxValue : 1);
-        return await TcpDialer.DialAsync(host, port, options, GreetInTurnAsync, cancellationToken).ConfigureAwait(false);
+        (Socket socket, (Stream stream, ServerHello answer)) =
+            await TcpDialer.DialStreamAsync(host, port, options, GreetInTurnAsync, cancellationToken).ConfigureAwait(false);
+        return new GreetedConnection(socket, answer) { Stream = stream };
 
-        async Task<ServerHello> GreetInTurnAsync(Socket socket, CancellationToken lost)
+        async Task<(Stream, ServerHello)> GreetInTurnAsync(Stream opened, CancellationToken lost)
         {
             await turn.WaitAsync(lost).ConfigureAwait(false);
             try
             {
-                return await TcpDialer.WithinTimeoutAsync(options, deadline => GreetAsync(socket, hello, deadline), lost).ConfigureAwait(false);
+                return (opened, await TcpDialer.WithinTimeoutAsync(options, deadline => GreetAsync(opened, hello, deadline), lost).ConfigureAwait(false));
             }
             catch
             {
@@ -99,20 +102,32 @@ internal static class TcpSockets
         }
     }
 
-    /// <summary>Reads nothing beyond the answer: what follows it belongs to the connection.</summary>
-    private static async Task<ServerHello> GreetAsync(Socket socket, ClientHello hello, CancellationToken cancellationToken)
+    /// <summary>Reads nothing beyond the answer: what follows it belongs to the connection. TLS cannot peek, and is read byte by byte from its own buffer.</summary>
+    private static async Task<ServerHello> GreetAsync(Stream stream, ClientHello hello, CancellationToken cancellationToken)
     {
+        Socket? plain = (stream as NetworkStream)?.Socket;
         byte[] buffer = new byte[Handshake.HelloBytesMax];
-        await SendAllAsync(socket, buffer.AsMemory(0, Handshake.Write(buffer, hello)), cancellationToken).ConfigureAwait(false);
+        await stream.WriteAsync(buffer.AsMemory(0, Handshake.Write(buffer, hello)), cancellationToken).ConfigureAwait(false);
         for (int received = 0; ;)
         {
-            int count = await socket.ReceiveAsync(buffer.AsMemory(received), SocketFlags.Peek, cancellationToken).ConfigureAwait(false);
+            int count = plain is null
+                ? await stream.ReadAsync(buffer.AsMemory(received, Math.Min(1, buffer.Length - received)), cancellationToken).ConfigureAwait(false)
+                : await plain.ReceiveAsync(buffer.AsMemory(received), SocketFlags.Peek, cancellationToken).ConfigureAwait(false);
             if (count == 0) throw new IOException("closed without an answer");
+            if (buffer[0] == TlsRefusal.FirstByte)
+                throw await TlsRefusal.ReadAsync(stream, buffer.AsMemory(0, plain is null ? count : 0), cancellationToken).ConfigureAwait(false);
             HelloStatus status = Handshake.Parse(buffer.AsSpan(0, received + count), out ServerHello? answer, out int length);
             if (status is not (HelloStatus.Ok or HelloStatus.NeedMore)) throw new IOException("what answers there is no DEngine node");
             int end = answer is null ? received + count : length;
-            received += await socket.ReceiveAsync(buffer.AsMemory(received..end), SocketFlags.None, cancellationToken).ConfigureAwait(false);
+            received += plain is null ? count : await plain.ReceiveAsync(buffer.AsMemory(received..end), SocketFlags.None, cancellationToken).ConfigureAwait(false);
             if (answer is not null && received == end) return answer;
         }
     }
+}
+
+/// <summary>A dialled connection, and the node's answer to its greeting.</summary>
+internal sealed record GreetedConnection(Socket Socket, ServerHello Answer)
+{
+    /// <summary>Carries the frames, with TLS or without. It owns the socket.</summary>
+    public required Stream Stream { get; init; }
 }

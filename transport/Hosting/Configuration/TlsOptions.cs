@@ -1,22 +1,32 @@
 namespace DEngine.Configuration;
 
-/// <summary>
-/// Encryption between nodes and towards clients (<c>[tls]</c>). Not in this version: turning it on is a mistake, never a start without it.
-/// </summary>
+/// <summary>Encryption between nodes and towards clients (<c>[tls]</c>). Files are read again when they change. See docs/security.md.</summary>
 public sealed class TlsOptions
 {
-    /// <summary>Default false.</summary>
+    /// <summary>Whether the node's port speaks TLS, and peers prove who they are. Default false.</summary>
     public bool EnableTls { get; set; }
 
-    /// <summary>Whether peers and clients show certificates as well. Default false.</summary>
+    /// <summary>Whether clients must show a certificate as well. Default false.</summary>
     public bool EnableMtls { get; set; }
+
+    /// <summary>Whether connections without TLS are made and served too, while a running cluster moves to TLS. Default false.</summary>
+    public bool AllowClearText { get; set; }
 
     /// <summary>PEM file of this node's certificate. Default: null, none.</summary>
     public string? ServerCertificatePath { get; set; }
 
-    /// <summary>PEM file of its private key. Default: null, none.</summary>
+    /// <summary>PEM file of its private key. Default: null, the certificate's file.</summary>
     public string? ServerPrivateKeyPath { get; set; }
 
-    /// <summary>PEM file of the authority that others' certificates are checked against. Default: null, none.</summary>
+    /// <summary>PEM file of the authorities that others' certificates are checked against. Default: null, none.</summary>
     public string? CertificateAuthorityRootPath { get; set; }
+
+    /// <summary>The node's certificate and authorities, given in code in place of the three files. Default: null.</summary>
+    public TlsCertificates? Certificates { get; set; }
+
+    /// <exception cref="IOException">A file cannot be used.</exception>
+    internal TlsCertificates Load() =>
+        Certificates ?? TlsCertificates.FromPemFiles(Expand(CertificateAuthorityRootPath), Expand(ServerCertificatePath), Expand(ServerPrivateKeyPath));
+
+    private static string? Expand(string? path) => path is null ? null : new Loading.PathExpansion(Environment.GetEnvironmentVariable).Expand(path) ?? path;
 }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using DEngine.Configuration;
+using DEngine.Network.Tls;
 using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
@@ -12,6 +13,9 @@ internal interface IHttpApi : IAsyncDisposable
 
     /// <inheritdoc cref="EngineServices.HttpConnections"/>
     bool Offer(Socket socket);
+
+    /// <inheritdoc cref="EngineServices.HttpsConnections"/>
+    bool Offer(TlsConnection connection);
 
     /// <summary>Gives it the node. Until then it answers that the node is starting.</summary>
     void Attach(EmbeddedEngine engine);

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
@@ -7,6 +6,7 @@ using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Runtime.Polling;
 using DEngine.Threads;
+using DEngine.Tls;
 
 namespace DEngine.Network.Peers;
 
@@ -28,6 +28,7 @@ internal sealed class PeerLink
     private readonly SilenceWatch _watch;
     private readonly SemaphoreSlim _nudge = new(0, 1);
     private readonly HashSet<HandshakeStatus> _refusals = [];
+    private readonly Dictionary<string, int> _tlsFailures = [];
     private volatile ClientHello _hello;
     private volatile ServerHello? _answer;
     private volatile IReadOnlyList<string> _addresses = [];
@@ -195,9 +196,9 @@ internal sealed class PeerLink
         _silence = null;
         try
         {
-            (Socket socket, ServerHello answer) = await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellationToken)
-                .ConfigureAwait(false);
-            using (socket)
+            GreetedConnection greeted = await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellationToken).ConfigureAwait(false);
+            ServerHello answer = greeted.Answer;
+            using (greeted.Stream)
             {
                 if (answer.Node == Peer && answer.ClusterId == _hello.ClusterId) _onGreeting?.Invoke(Peer, answer.Directory);
                 accepted = answer.Status == HandshakeStatus.Ok;
@@ -209,9 +210,13 @@ internal sealed class PeerLink
 
                 _answer = answer;
                 _answeredAt = _address;
-                using Stream stream = Adopt(new NetworkStream(socket, ownsSocket: true));
+                using Stream stream = Adopt(greeted.Stream);
                 await SendUntilLostAsync(stream, greeting, answer.Version >= Receipt.WireVersion, cancellationToken).ConfigureAwait(false);
             }
+        }
+        catch (TlsException error)
+        {
+            ReportTlsFailure(error.Message);
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
@@ -237,6 +242,7 @@ internal sealed class PeerLink
         _observer?.OnPeerConnected(Peer, _address);
         _wasReported = _wasLookupReported = false;
         _refusals.Clear();
+        _tlsFailures.Clear();
         using CancellationTokenRegistration stop = cancellationToken.Register(static state => ((PeerLink)state!)._frames.Wake(), this);
         using var ticks = new PeriodicTimer(_options.PeerSilenceTimeout / SilenceWatch.TicksPerTimeout);
         Task closed = ReceiveUntilClosedAsync(stream, hasReceipts);
@@ -313,6 +319,15 @@ internal sealed class PeerLink
         _wasReported = true;
         _wasLookupReported |= isSlowLookup;
         _observer?.OnPeerLost(Peer, _address, reason);
+    }
+
+    /// <summary>Reports each reason once, when it has come twice: a peer that stops breaks a handshake off too.</summary>
+    private void ReportTlsFailure(string reason)
+    {
+        const int ReasonsMax = 16;
+        _observer?.OnDialFailed(Peer, _address, reason);
+        if (_tlsFailures.Count >= ReasonsMax) _tlsFailures.Clear();
+        if ((_tlsFailures[reason] = _tlsFailures.GetValueOrDefault(reason) + 1) == 2) _observer?.OnPeerLost(Peer, _address, reason);
     }
 
     private void ReportRefusal(ServerHello answer)

@@ -59,11 +59,12 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         await using NodeHttp http = await NodeHttp.StartAsync(options, loggers, log, OnFatal, EtcdApi.Create).ConfigureAwait(false);
         using UnhandledExceptions unhandled = new(OnFatal);
         await using GarbageLimit garbage = new();
-        EngineServices services = new() { LoggerFactory = loggers, HttpConnections = http.Offer, Progress = http.Progress, OnFatal = OnFatal };
+        EngineServices services = new() { LoggerFactory = loggers, HttpConnections = http.Offer, HttpsConnections = http.Offer, Progress = http.Progress, OnFatal = OnFatal };
 
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(configuration with { Notices = [] }, services).ConfigureAwait(false);
         http.Attach(engine);
-        LogStart(log, options.Cluster.NodeId, options.Cluster.ListenAddress, EngineStorage.DirectoryOf(options), options.Persistence.Strategy);
+        string scheme = options.Tls.EnableTls ? "https" : "http";
+        LogStart(log, options.Cluster.NodeId, options.Cluster.ListenAddress, scheme, EngineStorage.DirectoryOf(options), options.Persistence.Strategy);
         foreach (string notice in Gather(configuration.Notices))
             LogNotice(log, notice);
 
@@ -112,8 +113,8 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
     private static string Reason(Exception e) => $"{e.GetType().Name}: {e.Message.ReplaceLineEndings(" ")}";
 
     [LoggerMessage(Level = LogLevel.Information,
-        Message = "node {Node} listens on {Address} for peers, clients and HTTP (http://{Address}); data in {Directory}; persistence {Strategy}")]
-    private static partial void LogStart(ILogger logger, uint node, string address, string directory, PersistenceStrategy strategy);
+        Message = "node {Node} listens on {Address} for peers, clients and HTTP ({Scheme}://{Address}); data in {Directory}; persistence {Strategy}")]
+    private static partial void LogStart(ILogger logger, uint node, string address, string scheme, string directory, PersistenceStrategy strategy);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Notice}")]
     private static partial void LogNotice(ILogger logger, string notice);

@@ -35,7 +35,8 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         CheckDirectory(FieldPaths.DbRootDir, options.Cluster.DbRootDir);
         if (isServer)
             CheckDirectory(FieldPaths.LogDir, options.Cluster.LogDir);
-        CheckWhatIsMissing();
+        TlsChecks.Run(options.Tls, ledger);
+        NoticeMemoryLog();
         NoticeFieldsWithoutEffect();
     }
 
@@ -117,7 +118,12 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         if (!NodeAddress.TryParse(options.Cluster.ListenAddress, out NodeAddress listening))
             return;
 
-        if (!listening.IsLoopback)
+        if (!listening.IsLoopback && options.Tls is { EnableTls: true, EnableMtls: false })
+        {
+            ledger.Notice($"{FieldPaths.ListenAddress}: {listening} can be reached from other machines, "
+                + $"and without {FieldPaths.EnableMtls} or logins whoever reaches it can read and write everything");
+        }
+        else if (!listening.IsLoopback && !options.Tls.EnableTls)
         {
             ledger.Notice($"{FieldPaths.ListenAddress}: {listening} can be reached from other machines, "
                 + "and without TLS whoever reaches it can read and write everything");
@@ -166,14 +172,8 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
             ledger.ReportAcross(path, $"\"{directory}\", {fault}", "a directory that this process can make and write");
     }
 
-    /// <summary>Weaker than asked is refused; stronger than asked is told.</summary>
-    private void CheckWhatIsMissing()
+    private void NoticeMemoryLog()
     {
-        if (options.Tls.EnableTls)
-            ledger.ReportAcross(FieldPaths.EnableTls, "true", "false: TLS is not in this version, and this node does not run without it when asked for it");
-        if (options.Tls.EnableMtls)
-            ledger.ReportAcross(FieldPaths.EnableMtls, "true", "false: TLS is not in this version, and this node does not run without it when asked for it");
-
         if (options.Storage.Log == LogStorageKind.Memory)
             ledger.Notice($"{FieldPaths.StorageLog}: memory forgets votes and entries when the process ends; for tests only");
     }

@@ -9,7 +9,6 @@ namespace DEngine.Configuration.Schema;
 internal static class ConfigurationSchema
 {
     private const string NoQueue = "a watch reads from history, and has no queue";
-    private const string NoTls = "TLS is not in it";
 
     public static IReadOnlyList<ConfigurationField<DEngineOptions>> Fields { get; } =
         [.. Cluster(), .. Raft(), .. RaftPersistence(), .. RaftSnapshot(), .. RaftServing(), .. Store(), .. Surroundings()];
@@ -224,16 +223,18 @@ internal static class ConfigurationSchema
         Path("auth.audit_log_path", isRequired: false, o => o.Auth.AuditLogPath, (o, v) => o.Auth.AuditLogPath = v,
             "The audit log's file; without one its lines go to the node's log."),
         Boolean(FieldPaths.EnableTls, o => o.Tls.EnableTls, (o, v) => o.Tls.EnableTls = v,
-            "Encrypts all connections; true is refused in this version."),
+            "The node's port speaks TLS, and peers prove who they are."),
         Boolean(FieldPaths.EnableMtls, o => o.Tls.EnableMtls, (o, v) => o.Tls.EnableMtls = v,
-            "Requires certificates of both sides; true is refused in this version."),
-        Path("tls.server_certificate_path", isRequired: false, o => o.Tls.ServerCertificatePath, (o, v) => o.Tls.ServerCertificatePath = v,
-            "PEM file of this node's certificate.", NoTls),
-        Path("tls.server_private_key_path", isRequired: false, o => o.Tls.ServerPrivateKeyPath, (o, v) => o.Tls.ServerPrivateKeyPath = v,
-            "PEM file of its private key.", NoTls),
-        Path("tls.certificate_authority_root_path", isRequired: false,
+            "Clients must show a certificate too."),
+        Boolean(FieldPaths.AllowClearText, o => o.Tls.AllowClearText, (o, v) => o.Tls.AllowClearText = v,
+            "Also works without TLS, while a running cluster moves to it."),
+        Path(FieldPaths.Certificate, isRequired: false, o => o.Tls.ServerCertificatePath, (o, v) => o.Tls.ServerCertificatePath = v,
+            "PEM file of this node's certificate."),
+        Path(FieldPaths.PrivateKey, isRequired: false, o => o.Tls.ServerPrivateKeyPath, (o, v) => o.Tls.ServerPrivateKeyPath = v,
+            "PEM file of its private key."),
+        Path(FieldPaths.Authority, isRequired: false,
             o => o.Tls.CertificateAuthorityRootPath, (o, v) => o.Tls.CertificateAuthorityRootPath = v,
-            "PEM file of the certificate authority.", NoTls),
+            "PEM file of the trusted authorities."),
     ];
 
     private static ConfigurationField<DEngineOptions, int> Integer(

@@ -19,4 +19,8 @@ internal static class FieldPaths
     public const string PrometheusPort = "monitoring.prometheus_port";
     public const string EnableTls = "tls.enable_tls";
     public const string EnableMtls = "tls.enable_mtls";
+    public const string AllowClearText = "tls.allow_clear_text";
+    public const string Certificate = "tls.server_certificate_path";
+    public const string PrivateKey = "tls.server_private_key_path";
+    public const string Authority = "tls.certificate_authority_root_path";
 }

@@ -1,0 +1,23 @@
+using System.Runtime.CompilerServices;
+using DEngine.Connection;
+
+namespace DEngine.Server.Http;
+
+/// <summary>A node's HTTP requests to other nodes, which are dialled as their peers dial them: with the node's own certificate, if TLS is on.</summary>
+internal static class NodeCalls
+{
+    private static readonly ConditionalWeakTable<ConnectionOptions, HttpClient> Clients = [];
+
+    /// <summary>It has no timeout, and closes idle connections by itself.</summary>
+    public static HttpClient Of(EmbeddedEngine engine) => Clients.GetValue(engine.Dialing, static dialing => new HttpClient(new SocketsHttpHandler
+    {
+        UseProxy = false,
+        AllowAutoRedirect = false,
+        MaxConnectionsPerServer = 4,
+        ConnectCallback = (connection, cancellationToken) => TcpDialer.OpenStreamAsync(connection.DnsEndPoint, dialing, cancellationToken),
+    })
+    {
+        Timeout = Timeout.InfiniteTimeSpan,
+        MaxResponseContentBufferSize = 1 << 20,
+    });
+}

@@ -1,0 +1,9 @@
+using DEngine.Network.Tls;
+
+namespace DEngine.Server.Http;
+
+/// <content>HTTP inside TLS, which the node's port has decrypted.</content>
+internal sealed partial class NodeHttp
+{
+    public bool Offer(TlsConnection connection) => _connections.Offer(connection);
+}

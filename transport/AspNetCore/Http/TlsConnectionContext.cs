@@ -1,0 +1,144 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using DEngine.Connection;
+using DEngine.Network;
+using DEngine.Network.Limits;
+using DEngine.Network.Tls;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace DEngine.Server.Http;
+
+/// <summary>
+/// A decrypted connection as Kestrel wants it. The stream is read all the time, as Kestrel reads a socket: only so does a watch or a waiting lock learn that
+/// its client has gone.
+/// </summary>
+internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConnectionFeature, ITlsApplicationProtocolFeature
+{
+    /// <summary>The most that a TLS record holds.</summary>
+    private const int RecordBytes = 16 << 10;
+
+    private static readonly PipeOptions Buffers = new(
+        pauseWriterThreshold: ByteBudget.FreeBytes, resumeWriterThreshold: ByteBudget.FreeBytes / 2, useSynchronizationContext: false);
+
+    private static readonly TimeSpan CloseTime = TimeSpan.FromSeconds(1);
+
+    private readonly TlsConnection _connection;
+    private readonly Pipe _input = new(Buffers);
+    private readonly Pipe _output = new(Buffers);
+    private readonly CancellationTokenSource _closed = new();
+    private readonly Task _running;
+    private volatile ConnectionAbortedException? _abortReason;
+
+    public TlsConnectionContext(TlsConnection connection)
+    {
+        _connection = connection;
+        (LocalEndPoint, RemoteEndPoint) = (connection.Socket.LocalEndPoint, connection.Socket.RemoteEndPoint);
+        Transport = new Duplex(_input.Reader, _output.Writer);
+        ConnectionClosed = _closed.Token;
+        ClientCertificate = connection.Certificate;
+        Features.Set<ITlsConnectionFeature>(this);
+        Features.Set<ITlsApplicationProtocolFeature>(this);
+        _running = Task.WhenAll(Task.Run(ReceiveAsync), SendAsync());
+    }
+
+    public X509Certificate2? ClientCertificate { get; set; }
+
+    public ReadOnlyMemory<byte> ApplicationProtocol => (_connection.IsHttp2 ? SslApplicationProtocol.Http2 : SslApplicationProtocol.Http11).Protocol;
+
+    public Task<X509Certificate2?> GetClientCertificateAsync(CancellationToken cancellationToken) => Task.FromResult(ClientCertificate);
+
+    public override void Abort(ConnectionAbortedException abortReason)
+    {
+        _abortReason ??= abortReason;
+        _connection.Socket.Dispose();
+        _output.Reader.CancelPendingRead();
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        await _input.Reader.CompleteAsync().ConfigureAwait(false);
+        await _output.Writer.CompleteAsync().ConfigureAwait(false);
+        await _running.ConfigureAwait(false);
+        await _connection.Stream.DisposeAsync().ConfigureAwait(false);
+        _closed.Dispose();
+        await base.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task ReceiveAsync()
+    {
+        Exception? failure = null;
+        try
+        {
+            PipeWriter input = _input.Writer;
+            input.Write(_connection.Received.Span);
+            while (await input.FlushAsync().ConfigureAwait(false) is { IsCompleted: false, IsCanceled: false })
+            {
+                // An idle connection holds no buffer.
+                _ = await _connection.Stream.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false);
+                int count = await _connection.Stream.ReadAsync(input.GetMemory(2048)).ConfigureAwait(false);
+                if (count == 0) break;
+                input.Advance(count);
+            }
+        }
+        catch (Exception error) when (TcpSockets.IsConnectionGone(error))
+        {
+            failure = new ConnectionResetException(error.Message, error);
+        }
+        finally
+        {
+            await _input.Writer.CompleteAsync(_abortReason ?? failure).ConfigureAwait(false);
+            await _closed.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task SendAsync()
+    {
+        try
+        {
+            for (ReadResult read = default; !read.IsCompleted;)
+            {
+                read = await _output.Reader.ReadAsync().ConfigureAwait(false);
+                if (read.IsCanceled) return;
+                await WriteAsync(read.Buffer).ConfigureAwait(false);
+                _output.Reader.AdvanceTo(read.Buffer.End);
+            }
+
+            // Without TLS's own end, clients take the last answer for cut off.
+            if (_connection.Stream is SslStream tls) await tls.ShutdownAsync().WaitAsync(CloseTime).ConfigureAwait(false);
+        }
+        catch (Exception error) when (TcpSockets.IsConnectionGone(error) || error is TimeoutException or AuthenticationException)
+        {
+            // The receiving side sees the end too.
+        }
+        finally
+        {
+            FirstBytes.End(_connection.Socket);
+            _connection.Socket.Dispose();
+            await _output.Reader.CompleteAsync().ConfigureAwait(false);
+            _input.Writer.CancelPendingFlush();
+        }
+    }
+
+    /// <summary>Joins the pipe's pieces: each write is a record and a system call.</summary>
+    private async ValueTask WriteAsync(ReadOnlySequence<byte> bytes)
+    {
+        if (bytes.IsEmpty) return;
+        byte[] record = ArrayPool<byte>.Shared.Rent(RecordBytes);
+        while (!bytes.IsEmpty)
+        {
+            int count = (int)Math.Min(bytes.Length, RecordBytes);
+            bytes.Slice(0, count).CopyTo(record);
+            await _connection.Stream.WriteAsync(record.AsMemory(0, count)).ConfigureAwait(false);
+            bytes = bytes.Slice(count);
+        }
+
+        ArrayPool<byte>.Shared.Return(record);
+    }
+
+    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+}

@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace DEngine.Tls;
+
+/// <summary>What a certificate must be. Each check returns null, or the problem as a sentence without a subject: "expired on 2030-01-01 00:00 UTC".</summary>
+internal static class CertificateChecks
+{
+    public const string ServerUsage = "1.3.6.1.5.5.7.3.1";
+    public const string ClientUsage = "1.3.6.1.5.5.7.3.2";
+
+    private const string CommonName = "2.5.4.3";
+    private const int ShownCharactersMax = 200;
+
+    /// <summary>Both usages must be written out: a certificate that names none is good for anything, and may be a client's.</summary>
+    public static bool IsMember(X509Certificate2 certificate)
+    {
+        string?[] usages = [.. certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().SelectMany(all => all.EnhancedKeyUsages.Cast<Oid>()).Select(oid => oid.Value)];
+        return usages.Contains(ServerUsage) && usages.Contains(ClientUsage);
+    }
+
+    /// <summary>Null unless the subject has exactly one.</summary>
+    public static string? CommonNameOf(X509Certificate2 certificate) => certificate.SubjectName.EnumerateRelativeDistinguishedNames()
+        .Where(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
+        .ToArray() is [var only] ? only.GetSingleElementValue() : null;
+
+    public static string? CheckMark(X509Certificate2 certificate) =>
+        IsMember(certificate) ? null : "is not a member's: its extended key usage must have both serverAuth and clientAuth";
+
+    /// <summary>The certificate must name one of the hosts, if there are any. A wildcard address means this machine, as it does for dialling.</summary>
+    public static string? CheckHosts(X509Certificate2 certificate, params IReadOnlyCollection<string> hosts)
+    {
+        if (hosts.Count == 0 || hosts.SelectMany(Meanings).Any(host => Matches(certificate, host))) return null;
+        string[] names = [.. certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+            .SelectMany(all => all.EnumerateDnsNames().Concat(all.EnumerateIPAddresses().Select(address => address.ToString())))];
+        return names.Length > 0
+            ? $"is for {Show(string.Join(", ", names))}, not for {string.Join(" or ", hosts)}"
+            : $"names no host; it needs {string.Join(" or ", hosts)} as a subject alternative name";
+
+        static string[] Meanings(string host) => host is "0.0.0.0" or "::" ? [host, "localhost", "127.0.0.1", "::1"] : [host];
+    }
+
+    /// <summary>Why a chain that has been built is not good.</summary>
+    public static string DescribeFailure(X509Certificate2 certificate, X509Chain? chain)
+    {
+        X509ChainStatusFlags flags = chain?.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, (all, status) => all | status.Status) ?? default;
+        if ((flags & (X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid)) != 0)
+            return $"comes from \"{Show(certificate.Issuer)}\", which is not among the trusted authorities";
+        if (chain?.ChainElements.FirstOrDefault(IsOutOfDate)?.Certificate is { } stale)
+        {
+            string when = stale.NotAfter < DateTime.Now ? $"expired on {Show(stale.NotAfter)}" : $"is not valid before {Show(stale.NotBefore)}; compare the clocks";
+            return stale.Equals(certificate) ? when : $"comes from \"{Show(stale.Subject)}\", which {when}";
+        }
+
+        return flags.HasFlag(X509ChainStatusFlags.NotValidForUsage)
+            ? "is not for this use: the extended key usage of a node needs serverAuth and clientAuth, that of a client clientAuth"
+            : $"is not valid ({flags})";
+
+        static bool IsOutOfDate(X509ChainElement element) => element.ChainElementStatus.Any(status => status.Status.HasFlag(X509ChainStatusFlags.NotTimeValid));
+    }
+
+    /// <summary>A stranger's text, short and on one line.</summary>
+    public static string Show(string text) =>
+        string.Concat(text.Take(ShownCharactersMax).Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? c : '?')) + (text.Length > ShownCharactersMax ? "..." : "");
+
+    public static string Show(DateTime time) => time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+
+    private static bool Matches(X509Certificate2 certificate, string host) =>
+        Uri.CheckHostName(host) != UriHostNameType.Unknown && certificate.MatchesHostname(host, allowWildcards: true, allowCommonName: false);
+}

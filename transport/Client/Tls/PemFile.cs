@@ -1,0 +1,111 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace DEngine.Tls;
+
+/// <summary>
+/// A file of certificates or a key. Editors, terminals and YAML add byte order marks, indentation, quotes and other line ends to PEM, and all of that is
+/// read. A block that is cut off or damaged is never skipped: the file may be half written.
+/// </summary>
+/// <param name="Path">For messages.</param>
+/// <param name="Bytes">Its content.</param>
+internal sealed partial record PemFile(string Path, byte[] Bytes)
+{
+    private const int BytesMax = 4 << 20;
+    private const byte DerSequence = 0x30;
+
+    /// <exception cref="IOException">It cannot be read.</exception>
+    public static PemFile Read(string path)
+    {
+        try
+        {
+            using FileStream file = new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+            using MemoryStream content = new();
+            Span<byte> piece = stackalloc byte[4096];
+            for (int count; content.Length <= BytesMax && (count = file.Read(piece)) > 0;) content.Write(piece[..count]);
+            return content.Length <= BytesMax ? new PemFile(path, content.ToArray()) : throw new IOException($"it has more than {BytesMax >> 20} MiB");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            string why = error is FileNotFoundException or DirectoryNotFoundException ? "there is no such file"
+                : Directory.Exists(path) ? "it is a directory"
+                : error is UnauthorizedAccessException ? "this user may not read it" : error.Message.TrimEnd('.');
+            throw new IOException($"{path} cannot be read: {why}", error);
+        }
+    }
+
+    /// <summary>At least one, in the file's order.</summary>
+    /// <exception cref="IOException">There is none, or one is damaged.</exception>
+    public List<X509Certificate2> Certificates()
+    {
+        List<(string Label, byte[] Data)> blocks = Blocks();
+        try
+        {
+            if (blocks.Count == 0 && Bytes is [DerSequence, >= 0x81, ..]) return [X509CertificateLoader.LoadCertificate(Bytes)];
+            List<X509Certificate2> found =
+                [.. blocks.Where(block => block.Label is "CERTIFICATE" or "X509 CERTIFICATE").Select(block => X509CertificateLoader.LoadCertificate(block.Data))];
+            return found.Count > 0 ? found : throw Lacks("certificate", blocks);
+        }
+        catch (CryptographicException error)
+        {
+            throw blocks.Count == 0 ? Lacks("certificate", blocks) : new IOException($"{Path} has a damaged certificate", error);
+        }
+    }
+
+    /// <summary>The first private key, as well-formed PEM.</summary>
+    /// <exception cref="IOException">There is none that can be used.</exception>
+    public string PrivateKey()
+    {
+        if (Text().Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal)) throw Encrypted();
+        List<(string Label, byte[] Data)> blocks = Blocks();
+        foreach ((string label, byte[] data) in blocks)
+        {
+            if (label is "PRIVATE KEY" or "RSA PRIVATE KEY" or "EC PRIVATE KEY") return PemEncoding.WriteString(label, data);
+            if (label == "ENCRYPTED PRIVATE KEY") throw Encrypted();
+        }
+
+        throw Lacks("private key", blocks);
+    }
+
+    private IOException Encrypted() => new($"{Path} has a key with a password; write it without one: openssl pkey -in {Path} -out NEW.pem");
+
+    private IOException Lacks(string what, List<(string Label, byte[] Data)> blocks) => new(
+        blocks.Count > 0 ? $"{Path} has no {what}, only {string.Join(", ", blocks.Select(block => block.Label).Distinct())}"
+        : Bytes.Length == 0 ? $"{Path} is empty"
+        : $"{Path} has no {what} in PEM, which begins with -----BEGIN; openssl converts .pfx, .p12 and DER files");
+
+    private string Text()
+    {
+        using StreamReader reader = new(new MemoryStream(Bytes), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
+        return reader.ReadToEnd().Replace("\0", "", StringComparison.Ordinal).Replace('\u00A0', ' ');
+    }
+
+    private List<(string Label, byte[] Data)> Blocks()
+    {
+        string text = Text();
+        List<(string Label, byte[] Data)> blocks = [];
+        MatchCollection marks = Mark().Matches(text);
+        for (int i = 0; i < marks.Count; i += 2)
+        {
+            Match begin = marks[i];
+            string label = begin.Groups["label"].Value;
+            if (!begin.Groups["begin"].Success || i + 1 == marks.Count || marks[i + 1].Groups["begin"].Success)
+                throw new IOException($"{Path} is cut off: a {label} lacks its BEGIN or END line");
+            string body = Filler().Replace(text[(begin.Index + begin.Length)..marks[i + 1].Index], "");
+            byte[] data = new byte[body.Length];
+            if (!Convert.TryFromBase64String(body, data, out int length)) throw new IOException($"{Path} has a damaged {label}: it is not base64");
+            blocks.Add((label, data[..length]));
+        }
+
+        return blocks;
+    }
+
+    [GeneratedRegex("-----(?:(?<begin>BEGIN)|END) (?<label>[A-Z0-9 ]{1,40})-----")]
+    private static partial Regex Mark();
+
+    /// <summary>A line end may also be written as in a JSON string.</summary>
+    [GeneratedRegex("""\\[rn]|[\s"\uFEFF\u200B]""")]
+    private static partial Regex Filler();
+}

@@ -1,0 +1,69 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace DEngine.Tls;
+
+/// <summary>The dialling side of TLS, for peers, native clients and HTTP callers alike.</summary>
+/// <param name="Certificates">Its own, and whom it trusts.</param>
+internal sealed record TlsDialing(TlsCertificates Certificates)
+{
+    /// <summary>Whatever older versions the operating system still allows.</summary>
+#pragma warning disable CA5398
+    public const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
+#pragma warning restore CA5398
+
+    /// <summary>A node dials: the other side must have a member's certificate.</summary>
+    public bool IsNode { get; init; }
+
+    /// <summary>A node that does not speak TLS is dialled again in clear text. One with a bad certificate never is.</summary>
+    public bool AllowsClearText { get; init; }
+
+    /// <summary>Does the handshake. The stream owns the socket.</summary>
+    /// <exception cref="TlsException">It has failed.</exception>
+    public async Task<Stream> SecureAsync(Socket socket, string host, CancellationToken cancellationToken)
+    {
+        // A node looks at its files every second. A client has no timer, and dials seldom.
+        if (!IsNode) Certificates.Refresh();
+        CertificateSet set = Certificates.Current;
+        string? problem = null;
+        bool isAnswered = false;
+        SslStream stream = new(new NetworkStream(socket, ownsSocket: true));
+        try
+        {
+            await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
+            {
+                TargetHost = host,
+                EnabledSslProtocols = Versions,
+                AllowRenegotiation = false,
+                AllowTlsResume = false,
+                ClientCertificateContext = set.Own,
+                CertificateChainPolicy = set.CreatePolicy(),
+                RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
+                {
+                    isAnswered = true;
+                    problem = Check(shown as X509Certificate2, chain, errors, host);
+                    return problem is null;
+                },
+            }, cancellationToken).ConfigureAwait(false);
+            return stream;
+        }
+        catch (Exception error)
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+            if (error is not (AuthenticationException or IOException or CryptographicException)) throw;
+            string reason = problem is not null ? $"its certificate {problem}"
+                : error is IOException ? "it closed the connection in the TLS handshake; is TLS on there (tls.enable_tls)?"
+                : $"the TLS handshake failed: {error.GetBaseException().Message.TrimEnd('.')}";
+            throw new TlsException(reason, error) { IsUnanswered = !isAnswered };
+        }
+    }
+
+    /// <summary>The name is checked here, because a wildcard address stands for several.</summary>
+    private string? Check(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, string host) =>
+        certificate is null ? "is missing"
+        : (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) != 0 ? CertificateChecks.DescribeFailure(certificate, chain)
+        : CertificateChecks.CheckHosts(certificate, host) ?? (IsNode ? CertificateChecks.CheckMark(certificate) : null);
+}

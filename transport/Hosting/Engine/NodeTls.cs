@@ -1,0 +1,135 @@
+using System.Diagnostics.Metrics;
+using System.Security.Cryptography.X509Certificates;
+using DEngine.Configuration;
+using DEngine.Configuration.Loading;
+using DEngine.Configuration.Schema;
+using DEngine.Network.Tls;
+using DEngine.Protocol.Primitives;
+using DEngine.Threads;
+using DEngine.Tls;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Engine;
+
+/// <summary>TLS of one node. Watches its certificates: takes over changed files, and warns of what the other nodes will refuse, now or soon.</summary>
+internal sealed partial class NodeTls
+{
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromDays(1);
+    private static readonly TimeSpan WarningLeadMax = TimeSpan.FromDays(30);
+
+    private readonly TlsCertificates _certificates;
+    private readonly uint _node;
+    private readonly ILogger _log;
+    private readonly Func<NodeId, IReadOnlyCollection<string>> _hostsOf;
+    private CertificateSet? _reported;
+    private string? _trouble;
+    private string? _reportedTrouble;
+    private DateTime _warnsAt;
+
+    /// <summary>The authority that ends first among those that the node's certificate depends on.</summary>
+    private volatile X509Certificate2? _authority;
+
+    /// <exception cref="ConfigurationException">A file has become unusable since it was checked.</exception>
+    public NodeTls(DEngineOptions options, ILogger log, Func<NodeId, IReadOnlyCollection<string>> hostsOf)
+    {
+        TlsOptions tls = options.Tls;
+        try
+        {
+            _certificates = tls.Load();
+        }
+        catch (IOException error)
+        {
+            throw new ConfigurationException([new ConfigurationMistake("start", null, FieldPaths.EnableTls, error.Message, TlsChecks.UsableFiles)], error);
+        }
+
+        (_node, _log, _hostsOf) = (options.Cluster.NodeId, log, hostsOf);
+        Dialing = new TlsDialing(_certificates) { IsNode = true, AllowsClearText = tls.AllowClearText };
+        Acceptor = new TlsAcceptor(_certificates, hostsOf) { RequiresCertificate = tls.EnableMtls, AllowsClearText = tls.AllowClearText };
+    }
+
+    public TlsDialing Dialing { get; }
+
+    public TlsAcceptor Acceptor { get; }
+
+    public void Start(Meter meter, Task stopped, Action<Exception> onFatal)
+    {
+        Report();
+        _ = meter.CreateObservableGauge("dengine_tls_expiry_seconds", ObserveExpiry, "s", "Until the node's certificate, or its authority's, expires");
+        _ = VitalTask.RunAsync(() => WatchAsync(stopped), onFatal);
+    }
+
+    private async Task WatchAsync(Task stopped)
+    {
+        while (await Task.WhenAny(stopped, Task.Delay(LookInterval)).ConfigureAwait(false) != stopped)
+        {
+            // Only what is seen twice is trouble: a certificate and its key are not replaced at the same instant.
+            string? trouble = _certificates.Refresh();
+            if (trouble == _trouble && trouble != _reportedTrouble)
+            {
+                _reportedTrouble = trouble;
+                if (trouble is not null) LogUnusable(_log, _node, trouble);
+            }
+
+            _trouble = trouble;
+            Report();
+        }
+    }
+
+    private void Report()
+    {
+        CertificateSet set = _certificates.Current;
+        X509Certificate2 own = set.Own!.TargetCertificate;
+        if (set != _reported)
+        {
+            (_reported, _warnsAt) = (set, DateTime.MinValue);
+            (string name, string until) = (CertificateChecks.Show(own.Subject), CertificateChecks.Show(own.NotAfter));
+            LogLoaded(_log, _node, name, own.SerialNumber, until, set.Authorities!.Count);
+            if ((CheckChain(set, own) ?? CertificateChecks.CheckMark(own) ?? CertificateChecks.CheckHosts(own, _hostsOf(new NodeId(_node)))) is { } problem)
+                LogWillBeRefused(_log, _node, problem);
+        }
+
+        if (DateTime.UtcNow < _warnsAt) return;
+        foreach ((string whose, X509Certificate2 certificate) in Watched().Where(watched => EndsSoon(watched.Certificate)))
+        {
+            _warnsAt = DateTime.UtcNow + WarningInterval;
+            LogExpires(_log, _node, whose, CertificateChecks.Show(certificate.NotAfter));
+        }
+    }
+
+    private string? CheckChain(CertificateSet set, X509Certificate2 own)
+    {
+        using X509Chain chain = new() { ChainPolicy = set.CreatePolicy() };
+        chain.ChainPolicy.ExtraStore.AddRange(set.Intermediates);
+        bool isGood = chain.Build(own);
+        _authority = chain.ChainElements.Skip(1).Select(element => element.Certificate).MinBy(certificate => certificate.NotAfter);
+        return isGood ? null : CertificateChecks.DescribeFailure(own, chain);
+    }
+
+    /// <summary>A certificate that lives for a day is renewed when a third of it is left, and must not warn before that.</summary>
+    private static bool EndsSoon(X509Certificate2 certificate) =>
+        LeftOf(certificate) is var left && left < WarningLeadMax && left < (certificate.NotAfter - certificate.NotBefore) / 5;
+
+    private static TimeSpan LeftOf(X509Certificate2 certificate) => certificate.NotAfter.ToUniversalTime() - DateTime.UtcNow;
+
+    private IEnumerable<(string Whose, X509Certificate2 Certificate)> Watched()
+    {
+        yield return ("node", _certificates.Current.Own!.TargetCertificate);
+        if (_authority is { } authority) yield return ("authority", authority);
+    }
+
+    private IEnumerable<Measurement<long>> ObserveExpiry() => Watched().Select(
+        watched => new Measurement<long>((long)LeftOf(watched.Certificate).TotalSeconds, new KeyValuePair<string, object?>("certificate", watched.Whose)));
+
+    [LoggerMessage(440, LogLevel.Information, "[Node {Node}] TLS uses the certificate \"{Subject}\" (serial {Serial}, until {Until}); trusted authorities: {Authorities}")]
+    private static partial void LogLoaded(ILogger logger, uint node, string subject, string serial, string until, int authorities);
+
+    [LoggerMessage(441, LogLevel.Warning, "[Node {Node}] Keeps its TLS certificates as they were, and would not start with the new files: {Trouble}")]
+    private static partial void LogUnusable(ILogger logger, uint node, string trouble);
+
+    [LoggerMessage(442, LogLevel.Warning, "[Node {Node}] Other nodes will refuse this node: its certificate {Problem}. Replace the files; that needs no restart")]
+    private static partial void LogWillBeRefused(ILogger logger, uint node, string problem);
+
+    [LoggerMessage(443, LogLevel.Warning, "[Node {Node}] The {Whose}'s certificate is valid until {Until}, and no new connection works after that. Replace it; that needs no restart")]
+    private static partial void LogExpires(ILogger logger, uint node, string whose, string until);
+}

@@ -1,0 +1,105 @@
+using System.Net;
+using System.Net.Sockets;
+using DEngine.Connection;
+using DEngine.Network.Tls;
+using DEngine.Protocol.Wire.Greeting;
+using DEngine.Tls;
+
+namespace DEngine.Network;
+
+/// <content>Connections that begin with TLS, and those that should have.</content>
+public sealed partial class TcpPort
+{
+    private const string NeedsTls = "the node speaks only TLS; a node needs tls.enable_tls, a client https:// and --cacert";
+
+    /// <summary>By the kind too, so that one wrong client does not hide a wrong node on the same machine.</summary>
+    private readonly Throttle<(IPAddress, TlsFault)> _tlsRefused = new(RefusalInterval);
+
+    private enum TlsFault
+    {
+        ClearNative,
+        ClearHttp,
+        Handshake,
+        Certificate,
+        NoMember,
+    }
+
+    /// <summary>True when the HTTP server has taken the connection over.</summary>
+    private async Task<bool> ServeTlsAsync(TlsAcceptor acceptor, Socket socket, IPAddress source, bool isForClient, byte[] buffer, CancellationTokenSource deadline)
+    {
+        TlsConnection? tls = null;
+        bool handedOn = false;
+        try
+        {
+            // A health check's whole head has to fit, and only a connection without a client's place is looked at for one.
+            if (!isForClient) buffer = new byte[Math.Max(buffer.Length, PlainHttp.HeadBytesMax)];
+            tls = await acceptor.AcceptAsync(socket, buffer, deadline.Token).ConfigureAwait(false);
+            bool isNative = !tls.IsHttp2 && tls.Received.Span is [Handshake.FirstByte, ..];
+            if (tls.Refusal is { } refusal)
+            {
+                _ = Handshake.Parse(tls.Received.Span, out ClientHello? hello, out _);
+                bool isPeer = hello is { Role: not ConnectionRole.Client };
+                RefuseTls(source, isPeer ? TlsFault.NoMember : TlsFault.Certificate, isPeer ? $"{Sender(hello)}: {refusal}" : refusal);
+                byte[] answer = isNative ? TlsRefusal.Write(refusal) : tls.IsHttp2 ? PlainHttp.GoAway(refusal) : PlainHttp.BadCertificate(refusal);
+                await AnswerAsync(tls, answer, buffer, deadline.Token).ConfigureAwait(false);
+            }
+            else if (isNative)
+            {
+                await GreetAsync(socket, tls, source, isForClient, buffer, deadline).ConfigureAwait(false);
+            }
+            else
+            {
+                handedOn = await ServeHttpsAsync(tls, source, isForClient, buffer, deadline.Token).ConfigureAwait(false);
+            }
+        }
+        catch (TlsException error)
+        {
+            if (!_isStopping) RefuseTls(source, TlsFault.Handshake, error.Message);
+        }
+        finally
+        {
+            if (tls is not null && !handedOn) await tls.Stream.DisposeAsync().ConfigureAwait(false);
+        }
+
+        return handedOn;
+    }
+
+    private async Task<bool> ServeHttpsAsync(TlsConnection tls, IPAddress source, bool isForClient, byte[] buffer, CancellationToken deadline)
+    {
+        Func<TlsConnection, bool>? http = _services.HttpsConnections;
+        if (http is not null && isForClient) return !_isStopping && http(tls);
+        if (http is not null && PlainHttp.IsHealthCheck(tls.Received.Span)) return await _places.OnHealthCheckAsync(tls.Socket).ConfigureAwait(false) && http(tls);
+        if (http is null) Refuse(source, "it speaks HTTP, which a node inside an application does not");
+        ReadOnlyMemory<byte> answer = tls.IsHttp2 ? PlainHttp.GoAway(http is null ? "the node has no HTTP API" : "the node has as many connections as it may")
+            : http is null ? PlainHttp.NoApi
+            : PlainHttp.NoPlace;
+        await AnswerAsync(tls, answer, buffer, deadline).ConfigureAwait(false);
+        return false;
+    }
+
+    /// <summary>Says why in the protocol that the other side speaks.</summary>
+    private async Task RefuseClearTextAsync(Socket socket, IPAddress source, byte[] buffer, CancellationToken deadline)
+    {
+        int count = await FirstBytes.ReceiveAsync(socket, buffer, SocketFlags.None, deadline).ConfigureAwait(false);
+        _ = Handshake.Parse(buffer.AsSpan(0, count), out ClientHello? hello, out _);
+        RefuseTls(source, hello is null ? TlsFault.ClearHttp : TlsFault.ClearNative,
+            $"{Sender(hello)} does not use TLS; turn it on there, or set tls.allow_clear_text here while the cluster moves to TLS");
+        ReadOnlyMemory<byte> answer = buffer[0] == Handshake.FirstByte ? TlsRefusal.Write(NeedsTls)
+            : buffer.AsSpan().StartsWith("PRI "u8) ? PlainHttp.GoAway(NeedsTls)
+            : PlainHttp.NeedsTls;
+        await PlainHttp.AnswerAsync(socket, answer, buffer, deadline).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="PlainHttp.AnswerAsync"/>
+    private static async Task AnswerAsync(TlsConnection tls, ReadOnlyMemory<byte> answer, byte[] buffer, CancellationToken deadline)
+    {
+        await tls.Stream.WriteAsync(answer, deadline).ConfigureAwait(false);
+        await TcpSockets.EndSendingAsync(tls.Stream).WaitAsync(deadline).ConfigureAwait(false);
+        await PlainHttp.AnswerAsync(tls.Socket, ReadOnlyMemory<byte>.Empty, buffer, deadline).ConfigureAwait(false);
+    }
+
+    private void RefuseTls(IPAddress source, TlsFault fault, string reason)
+    {
+        if (_tlsRefused.IsDue((source, fault), _clock.Now, out int more)) _services.Observer.OnConnectionRefused(source.ToString(), reason, more);
+    }
+}

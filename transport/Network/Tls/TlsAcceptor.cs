@@ -1,0 +1,123 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using DEngine.Network.Limits;
+using DEngine.Protocol.Primitives;
+using DEngine.Tls;
+
+namespace DEngine.Network.Tls;
+
+/// <summary>The accepting side of TLS: who gets in, and who is a member. Any thread.</summary>
+/// <param name="certificates">The node's.</param>
+/// <param name="hostsOf">Where a node is known to be; none for one that may be about to join.</param>
+internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IReadOnlyCollection<string>> hostsOf)
+{
+    /// <summary>A hello and a long chain of certificates fit.</summary>
+    public const int HandshakeBytesMax = 64 << 10;
+
+    /// <summary>Handshakes that wait for the other side; one more closes the oldest.</summary>
+    private const int HandshakesMax = 1024;
+
+    private readonly Places _handshakes = new(HandshakesMax);
+
+    /// <summary>Whether clients must show a certificate. Peers always must.</summary>
+    public bool RequiresCertificate { get; init; }
+
+    /// <summary>Whether connections without TLS are served too.</summary>
+    public bool AllowsClearText { get; init; }
+
+    /// <summary>
+    /// Does the handshake, and reads the first bytes into the buffer. A bad certificate does not fail the handshake: the result has a <see cref="TlsConnection.Refusal"/>
+    /// then, so that the other side can be told why.
+    /// </summary>
+    /// <exception cref="TlsException">The handshake has failed, or nothing has followed it.</exception>
+    public async Task<TlsConnection> AcceptAsync(Socket socket, Memory<byte> first, CancellationToken deadline)
+    {
+        MeteredStream wire = new(socket) { BytesLeft = HandshakeBytesMax };
+        SslStream stream = new(wire);
+        try
+        {
+            TlsConnection connection = await ShakeHandsAsync(socket, stream, deadline).ConfigureAwait(false);
+            int count = await stream.ReadAsync(first, deadline).ConfigureAwait(false);
+            if (count == 0) throw new EndOfStreamException();
+            wire.BytesLeft = long.MaxValue;
+            bool isHttp2 = stream.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2 || first.Span[..count].StartsWith("PRI "u8);
+            return connection with { Received = first[..count], IsHttp2 = isHttp2 };
+        }
+        catch (Exception error)
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+            if (error is TlsException or not (AuthenticationException or IOException or CryptographicException)) throw;
+            string cause = error.GetBaseException() is EndOfStreamException or SocketException ? "it hung up" : error.GetBaseException().Message.TrimEnd('.');
+            throw new TlsException($"TLS failed ({cause}); it may not accept this node's certificate: compare its authority and the address that it dials", error);
+        }
+    }
+
+    /// <summary>Why a connection cannot be that of this peer; null: it can.</summary>
+    public string? CheckPeer(NodeId peer, X509Certificate2? certificate) =>
+        certificate is null ? $"node {peer.Value} has shown no certificate"
+        : (CertificateChecks.CheckMark(certificate) ?? CertificateChecks.CheckHosts(certificate, hostsOf(peer))) is { } problem
+            ? $"the certificate of node {peer.Value} {problem}"
+            : null;
+
+    private async Task<TlsConnection> ShakeHandsAsync(Socket socket, SslStream stream, CancellationToken deadline)
+    {
+        CertificateSet set = certificates.Current;
+        bool isVerified = false;
+        string? refusal = RequiresCertificate ? "no certificate was shown, and the node needs one (tls.enable_mtls); give --cert and --key" : null;
+        _handshakes.Take(socket);
+        try
+        {
+            await stream.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
+            {
+                ServerCertificateContext = set.Own,
+                EnabledSslProtocols = TlsDialing.Versions,
+
+                // As in clear text, HTTP/2 is for clients that speak nothing else: those of gRPC. Not every node serves it.
+                ApplicationProtocols = [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2],
+
+                // A resumed session would outlive its certificate and its authority.
+                AllowTlsResume = false,
+
+                // This only asks for one: peers and clients cannot be told apart yet.
+                ClientCertificateRequired = true,
+                CertificateChainPolicy = set.CreatePolicy(),
+                RemoteCertificateValidationCallback = Judge,
+            }, deadline).ConfigureAwait(false);
+        }
+        finally
+        {
+            _handshakes.GiveBack(socket);
+        }
+
+        return new TlsConnection(socket, stream, isVerified ? stream.RemoteCertificate as X509Certificate2 : null) { Refusal = refusal };
+
+        bool Judge(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
+        {
+            if (shown is not X509Certificate2 certificate) return shown is null;
+            isVerified = errors == SslPolicyErrors.None;
+            refusal = isVerified ? null : $"the certificate \"{CertificateChecks.Show(certificate.Subject)}\" {CertificateChecks.DescribeFailure(certificate, chain)}";
+            return true;
+        }
+    }
+
+    /// <summary>Ends a handshake that never stops sending.</summary>
+    private sealed class MeteredStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
+    {
+        /// <summary><see cref="long.MaxValue"/>: not counted any more.</summary>
+        public long BytesLeft { get; set; }
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            BytesLeft == long.MaxValue ? base.ReadAsync(buffer, cancellationToken) : CountAsync(buffer, cancellationToken);
+
+        private async ValueTask<int> CountAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+        {
+            if (BytesLeft <= 0) throw new TlsException($"its TLS handshake has more than {HandshakeBytesMax >> 10} KiB");
+            int count = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            BytesLeft -= count;
+            return count;
+        }
+    }
+}
