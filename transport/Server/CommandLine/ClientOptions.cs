@@ -1,7 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using DEngine.Connection;
+using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.CommandLine.Shared;
+using DEngine.Tls;
 
 namespace DEngine.Server.CommandLine;
 
@@ -19,7 +22,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
     {
         Description = oneNode
             ? "The one node that is meant: HOST:PORT"
-            : "Nodes to ask, the first that is ready: HOST:PORT or http://HOST:PORT, with commas between (a port alone has the host of the one before it). "
+            : "Nodes to ask, the first that is ready: HOST:PORT or http(s)://HOST:PORT, with commas between (a port alone has the host of the one before it). "
                 + $"When left out: {EndpointsVariable}, or {EndpointsDefault}",
         HelpName = oneNode ? "HOST:PORT" : "HOST:PORT,…",
     };
@@ -34,6 +37,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
 
     private readonly Option<bool> _wait = new("--wait") { Description = "Wait for nodes that are down, until the timeout" };
     private readonly Option<bool> _json = new("--json") { Description = "Print the answer as one line of JSON" };
+    private readonly TlsArguments _tls = new(terminal);
 
     public void AddTo(Command command)
     {
@@ -51,6 +55,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
         command.Add(_timeout);
         command.Add(_wait);
         command.Add(_json);
+        _tls.AddTo(command, result => EndpointsOf(result).Text);
     }
 
     public bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
@@ -58,7 +63,11 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
     public ClusterClient Open(ParseResult parsed)
     {
         _ = ConnectionString.TryParseEndpoints(EndpointsOf(parsed.CommandResult).Text, out IReadOnlyList<NodeAddress>? endpoints, out _);
-        return new ClusterClient(endpoints!, TimeSpan.FromSeconds(parsed.GetValue(_timeout)), terminal.Warn) { Waits = parsed.GetValue(_wait) };
+        return new ClusterClient(endpoints!, TimeSpan.FromSeconds(parsed.GetValue(_timeout)), terminal.Warn)
+        {
+            Waits = parsed.GetValue(_wait),
+            Dialing = new ConnectionOptions { Tls = _tls.Certificates is { } certificates ? new TlsDialing(certificates) : null },
+        };
     }
 
     /// <summary>The timeout, unless it was left out.</summary>
@@ -72,6 +81,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
         {
             Endpoints = [.. endpoints!.Select(endpoint => endpoint.ToString())],
             RequestTimeout = TimeSpan.FromSeconds(parsed.GetValue(_timeout)),
+            Certificates = _tls.Certificates,
         });
     }
 

@@ -10,6 +10,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.Http;
+using DEngine.Tls;
 
 namespace DEngine.Server.CommandLine;
 
@@ -243,6 +244,7 @@ internal sealed class ClusterClient : IDisposable
         {
             string reason = e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? "refuses the connection"
                 : e.HttpRequestError == HttpRequestError.NameResolutionError ? "has a name that cannot be resolved"
+                : e.InnerException is TlsException tls ? $"cannot be used with TLS: {tls.Message}{(tls.IsUnanswered ? "" : " (compare --cacert and --endpoints)")}"
                 : $"cannot be reached: {e.InnerException?.Message}";
             return new(null, $"{endpoint} {reason}", content is { IsSent: true } ? TryEnd.Broken : TryEnd.NotSent);
         }

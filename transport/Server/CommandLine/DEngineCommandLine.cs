@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Directories;
 using DEngine.Server.CommandLine.KeyValue;
@@ -95,6 +96,7 @@ internal static class DEngineCommandLine
             new RecoverCommand(terminal).Build(),
             new WalCommand(terminal).Build(),
             SnapshotCommand.Build(terminal),
+            new CertsCommand(terminal).Build(),
         };
         return root;
     }

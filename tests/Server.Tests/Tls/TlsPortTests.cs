@@ -1,0 +1,168 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using DEngine.Connection;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire.Frames;
+using DEngine.Protocol.Wire.Greeting;
+using DEngine.Server.CommandLine.Certificates;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Processes;
+using DEngine.Tls;
+using static DEngine.Server.Tests.Tls.TlsCluster;
+
+namespace DEngine.Server.Tests.Tls;
+
+public sealed class TlsPortTests
+{
+    /// <summary>.NET's own client, which shares no code with ours.</summary>
+    internal static HttpClient Https(TlsCertificates certificates) => new(new SocketsHttpHandler
+    {
+        UseProxy = false,
+        SslOptions = new SslClientAuthenticationOptions
+        {
+            ClientCertificateContext = certificates.Current.Own,
+            CertificateChainPolicy = certificates.Current.CreatePolicy(),
+        },
+    });
+
+    [Fact]
+    public async Task Mutual_TLS_refuses_a_missing_a_foreign_and_an_expired_certificate_and_says_why()
+    {
+        await using TlsCluster cluster = new();
+        await cluster.StartAsync(1);
+        using CertificateAuthority foreign = NewAuthority();
+        (IssuedCertificate? Shown, string Reason)[] cases =
+        [
+            (null, "no certificate was shown"),
+            (Issue(foreign, "eve"), "not among the trusted authorities"),
+            (cluster.Authority.Issue("old", [], Now.AddDays(-9), Now.AddDays(-2)), "expired on"),
+            (cluster.Authority.Issue("early", [], Now.AddDays(2), Now.AddDays(9)), "is not valid before"),
+        ];
+        foreach ((IssuedCertificate? shown, string reason) in cases)
+        {
+            TlsCertificates certificates = InCode(shown, cluster.Authority);
+            using HttpClient http = Https(certificates);
+            using StringContent body = new("""{"key":"k","value":"v"}""");
+            using HttpResponseMessage answer = await http.PostAsync(new Uri($"https://{cluster.Nodes.Endpoints[0]}/put"), body);
+            Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
+            Assert.Contains(reason, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            Assert.Contains(reason, await RefusalAsync(cluster, ConnectionRole.Client, certificates), StringComparison.Ordinal);
+            Assert.Contains(reason, await RefusalAsync(cluster, ConnectionRole.Peer, certificates), StringComparison.Ordinal);
+        }
+
+        Assert.Null(await cluster.Nodes[1].Client.GetAsync("k"));
+        await cluster.UntilLoggedAsync(1, "no certificate was shown");
+    }
+
+    [Fact]
+    public async Task A_peer_needs_a_members_certificate_although_clients_need_none()
+    {
+        await using TlsCluster cluster = new();
+        cluster.Configure = (_, tls) => (tls.EnableMtls, tls.Certificates) = (false, InCode(Issue(cluster.Authority, "in code", Loopback), cluster.Authority));
+        await cluster.StartAsync(1);
+        TlsCertificates none = InCode(null, cluster.Authority);
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Nodes.Endpoints, Certificates = none, RequestTimeout = RealCluster.Patience });
+        string large = new('x', 900_000);
+        await client.PutAsync("large", large);
+        Assert.Equal(large, (await client.GetAsync("large"))?.ValueText);
+        using HttpClient http = Https(none);
+        Assert.Contains(large, await http.GetStringAsync(new Uri($"https://{cluster.Nodes.Endpoints[0]}/get?key=large")), StringComparison.Ordinal);
+
+        foreach (ConnectionRole role in new[] { ConnectionRole.Peer, ConnectionRole.Heartbeats })
+        {
+            Assert.Contains("has shown no certificate", await RefusalAsync(cluster, role, none), StringComparison.Ordinal);
+            Assert.Contains("is not a member's", await RefusalAsync(cluster, role, InCode(Issue(cluster.Authority, "ada"), cluster.Authority)), StringComparison.Ordinal);
+            Assert.Contains("speaks only TLS", await RefusalAsync(cluster, role, null), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_client_refuses_a_node_of_another_authority_or_another_name()
+    {
+        await using TlsCluster cluster = new();
+        await cluster.StartAsync(1);
+        string endpoint = cluster.Nodes.Endpoints[0];
+        Session untrusted = await Session.Run("put", "k", "v", "-e", $"https://{endpoint}", "--timeout", "60");
+        Assert.Equal(3, untrusted.ExitCode);
+        Assert.Contains("not among the trusted authorities", untrusted.Error, StringComparison.Ordinal);
+        await cluster.UntilLoggedAsync(1, "it may not accept this node's certificate");
+
+        Session misnamed = await Session.Run(["put", "k", "v", "-e", endpoint.Replace("127.0.0.1", "localhost", StringComparison.Ordinal), .. cluster.ArgumentsFor(1)[2..]]);
+        Assert.Contains("is for 127.0.0.1, not for localhost", misnamed.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_watch_over_HTTPS_ends_when_its_client_goes()
+    {
+        await using TlsCluster cluster = new();
+        await cluster.StartAsync(1);
+        using (HttpClient http = Https(InCode(Issue(cluster.Authority, "ada"), cluster.Authority)))
+        {
+            using StreamReader events = new(await http.GetStreamAsync(new Uri($"https://{cluster.Nodes.Endpoints[0]}/watch?key=k&from_revision=1")));
+            await cluster.Nodes[1].Client.PutAsync("k", "seen");
+            while (!(await events.ReadLineAsync())!.Contains("seen", StringComparison.Ordinal)) await Task.Yield();
+            Assert.Equal(1, cluster.Nodes[1].Metrics.ClientConnections);
+        }
+
+        await RealCluster.UntilAsync(() => Task.FromResult(cluster.Nodes[1].Metrics.ClientConnections == 0));
+    }
+
+    [Fact]
+    public async Task A_handshake_that_sends_too_much_is_closed()
+    {
+        await using TlsCluster cluster = new();
+        await cluster.StartAsync(1);
+
+        // A ClientHello that says it has 120,000 bytes, in records of 16 KiB.
+        byte[] record = [0x16, 3, 1, 0x40, 0, .. new byte[16 << 10]];
+        byte[] bytes = [.. Enumerable.Repeat(record, 6).SelectMany(all => all)];
+        new byte[] { 1, 0x01, 0xD4, 0xC0, 3, 3 }.CopyTo(bytes, 5);
+        await UntilClosedAsync(cluster, bytes);
+        await cluster.UntilLoggedAsync(1, "its TLS handshake has more than 64 KiB");
+    }
+
+    [Fact]
+    [Trait("Size", "Long")]
+    public async Task A_handshake_that_stalls_is_closed()
+    {
+        await using TlsCluster cluster = new();
+        await cluster.StartAsync(1);
+        await UntilClosedAsync(cluster, [0x16, 3, 1, 0x02, 0, 1]);
+        await RealCluster.UntilAsync(() => Task.FromResult(cluster.Nodes[1].Metrics.ClientConnections == 0));
+    }
+
+    private static async Task UntilClosedAsync(TlsCluster cluster, byte[] bytes)
+    {
+        using Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
+        using CancellationTokenSource patience = new(RealCluster.Patience);
+        await socket.ConnectAsync(IPEndPoint.Parse(cluster.Nodes.Endpoints[0]));
+        try
+        {
+            await socket.SendAsync(bytes, patience.Token);
+            while (await socket.ReceiveAsync(new byte[256], patience.Token) > 0) await Task.Yield();
+        }
+        catch (SocketException)
+        {
+            // A reset closes it too.
+        }
+    }
+
+    private static async Task<string> RefusalAsync(TlsCluster cluster, ConnectionRole role, TlsCertificates? certificates)
+    {
+        bool isClient = role == ConnectionRole.Client;
+        ClientHello hello = new()
+        {
+            VersionMin = Handshake.WireVersion,
+            VersionMax = Handshake.WireVersion,
+            Role = role,
+            ClusterId = "dengine",
+            Sender = isClient ? default : new NodeId(2),
+            Target = isClient ? default : new NodeId(1),
+            FrameBytesMax = FrameFormat.ClientFrameBytesMax,
+        };
+        ConnectionOptions options = new() { ConnectTimeout = RealCluster.Patience, Tls = certificates is null ? null : new TlsDialing(certificates) };
+        int port = IPEndPoint.Parse(cluster.Nodes.Endpoints[0]).Port;
+        return (await Assert.ThrowsAsync<TlsException>(() => TcpSockets.ConnectAsync("127.0.0.1", port, hello, options, CancellationToken.None))).Message;
+    }
+}

@@ -1,0 +1,47 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+
+namespace DEngine.Server.CommandLine.Certificates;
+
+/// <summary>The TLS options of every command that talks to a cluster, named as curl and etcdctl name them.</summary>
+internal sealed class TlsArguments(Terminal terminal)
+{
+    private readonly Option<string> _authority = Define("--cacert", "Use TLS, and trust the authorities in this PEM file");
+    private readonly Option<string> _certificate = Define("--cert", "Use TLS, and show this certificate");
+    private readonly Option<string> _key = Define("--key", "The private key of --cert");
+
+    /// <summary>Null: clear text. Set when the command has been validated.</summary>
+    public TlsCertificates? Certificates { get; private set; }
+
+    /// <param name="command">Gets the options.</param>
+    /// <param name="endpointsOf">An https endpoint asks for TLS too.</param>
+    public void AddTo(Command command, Func<CommandResult, string> endpointsOf)
+    {
+        command.Add(_authority);
+        command.Add(_certificate);
+        command.Add(_key);
+        command.Validators.Add(result =>
+        {
+            (string? authority, string? certificate, string? key) = (PathOf(result, _authority), PathOf(result, _certificate), PathOf(result, _key));
+            try
+            {
+                if ((authority ?? certificate ?? key) is not null || ConnectionString.AsksForTls(endpointsOf(result)))
+                    Certificates = TlsCertificates.FromPemFiles(authority, certificate, key);
+            }
+            catch (IOException error)
+            {
+                result.AddError($"TLS (--cacert, --cert, --key): {error.Message}");
+            }
+        });
+    }
+
+    private static Option<string> Define(string name, string description) =>
+        new(name) { Description = $"{description}. When left out: {VariableOf(name)}", HelpName = "FILE" };
+
+    private static string VariableOf(string option) => $"DENGINE_{option[2..].ToUpperInvariant()}";
+
+    private string? PathOf(CommandResult command, Option<string> option) =>
+        command.GetResult(option) is { Tokens: [var given, ..] } ? given.Value
+        : terminal.Variable(VariableOf(option.Name)) is { Length: > 0 } variable ? variable
+        : null;
+}
