@@ -3,7 +3,7 @@
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY . .
-RUN dotnet publish server -c Release -o /opt/dengine --use-current-runtime -p:PublishReadyToRun=true -p:SelfContained=false -p:RunAnalyzers=false
+RUN dotnet publish transport/Server -c Release -o /opt/dengine --use-current-runtime -p:PublishReadyToRun=true -p:SelfContained=false -p:RunAnalyzers=false
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 # The health check and the preStop hook of kubernetes.yaml need curl.

@@ -1,4 +1,4 @@
-# Three nodes on one machine: docker compose up --build --wait
+# Three nodes on one machine. Make certs/ as README.md says, then: docker compose up --build --wait
 # No node depends on another's health, because the first start needs all three.
 name: dengine
 
@@ -12,22 +12,28 @@ x-node: &node
   tmpfs: [/tmp]
   cap_drop: [ALL]
 
+# For the command line in a container.
+x-client: &client
+  DENGINE_CACERT: /etc/dengine-tls/ca.pem
+  DENGINE_CERT: /etc/dengine-tls/client.pem
+  DENGINE_KEY: /etc/dengine-tls/client-key.pem
+
 services:
   node1:
     <<: *node
-    environment: { DENGINE__CLUSTER__NODE_ID: "1" }
+    environment: { <<: *client, DENGINE__CLUSTER__NODE_ID: "1" }
     ports: ["127.0.0.1:9081:9081", "127.0.0.1:8081:8081"]
-    volumes: ["node1:/var/lib/dengine", "./dengine.toml:/etc/dengine/dengine.toml:ro"]
+    volumes: ["node1:/var/lib/dengine", "./dengine.toml:/etc/dengine/dengine.toml:ro", "./certs:/etc/dengine-tls:ro"]
   node2:
     <<: *node
-    environment: { DENGINE__CLUSTER__NODE_ID: "2" }
+    environment: { <<: *client, DENGINE__CLUSTER__NODE_ID: "2" }
     ports: ["127.0.0.1:9082:9081", "127.0.0.1:8082:8081"]
-    volumes: ["node2:/var/lib/dengine", "./dengine.toml:/etc/dengine/dengine.toml:ro"]
+    volumes: ["node2:/var/lib/dengine", "./dengine.toml:/etc/dengine/dengine.toml:ro", "./certs:/etc/dengine-tls:ro"]
   node3:
     <<: *node
-    environment: { DENGINE__CLUSTER__NODE_ID: "3" }
+    environment: { <<: *client, DENGINE__CLUSTER__NODE_ID: "3" }
     ports: ["127.0.0.1:9083:9081", "127.0.0.1:8083:8081"]
-    volumes: ["node3:/var/lib/dengine", "./dengine.toml:/etc/dengine/dengine.toml:ro"]
+    volumes: ["node3:/var/lib/dengine", "./dengine.toml:/etc/dengine/dengine.toml:ro", "./certs:/etc/dengine-tls:ro"]
 
 volumes:
   node1:

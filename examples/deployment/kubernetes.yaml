@@ -17,6 +17,13 @@ data:
     [monitoring]
     prometheus_enabled = true
     prometheus_port = 8081
+
+    [tls]
+    enable_tls = true
+    enable_mtls = true
+    certificate_authority_root_path = "/etc/dengine-tls/ca.pem"
+    server_certificate_path = "/etc/dengine-tls/node.pem"
+    server_private_key_path = "/etc/dengine-tls/node-key.pem"
 ---
 apiVersion: v1
 kind: Service
@@ -82,6 +89,10 @@ spec:
             - name: DENGINE__CLUSTER__NODE_ID
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" }
+            # For the command line in the pod.
+            - { name: DENGINE_CACERT, value: /etc/dengine-tls/ca.pem }
+            - { name: DENGINE_CERT, value: /etc/dengine-tls/client.pem }
+            - { name: DENGINE_KEY, value: /etc/dengine-tls/client-key.pem }
           ports:
             - { name: node, containerPort: 9081 }
             - { name: monitoring, containerPort: 8081 }
@@ -114,9 +125,11 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/dengine }
             - { name: config, mountPath: /etc/dengine }
+            - { name: tls, mountPath: /etc/dengine-tls, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: config, configMap: { name: dengine } }
+        - { name: tls, secret: { secretName: dengine-tls, defaultMode: 0440 } }
         - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:
     - metadata: { name: data }

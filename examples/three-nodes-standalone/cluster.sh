@@ -34,7 +34,10 @@ greet() {
             sleep 0.5
         done
     done
-    echo "three nodes are up; try: curl -X POST http://$address/put -d '{\"key\":\"greeting\",\"value\":\"hello\"}'"
+    scheme=http files=
+    [ "$DENGINE__TLS__ENABLE_TLS" = true ] && scheme=https files=" --cacert $DENGINE_CACERT"
+    [ "$DENGINE__TLS__ENABLE_MTLS" = true ] && files="$files --cert $DENGINE_CERT --key $DENGINE_KEY"
+    echo "three nodes are up; try: curl$files -X POST $scheme://$address/put -d '{\"key\":\"greeting\",\"value\":\"hello\"}'"
 }
 
 stop() {
