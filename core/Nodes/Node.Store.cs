@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
@@ -19,7 +20,8 @@ public sealed partial class Node
 
     /// <summary>A command of feature level 0.2 stays out of a log that older programs may read.</summary>
     private bool NeedsUpgrade(ReadOnlySpan<byte> payload) => _raft.Membership.Level < FeatureLevel.Second && _storeKeeper is not null
-        && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && StoreCommand.IsIn(envelope.Command);
+        && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)
+        && (StoreCommand.IsIn(envelope.Command) || AccessCommand.IsIn(envelope.Command) || CallerMark.IsIn(envelope.Command));
 
     private void MaintainStore(TimeSpan now) =>
         _storeKeeper?.Tick(_applier.Applied, mayPropose: !_stopping && !IsInDoubt && !_applier.LacksData && !HasNoRoomFor(0), now);

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
@@ -21,6 +22,7 @@ public sealed class SnapshotCapture : IDisposable
     private readonly ulong _stateDigest;
     private readonly TimeSpan _time;
     private StateHash _sessionsHash;
+    private int _accessWritten;
     private bool _hasEnded;
     private bool _isMarkDue;
     private Membership? _membership;
@@ -43,6 +45,9 @@ public sealed class SnapshotCapture : IDisposable
 
     /// <summary>Position of the last entry whose effect is in it.</summary>
     public LogPosition Last { get; }
+
+    /// <summary>See <see cref="AccessSection"/>.</summary>
+    internal ReadOnlyMemory<byte> Access { get; init; }
 
     /// <summary>What a witness keeps in place of a snapshot.</summary>
     internal static SnapshotCapture WithoutData(LogPosition last, Membership? membership) =>
@@ -70,6 +75,8 @@ public sealed class SnapshotCapture : IDisposable
 
         section = SnapshotSection.Sessions;
         if (WriteSessions(output)) return true;
+        section = SnapshotSection.Access;
+        if (WriteAccess(output)) return true;
         section = SnapshotSection.State;
         if (_state is not null && _state.WriteNext(output)) return true;
         if (_hasEnded) return false;
@@ -81,6 +88,16 @@ public sealed class SnapshotCapture : IDisposable
 
     /// <summary>Lets go of the state.</summary>
     public void Dispose() => _state?.Dispose();
+
+    private bool WriteAccess(IBufferWriter<byte> output)
+    {
+        ReadOnlySpan<byte> piece = Access.Span.Slice(_accessWritten, Math.Min(AccessSection.PieceBytes, Access.Length - _accessWritten));
+        if (piece.IsEmpty) return false;
+        _accessWritten += piece.Length;
+        _sessionsHash.Add(piece);
+        output.Write(piece);
+        return true;
+    }
 
     private bool WriteSessions(IBufferWriter<byte> output)
     {

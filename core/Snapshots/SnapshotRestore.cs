@@ -1,6 +1,8 @@
+using System.Buffers;
 using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Identity;
 
@@ -13,6 +15,7 @@ namespace DEngine.Core.Snapshots;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotRestore : IDisposable
 {
+    private readonly ArrayBufferWriter<byte> _access = new();
     private SnapshotDigest? _digest;
     private StateHash _sessionsHash;
 
@@ -25,6 +28,9 @@ public sealed class SnapshotRestore : IDisposable
     internal SessionTable Sessions { get; }
 
     internal IStateRestore State { get; }
+
+    /// <summary>Known once the digest has been read.</summary>
+    internal AccessState Access { get; private set; } = AccessState.Blank;
 
     /// <summary>Digest of the state as read so far; 0: the state machine has none.</summary>
     public ulong StateDigest => State.StateDigest;
@@ -66,6 +72,10 @@ public sealed class SnapshotRestore : IDisposable
                 _sessionsHash.Add(piece);
                 Sessions.ReadFrom(piece);
                 break;
+            case SnapshotSection.Access:
+                _sessionsHash.Add(piece);
+                _access.Write(piece);
+                break;
             case SnapshotSection.State:
                 State.Read(piece);
                 break;
@@ -103,6 +113,7 @@ public sealed class SnapshotRestore : IDisposable
                 $"A snapshot says that its sessions come to {digest.Sessions:x16}, and they come to {_sessionsHash.Value():x16}: it is damaged. Use an older snapshot or a backup.");
         }
 
+        Access = AccessSection.Read(_access.WrittenMemory, Sessions);
         _digest = digest;
     }
 

@@ -24,4 +24,7 @@ public enum SnapshotSection : byte
 
     /// <summary>Empty, in place of sessions and state: the snapshot is a witness's.</summary>
     Omitted = 6,
+
+    /// <summary>A piece of the users and roles, between sessions and state. From feature level 0.2 on.</summary>
+    Access = 7,
 }

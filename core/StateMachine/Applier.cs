@@ -4,9 +4,11 @@ using System.ComponentModel;
 using DEngine.Core.Divergence;
 using DEngine.Core.Members;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
@@ -26,6 +28,7 @@ public sealed class Applier
 
     private readonly IStateMachine _stateMachine;
     private readonly StateMachineSet? _machines;
+    private readonly bool _hasStore;
     private readonly SessionOptions _sessionOptions;
     private SessionTable _sessions;
     private readonly ArrayBufferWriter<byte> _reply = new(256);
@@ -44,6 +47,8 @@ public sealed class Applier
         ArgumentNullException.ThrowIfNull(sessionOptions);
         _stateMachine = stateMachine;
         _machines = (stateMachine as IMachineSetHolder)?.Set;
+        IStore? store = IStoreHolder.StoreIn(stateMachine);
+        (_hasStore, Access) = (store is not null, new AccessControl(store));
         _sessionOptions = sessionOptions;
         _sessions = new SessionTable(sessionOptions);
         _digests = new AppliedDigests(digestSpacing);
@@ -57,6 +62,8 @@ public sealed class Applier
 
     /// <summary>The cluster's feature level as of the newest entry applied.</summary>
     internal FeatureLevel Level { get; private set; }
+
+    internal AccessControl Access { get; }
 
     /// <summary>Index of the newest entry applied, published or not; 0 before the first.</summary>
     public long AppliedIndex => Applied.Index;
@@ -105,6 +112,9 @@ public sealed class Applier
     /// </summary>
     private bool IsMigratedEntry => Time == TimeSpan.Zero && _sessions.Branch == MigratedBranch;
 
+    /// <summary>Without a store, any bytes may be a command of the application's.</summary>
+    private bool HasAccessControl => _hasStore && Level >= FeatureLevel.Second;
+
     private ApplyContext Context => new(Applied.Index, Applied.Term, Time) { Level = Level };
 
     /// <summary>From feature level 0.2 on each named state machine has a comparison of its own, so that its fault stops nothing else (U5).</summary>
@@ -141,7 +151,8 @@ public sealed class Applier
                 _machines?.Payload = entry.Payload;
                 return ApplyCommand(entry.Index, entry.Payload.Span, out reply);
             case EntryKind.RegisterSession:
-                reply = WriteNumber(_sessions.Register(entry.Position));
+                ReadOnlySpan<byte> owner = entry.Payload.Span;
+                reply = WriteNumber(_sessions.Register(entry.Position, Access.State.FindLogin(CallerMark.Take(ref owner).Login)?.Login ?? 0));
                 return ApplyStatus.Applied;
             default:
                 Invariant.Broken($"entry {entry.Position} is of no known kind ({entry.Kind})");
@@ -150,7 +161,11 @@ public sealed class Applier
     }
 
     /// <summary>Ends a run: readers may see everything applied so far.</summary>
-    public void Publish() => _stateMachine.Publish(AppliedIndex);
+    public void Publish()
+    {
+        Access.Publish();
+        _stateMachine.Publish(AppliedIndex);
+    }
 
     /// <summary>
     /// Holds everything applied still, for a snapshot (K1). Call it right after <see cref="Publish"/>. Costs a few bytes for each session, and nothing for what
@@ -163,6 +178,7 @@ public sealed class Applier
         new(Applied, membership, _sessions.Capture(), _stateMachine.Capture(), _digests.Newest, _stateMachine.StateDigest, Time)
         {
             Level = membership?.Level ?? level,
+            Access = AccessSection.Write(Access.State, _sessions),
         };
 
     /// <summary>Begins to build what a snapshot holds, aside from what is in use. Any thread.</summary>
@@ -178,6 +194,8 @@ public sealed class Applier
         Invariant.Holds(last.Index > AppliedIndex, "a snapshot never takes the state back (K3)", last, Applied);
         SnapshotDigest digest = restore.Digest;
         _sessions = restore.Sessions;
+        Access.State = restore.Access;
+        Access.Publish();
         _stateMachine.Restore(restore.State, last.Index);
         OnLevel(restore.Membership?.Level ?? restore.BackupLevel);
         if (restore.Membership is { } membership) _machines?.OnMembers(membership);
@@ -195,7 +213,7 @@ public sealed class Applier
         var hash = default(StateHash);
         hash.Add((ulong)AppliedIndex);
         hash.Add(_sessions.ComputeDigest());
-        hash.Add(_stateMachine.ComputeDigest());
+        hash.Add(_stateMachine.ComputeDigest() + Access.State.Digest);
         return hash.Value();
     }
 
@@ -219,7 +237,7 @@ public sealed class Applier
         hash.Add(((ulong)entry.Kind << 8) | (ulong)status);
         hash.Add(entry.Payload.Span);
         hash.Add(reply);
-        hash.Add(_stateMachine.StateDigest);
+        hash.Add(_stateMachine.StateDigest + Access.State.Digest);
         return hash.Value();
     }
 
@@ -227,20 +245,29 @@ public sealed class Applier
     {
         reply = default;
         if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return ApplyStatus.Malformed;
+        ReadOnlySpan<byte> command = envelope.Command;
+        CallerMark caller = HasAccessControl ? CallerMark.Take(ref command) : default;
         if (envelope.SessionId == 0)
         {
-            _stateMachine.Apply(Context, envelope.Command, _reply);
+            Run(caller, command);
             reply = _reply.WrittenSpan;
             return ApplyStatus.Applied;
         }
 
-        if (envelope.Closes)
+        if (IsOfAnother(envelope.SessionId, caller))
+        {
+            // Every copy of a marked command is refused alike. One without a mark may have been applied before authentication was on.
+            reply = WriteNumber(caller.Kind == CallerKind.Anonymous ? (ulong)index : 0);
+            return ApplyStatus.SessionExpired;
+        }
+
+        if (envelope.Sequence == SessionEnvelope.ClosingSequence && command.IsEmpty)
         {
             _sessions.Close(envelope.SessionId);
             return ApplyStatus.Applied;
         }
 
-        var fingerprint = CommandFingerprint.Of(envelope.Command);
+        var fingerprint = CommandFingerprint.Of(command);
         ApplyStatus status = _sessions.Admit(index, in envelope, fingerprint, out Session? session, out ReadOnlySpan<byte> remembered);
         if (status == ApplyStatus.SessionExpired)
         {
@@ -254,9 +281,22 @@ public sealed class Applier
             return status;
         }
 
-        _stateMachine.Apply(Context, envelope.Command, _reply);
+        Run(caller, command);
         session!.OwnReplies().Remember(envelope.Sequence, fingerprint, _reply.WrittenSpan);
         reply = _reply.WrittenSpan;
         return ApplyStatus.Applied;
+    }
+
+    /// <summary>Ids of sessions can be guessed. To any other caller, a user's session and the replies in it do not exist.</summary>
+    private bool IsOfAnother(ulong id, CallerMark caller) => caller.Kind switch
+    {
+        CallerKind.SessionOwner => _sessions.Find(id) is { } session && session.Owner != caller.Login,
+        CallerKind.Anonymous => Access.State.IsEnabled && _sessions.Find(id) is { Owner: not 0 },
+        _ => false,
+    };
+
+    private void Run(CallerMark caller, ReadOnlySpan<byte> command)
+    {
+        if (!HasAccessControl || !Access.TryAnswer(Applied.Index, caller, command, _reply)) _stateMachine.Apply(Context, command, _reply);
     }
 }

@@ -1,4 +1,5 @@
 using DEngine.Connection;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
@@ -91,6 +92,7 @@ public sealed partial class DEngineClient
 
                     // Under the gate and before any request, so that the list comes after the greeting is judged, and before the answer to a read.
                     connection.WatchMembers();
+                    if (_options.User is not null) wire.Login();
                     bool isOwn = _router.OnGreeted(
                         wire.Id, connection.Node, connection.Directory, connection.History, _clock.Now, FrameFormat.PayloadBytesMax(connection.FrameBytesMax));
                     _lastWords[endpoint.Address] = isOwn
@@ -146,7 +148,11 @@ public sealed partial class DEngineClient
 
         public void OnResult(in ClientResult result, ReadOnlySpan<byte> reply)
         {
-            lock (client._gate) client._router.OnResult(Id, result.Id, result.Status, result.Leader, reply, client._clock.Now);
+            lock (client._gate)
+            {
+                if (result.Id == LoginId) OnLoginResult(reply);
+                else client._router.OnResult(Id, result.Id, result.Status, result.Leader, reply, client._clock.Now);
+            }
         }
 
         public void OnGetResult(in ClientGetResult result, ReadOnlySpan<byte> value)
@@ -210,8 +216,7 @@ public sealed partial class DEngineClient
         public void Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
         {
             if (!client._writes.Remove(operation, out TaskCompletionSource<WriteResult>? result)) return;
-            var read = default(KeyValueReply);
-            bool isOther = outcome == OperationOutcome.Applied && !KeyValueReply.TryRead(reply, out read);
+            bool isOther = !KeyValueReply.TryRead(reply, out KeyValueReply read) && outcome == OperationOutcome.Applied;
             result.TrySetResult(new WriteResult(outcome, read) { OtherReply = isOther ? reply.ToArray() : null });
         }
 
@@ -223,6 +228,8 @@ public sealed partial class DEngineClient
                 ReadStatus.Overloaded => new OverloadedException("Too many reads are waiting, on the node or in this client."),
                 ReadStatus.Stopping => client._isDisposed ? Disposed() : client.NoLeader(),
                 ReadStatus.NoLeader => client.NoLeader(),
+                ReadStatus.Unauthenticated => client.ErrorOf(AccessVerdict.Unauthenticated),
+                ReadStatus.PermissionDenied => client.ErrorOf(AccessVerdict.Denied),
                 ReadStatus.TooLarge => BeyondLimits(),
                 ReadStatus.Unreadable => new NotReadyException("The node cannot read this value from its disk; its log says why. Ask another node."),
                 ReadStatus.NoStore => new InvalidRequestException("The node has no key-value store: storage.state_machine is \"none\"."),

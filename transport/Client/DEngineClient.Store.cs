@@ -1,3 +1,4 @@
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
@@ -12,6 +13,9 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
     private readonly StoreCalls _calls;
 
     StoreCalls IStoreClient.Calls => _calls;
+
+    /// <inheritdoc/>
+    public StoreAuth Auth => _calls.Auth;
 
     /// <inheritdoc/>
     public ValueTask<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options = null, CancellationToken cancellationToken = default) =>
@@ -48,7 +52,8 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
 
     async ValueTask<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
-        WriteResult written = await SubmitAsync(command, cancellationToken).ConfigureAwait(false);
+        WriteResult written = await SubmitOnceAsync(command, cancellationToken).ConfigureAwait(false);
+        if (written.Refusal != AccessVerdict.Allowed) written = await SubmitAgainAsync(written, command, cancellationToken).ConfigureAwait(false);
         return written.Outcome is OperationOutcome.Applied or OperationOutcome.Malformed ? written.OtherReply : throw ErrorOf(written.Outcome);
     }
 

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Threading.Channels;
 using DEngine.Connection;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
@@ -32,6 +33,7 @@ public sealed partial class DEngineClient
     {
         cancellationToken.ThrowIfCancellationRequested();
         lock (_gate) ThrowIfOver();
+        bool mayLoginAgain = _options.User is not null;
         for (var position = new WatchPosition(request); ;)
         {
             WatchStream stream = OpenStream(position.Next);
@@ -45,6 +47,7 @@ public sealed partial class DEngineClient
                     if (!position.Admits(history)) throw StoreErrors.HistoryChanged();
                     if (batch is null) continue;
                     stream.OnTaken(batch);
+                    mayLoginAgain = _options.User is not null;
                     if (position.Advance(batch)) yield return batch;
                 }
             }
@@ -54,6 +57,11 @@ public sealed partial class DEngineClient
             }
 
             cancellationToken.ThrowIfCancellationRequested();
+            if (stream.Error is UnauthenticatedException && mayLoginAgain && TryLoginAgain())
+            {
+                mayLoginAgain = false;
+                continue;
+            }
 
             // After a failover the watches of a whole node arrive at the others, and one that has begun waits for a place.
             if (stream.Error is { } error && !(error is OverloadedException && position.HasBegun)) throw error;
@@ -204,6 +212,8 @@ public sealed partial class DEngineClient
                 WatchEnd.Overloaded => new OverloadedException(Encoding.UTF8.GetString(text)),
                 WatchEnd.UpgradeRequired => StoreErrors.UpgradeRequired(),
                 WatchEnd.HistoryChanged => StoreErrors.HistoryChanged(),
+                WatchEnd.Unauthenticated => client.ErrorOf(AccessVerdict.Unauthenticated),
+                WatchEnd.PermissionDenied => client.ErrorOf(AccessVerdict.Denied),
                 WatchEnd.TooLarge => BeyondLimits(),
                 WatchEnd.Invalid => new InvalidRequestException(Encoding.UTF8.GetString(text)),
                 _ => throw new InvariantViolationException($"unknown end of a watch {message.Reason}"),

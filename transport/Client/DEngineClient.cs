@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using DEngine.Connection;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
@@ -43,6 +44,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         ArgumentOutOfRangeException.ThrowIfLessThan(options.RequestsMax, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.KeyBytesMax, 1);
         ArgumentOutOfRangeException.ThrowIfNegative(options.ValueBytesMax);
+        CheckLogin(options);
         _options = options with { RequestTimeout = Timeouts.Finite(options.RequestTimeout) };
         _endpoints = new EndpointList<MemberEndpoint>(
             [.. options.Endpoints.Select(given => new MemberEndpoint(default, Parse(given).ToString()))], static (one, other) => one.Address == other.Address);
@@ -164,7 +166,8 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
 
     private async ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
-        WriteResult written = await SubmitAsync(command, cancellationToken).ConfigureAwait(false);
+        WriteResult written = await SubmitOnceAsync(command, cancellationToken).ConfigureAwait(false);
+        if (written.Refusal != AccessVerdict.Allowed) written = await SubmitAgainAsync(written, command, cancellationToken).ConfigureAwait(false);
         return written switch
         {
             { OtherReply: not null } => throw ErrorOf(OperationOutcome.Unknown),
@@ -175,7 +178,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<WriteResult> SubmitAsync(CommandBuffer command, CancellationToken cancellationToken)
+    private async ValueTask<WriteResult> SubmitOnceAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var result = new TaskCompletionSource<WriteResult>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -223,7 +226,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         _ => new InvariantViolationException($"unknown outcome {outcome}"),
     };
 
-    private async ValueTask<ScanPage> ReadAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken)
+    private async ValueTask<ScanPage> ReadOnceAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         lock (_gate)
@@ -293,6 +296,6 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
 
         public ReadConsistency Consistency { get; init; }
 
-        public TaskCompletionSource<ScanPage> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<ScanPage> Result { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -9,6 +9,9 @@ namespace DEngine;
 /// </content>
 public partial interface IKeyValueClient
 {
+    /// <summary>Users, roles, and whether logins are required.</summary>
+    StoreAuth Auth => StoreCalls.Of(this).Auth;
+
     /// <summary>Reads one page of a key or range, as it is now or as it was at a revision.</summary>
     /// <exception cref="RevisionCompactedException">The store no longer keeps the revision.</exception>
     /// <exception cref="DEngineException">It could not be read; reading again is always safe.</exception>

@@ -1,3 +1,4 @@
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
@@ -55,6 +56,8 @@ internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax)
         if (kind == EntryKind.RegisterSession) return payload.IsEmpty;
         if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return false;
         if (envelope.Closes) return true;
+        if (AccessCommand.IsIn(envelope.Command))
+            return AccessCommand.TryRead(envelope.Command) is { } change && (!change.NamesKeys || Rules.MistakeOf(change.Keys) is null);
         if (StoreCommand.IsIn(envelope.Command)) return MayPropose(envelope.Command);
         return KeyValueCommand.TryRead(envelope.Command, out KeyValueCommand command)
             && command.Key.Length <= keyBytesMax && command.Value.Length <= valueBytesMax && command.Expected.Length <= valueBytesMax;

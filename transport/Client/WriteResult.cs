@@ -1,3 +1,4 @@
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 
@@ -8,4 +9,7 @@ internal readonly record struct WriteResult(OperationOutcome Outcome, KeyValueRe
 {
     /// <summary>In a remote client, the bytes of a reply that is no <see cref="KeyValueReply"/>.</summary>
     public byte[]? OtherReply { get; init; }
+
+    /// <summary>Unless the write may have happened: whether a node or the log has refused its caller.</summary>
+    public AccessVerdict Refusal => Outcome == OperationOutcome.Unknown ? AccessVerdict.Allowed : AccessRefusal.In(Reply);
 }

@@ -68,6 +68,7 @@ public sealed partial class EmbeddedEngine
         {
             HasStore = options.Storage.StateMachine != StateMachineKind.None,
         };
+        StartAccess();
         _client.Service = new StoreService(IStoreHolder.StoreIn(storage.StateMachine), _client) { Watches = StartWatches() };
         _port = new TcpPort(listener, new TcpPortServices
         {

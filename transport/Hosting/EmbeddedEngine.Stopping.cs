@@ -59,6 +59,7 @@ public sealed partial class EmbeddedEngine
         await EndAsync(CloseHttpAsync, PartPatience).ConfigureAwait(false);
         await EndAsync(() => _port.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);
         await EndAsync(() => _network.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);
+        await EndAsync(CloseAuditAsync, PartPatience).ConfigureAwait(false);
         Task closing = EndAsync(CloseStorageAsync, Timeout.InfiniteTimeSpan);
         if (await Task.WhenAny(closing, Task.Delay(_loop.StorageReleased.IsCompleted ? PartPatience : TimeSpan.Zero)).ConfigureAwait(false) != closing)
             EngineLog.DiskHangs(_log, NodeId, DataDirectory);

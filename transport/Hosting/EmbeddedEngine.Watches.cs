@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Access;
 using DEngine.Store;
 
 namespace DEngine;
@@ -7,7 +8,7 @@ namespace DEngine;
 public sealed partial class EmbeddedEngine
 {
     /// <summary><see cref="Client"/> for callers that can go to another node: their watches end when this node hears no leader for long.</summary>
-    internal IKeyValueClient ClientForRemoteCallers => _client.ForRemoteCallers();
+    internal IKeyValueClient ClientForRemoteCallers => ClientFor(Caller.Trusted);
 
     private WatchHub? StartWatches()
     {

@@ -31,6 +31,7 @@ public static class ReadRetry
     {
         ReadStatus.Ready => ReadStep.Done,
         ReadStatus.Overloaded or ReadStatus.TooLarge or ReadStatus.Unreadable or ReadStatus.NoStore => ReadStep.Failed,
+        ReadStatus.Unauthenticated or ReadStatus.PermissionDenied => ReadStep.Failed,
         ReadStatus.Stopping when !isElsewhere => ReadStep.Failed,
         ReadStatus.NoLeader or ReadStatus.Stopping => now < deadline ? ReadStep.Again : ReadStep.Failed,
         _ => throw new InvariantViolationException($"unknown read status {status}"),

@@ -16,6 +16,12 @@ public enum KeyValueStatus : byte
 
     /// <summary>The put would take the store beyond its quota. Nothing was changed. From feature level 0.2 on.</summary>
     QuotaExceeded = 3,
+
+    /// <summary>The command has no valid login, and needs one. Nothing was changed. From feature level 0.2 on.</summary>
+    Unauthenticated = 4,
+
+    /// <summary>The roles of the command's user do not allow it. Nothing was changed. From feature level 0.2 on.</summary>
+    PermissionDenied = 5,
 }
 
 /// <summary>The store's answer to one <see cref="KeyValueCommand"/>. Ten bytes: status, succeeded (0 or 1), revision (u64, little-endian).</summary>
@@ -39,7 +45,7 @@ public readonly record struct KeyValueReply(KeyValueStatus Status, bool Succeede
         var status = (KeyValueStatus)source[0];
         bool succeeded = source[1] == 1;
         long revision = BinaryPrimitives.ReadInt64LittleEndian(source[2..]);
-        if (status is not (KeyValueStatus.Ok or KeyValueStatus.Invalid or KeyValueStatus.QuotaExceeded) || revision < 0) return false;
+        if (status is < KeyValueStatus.Ok or > KeyValueStatus.PermissionDenied || revision < 0) return false;
         if (succeeded && status != KeyValueStatus.Ok) return false;
         reply = new KeyValueReply(status, succeeded, revision);
         return true;

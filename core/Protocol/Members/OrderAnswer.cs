@@ -67,6 +67,9 @@ public enum OrderStatus : byte
 
     /// <summary>Refused: the node's program does not know the cluster's feature level, which the answer names. From level 0.2 on.</summary>
     Outdated = 42,
+
+    /// <summary>Refused: authentication is on, and the node that was asked has no users to check its caller by. From level 0.2 on.</summary>
+    Unchecked = 43,
 }
 
 /// <summary>What a node says about an order.</summary>

@@ -121,4 +121,10 @@ public enum ReadStatus : byte
 
     /// <summary>The node has no key-value store.</summary>
     NoStore = 6,
+
+    /// <summary>The connection has no valid login, and needs one. From wire version 3.</summary>
+    Unauthenticated = 7,
+
+    /// <summary>The user's roles do not allow the read. From wire version 3.</summary>
+    PermissionDenied = 8,
 }

@@ -144,4 +144,6 @@ internal enum WatchEnd : byte
     TooLarge = 5,
     Invalid = 6,
     HistoryChanged = 7,
+    Unauthenticated = 8,
+    PermissionDenied = 9,
 }

@@ -114,6 +114,9 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.ClientWatchCancel"/>, client to node; from wire version 3.</summary>
     ClientWatchCancel = 71,
 
+    /// <summary><see cref="Messages.ClientLogin"/> with name and password, client to node; from wire version 3.</summary>
+    ClientLogin = 72,
+
     /// <summary><see cref="Messages.ClientResult"/> with the reply, node to client.</summary>
     ClientResult = 80,
 

@@ -12,6 +12,8 @@ internal interface IStoreRequestHandler
     void OnWatchCredit(in ClientWatchCredit message);
 
     void OnWatchCancel(in ClientWatchCancel message);
+
+    bool OnLogin(in ClientLogin message, ReadOnlySpan<byte> credentials);
 }
 
 /// <summary>Receives, in a native client, the answers of wire version 3. Spans are valid during the call only. False: what is attached cannot be read.</summary>

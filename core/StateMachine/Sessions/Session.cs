@@ -6,6 +6,9 @@ internal sealed class Session(ulong id, int window)
     /// <summary>Made of the position of the entry that opened it and of the branch of history that this was on.</summary>
     internal ulong Id { get; } = id;
 
+    /// <summary>The login of the user that has opened it; 0: none.</summary>
+    internal long Owner { get; set; }
+
     /// <summary>To be read; changes go through <see cref="OwnReplies"/>.</summary>
     internal RememberedReplies Replies { get; private set; } = new(window);
 

@@ -42,13 +42,24 @@ internal sealed partial class SessionTable
     /// Opens a session, at the cost of the least recently used one if there are as many as allowed. Its identity is made of where it was opened and of the
     /// branch: an index alone is given out again after an accepted loss or a restore, and an old client's retry would meet another client's session (X5).
     /// </summary>
-    internal ulong Register(LogPosition position)
+    internal ulong Register(LogPosition position, long owner = 0)
     {
         if (_byId.Count == _options.SessionsMax) EvictLeastRecent();
-        var session = new Session(NewId(position), _options.RememberedRepliesMax);
+        var session = new Session(NewId(position), _options.RememberedRepliesMax) { Owner = owner };
         _byId.Add(session.Id, session);
         AppendAsMostRecent(session, position.Index);
         return session.Id;
+    }
+
+    internal Session? Find(ulong id) => _byId.GetValueOrDefault(id);
+
+    /// <summary>The sessions that users have opened, by last use.</summary>
+    internal IEnumerable<Session> Owned()
+    {
+        for (Session? session = _leastRecent; session is not null; session = session.MoreRecent)
+        {
+            if (session.Owner != 0) yield return session;
+        }
     }
 
     internal void Close(ulong id)
@@ -104,6 +115,7 @@ internal sealed partial class SessionTable
         {
             hash.Add(session.Id);
             hash.Add((ulong)session.LastUsedIndex);
+            if (session.Owner != 0) hash.Add((ulong)session.Owner);
             session.Replies.AddTo(ref hash);
         }
 

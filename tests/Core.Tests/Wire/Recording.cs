@@ -67,6 +67,8 @@ internal readonly struct RecordingHandler() : IPeerMessageHandler, IClientReques
 
     public void OnWatchCancel(in ClientWatchCancel message) => Add(message);
 
+    public bool OnLogin(in ClientLogin message, ReadOnlySpan<byte> credentials) => Take(message, credentials);
+
     public void OnEntry(in ClientEntry message, ReadOnlySpan<byte> value) => Take(message, value);
 
     public bool OnAnswer(in ClientAnswer message, ReadOnlySpan<byte> answer) => Take(message, answer);

@@ -7,6 +7,9 @@ namespace DEngine.Store;
 /// <content>Leases.</content>
 internal sealed partial class StoreCalls
 {
+    /// <summary>In place of a time to live: a lease that the caller may not renew has failed the batch, and must not end the others.</summary>
+    private const long RenewAlone = -1;
+
     private RenewalBatcher? _renewals;
 
     private RenewalBatcher Renewals => _renewals ?? LazyInitializer.EnsureInitialized(ref _renewals, () => new RenewalBatcher(SendRenewalsAsync, TimeProvider.System));
@@ -22,6 +25,7 @@ internal sealed partial class StoreCalls
     public async ValueTask<LeaseInfo?> RenewLeaseAsync(long id, CancellationToken cancellationToken)
     {
         long timeToLiveMs = await Renewals.RenewAsync(id, cancellationToken).ConfigureAwait(false);
+        if (timeToLiveMs == RenewAlone) timeToLiveMs = (await ExecuteAsync(new StoreCommand.Renew([id]).Encode(), cancellationToken).ConfigureAwait(false)).Detail;
         return timeToLiveMs == 0 ? null : Fresh(id, timeToLiveMs);
     }
 
@@ -52,8 +56,17 @@ internal sealed partial class StoreCalls
         }
     }
 
-    private async Task<long[]> SendRenewalsAsync(long[] ids, CancellationToken cancellationToken) =>
-        (await ExecuteAsync(new StoreCommand.Renew(ids).Encode(), cancellationToken).ConfigureAwait(false)).Numbers;
+    private async Task<long[]> SendRenewalsAsync(long[] ids, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await ExecuteAsync(new StoreCommand.Renew(ids).Encode(), cancellationToken).ConfigureAwait(false)).Numbers;
+        }
+        catch (PermissionDeniedException) when (ids.Length > 1)
+        {
+            return Array.ConvertAll(ids, static _ => RenewAlone);
+        }
+    }
 
     private static LeaseInfo Fresh(long id, long timeToLiveMs) => new(id, TimeSpan.FromMilliseconds(timeToLiveMs), TimeSpan.FromMilliseconds(timeToLiveMs));
 }

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using DEngine.Network.Access;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
@@ -18,11 +20,11 @@ internal sealed partial class EngineClient : IStoreClient, IStoreChannel
 
     public static InvalidRequestException NoStore() => new("This node has no key-value store: storage.state_machine is \"none\".");
 
-    /// <summary>A client whose watches end when this node hears no leader for long.</summary>
-    public EngineClient ForRemoteCallers()
+    /// <summary>A client that acts as the caller, and whose watches end when this node hears no leader for long.</summary>
+    public EngineClient ForRemoteCallers(Caller caller)
     {
         EngineClient remote = FencedBy(_fence);
-        remote._isForRemoteCallers = true;
+        (remote._isForRemoteCallers, remote._caller) = (true, caller);
         return remote;
     }
 
@@ -30,7 +32,14 @@ internal sealed partial class EngineClient : IStoreClient, IStoreChannel
     {
         ThrowUnlessStore();
         using Activity? activity = EngineActivities.Start("dengine.write");
+        if (Access.IsEnabled) command = await Access.AdmitAsync(_caller, command, cancellationToken).ConfigureAwait(false);
         (OperationOutcome outcome, byte[]? reply) = await SubmitAsync(command, activity, cancellationToken).ConfigureAwait(false);
+        while (AccessRefusal.In(reply) is not AccessVerdict.Allowed and var verdict)
+        {
+            command = await Access.ReadmitAsync(_caller, command, verdict, cancellationToken).ConfigureAwait(false);
+            (outcome, reply) = await SubmitAsync(command, activity, cancellationToken).ConfigureAwait(false);
+        }
+
         return outcome switch
         {
             OperationOutcome.Applied => reply,
@@ -40,8 +49,8 @@ internal sealed partial class EngineClient : IStoreClient, IStoreChannel
     }
 
     ValueTask<StoreAnswer> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken) =>
-        Service.QueryAsync(query, consistency, cancellationToken);
+        Service.QueryAsync(_caller, query, consistency, cancellationToken);
 
     IAsyncEnumerable<WatchBatch> IStoreChannel.WatchAsync(WatchRequest request, CancellationToken cancellationToken) =>
-        Service.WatchAsync(request, _isForRemoteCallers, cancellationToken);
+        Service.WatchAsync(_caller, request, _isForRemoteCallers, cancellationToken);
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using DEngine.Core.EventLoop;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
@@ -101,16 +102,21 @@ internal sealed partial class EngineClient : IKeyValueClient
         ThrowUnlessStore();
         _requests.CheckKey(key.Span);
         ReadConsistency asked = _consistencyOf(consistency);
+        if (Access.IsEnabled) await Access.DemandAsync(_caller, "get", KeyRange.Key(key), MayRead, cancellationToken).ConfigureAwait(false);
         try
         {
             if (_loop.TryGet(_store, asked, key.Span, out KeyValueRecord? record))
             {
                 _metrics.CountRead(asked);
-                return record?.ToEntry();
+            }
+            else
+            {
+                await ConfirmAsync(asked, cancellationToken).ConfigureAwait(false);
+                _ = _store.TryGet(key.Span, out record);
             }
 
-            await ConfirmAsync(asked, cancellationToken).ConfigureAwait(false);
-            return _store.TryGet(key.Span, out record) ? record.ToEntry() : null;
+            if (Access.IsEnabled) Access.Demand(_caller, "get", KeyRange.Key(key), MayRead);
+            return record?.ToEntry();
         }
         catch (ObjectDisposedException)
         {
@@ -127,11 +133,13 @@ internal sealed partial class EngineClient : IKeyValueClient
     {
         ThrowUnlessStore();
         _requests.CheckScan(prefix.Span, after.GetValueOrDefault().Span, limit);
+        if (Access.IsEnabled) await Access.DemandAsync(_caller, "scan", KeyRange.Prefix(prefix), MayRead, cancellationToken).ConfigureAwait(false);
         await ConfirmAsync(_consistencyOf(consistency), cancellationToken).ConfigureAwait(false);
         var records = new List<KeyValueRecord>(Math.Min(limit, 64));
         try
         {
             KeyValueScan scan = _store.Scan(prefix.Span, after.GetValueOrDefault().Span, limit, KeyValueRequests.ScanBytesMax, records);
+            if (Access.IsEnabled) Access.Demand(_caller, "scan", KeyRange.Prefix(prefix), MayRead);
             return new ScanPage(records.ConvertAll(static record => record.ToEntry()), scan.AppliedIndex, scan.HasMore);
         }
         catch (ObjectDisposedException)
@@ -196,6 +204,7 @@ internal sealed partial class EngineClient : IKeyValueClient
         ThrowUnlessStore();
         using Activity? activity = EngineActivities.Start("dengine.write");
         cancellationToken.ThrowIfCancellationRequested();
+        if (Access.IsEnabled) command = await Access.AdmitAsync(_caller, command, cancellationToken).ConfigureAwait(false);
         ThrowIfRefused();
         PendingWrite pending = _writes.Take();
         PostResult posted = _loop.TrySubmitFenced(pending, command, _clock.Now + _timeout, _fence);
@@ -206,6 +215,7 @@ internal sealed partial class EngineClient : IKeyValueClient
         EngineActivities.End(activity, result.Outcome, OperationOutcome.Applied);
         if (result is { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.Ok }) return result.Reply;
         if (result.Reply.Status == KeyValueStatus.QuotaExceeded) throw StoreErrors.QuotaExceeded();
+        if (AccessRefusal.In(result.Reply) is not AccessVerdict.Allowed and var verdict) return await WriteAgainAsync(command, verdict, cancellationToken).ConfigureAwait(false);
         throw ErrorOf(result.Outcome, "the key-value store", cancellationToken);
     }
 

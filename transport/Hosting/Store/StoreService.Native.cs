@@ -6,5 +6,5 @@ namespace DEngine.Store;
 /// <content>Native clients. Their connection asks the loop for leave to read, so that it holds one answer at a time.</content>
 internal sealed partial class StoreService
 {
-    public ClientStore ForNativeClients(TxnRules rules) => new(rules, Answer, WatchAsync);
+    public ClientStore ForNativeClients(TxnRules rules) => new(rules, Access, Answer, WatchAsync);
 }

@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
+using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Engine;
+using DEngine.Network.Access;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 
@@ -19,12 +21,14 @@ internal sealed partial class StoreService
     /// A watch for a caller that can go to another node: it also ends when this node hears no leader for long. A refusal comes from the first
     /// <c>MoveNextAsync</c>. With progress, that call gives the position before the first event at once, also for a revision that the store has not reached.
     /// </summary>
-    public IAsyncEnumerable<WatchBatch> WatchAsync(WatchRequest request, CancellationToken cancellationToken) => WatchAsync(request, isRemote: true, cancellationToken);
+    public IAsyncEnumerable<WatchBatch> WatchAsync(Caller caller, WatchRequest request, CancellationToken cancellationToken) =>
+        WatchAsync(caller, request, isRemote: true, cancellationToken);
 
     /// <summary>The same. Unless the caller is remote, the watch waits for a leader however long it takes.</summary>
-    public async IAsyncEnumerable<WatchBatch> WatchAsync(WatchRequest request, bool isRemote, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<WatchBatch> WatchAsync(Caller caller, WatchRequest request, bool isRemote, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         WatchHub hub = Watches ?? throw EngineClient.NoStore();
+        await Access.DemandAsync(caller, "watch", request.Keys, MayRead, cancellationToken).ConfigureAwait(false);
         OpenWatch watch = hub.Open(request, isRemote);
         try
         {
@@ -37,6 +41,7 @@ internal sealed partial class StoreService
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 bool isBehind = hub.Read(watch, cursor, batches);
+                Access.Demand(caller, "watch", request.Keys, MayRead);
                 if (batches.Count == 0 && hub.Guard.Now >= watch.ProgressAt) batches.Add(cursor.Progress());
                 foreach (WatchBatch batch in batches)
                 {
@@ -54,6 +59,8 @@ internal sealed partial class StoreService
             hub.Close(watch);
         }
     }
+
+    private static bool MayRead(Rights rights, KeyRange keys) => rights.MayRead(keys);
 
     /// <returns>The watch's request, with the revision that "now" stands for.</returns>
     private async ValueTask<WatchRequest> BeginAsync(WatchHub hub, OpenWatch watch, CancellationToken cancellationToken)

@@ -47,7 +47,7 @@ internal sealed partial class ClientConnection
             return;
         }
 
-        Confirm(RentRead(id, limit, key, after), _services.ConsistencyOf(asked));
+        Admit(RentRead(id, limit, key, after), _services.ConsistencyOf(asked));
     }
 
     private void Confirm(ClientRead read, ReadConsistency consistency)
@@ -163,6 +163,7 @@ internal sealed partial class ClientConnection
     private ReadStatus ServeGet(ClientRead read, FrameBuffer frames)
     {
         bool found = _services.Store.TryGet(read.Key, out KeyValueRecord? record);
+        if (RefusalOf(read) is { } refusal) return refusal;
         ReadOnlySpan<byte> value = found ? record!.Value.Span : default;
         if (value.Length > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
         if (!_memory.TryHold(ref _answerShare, value.Length)) return ReadStatus.Overloaded;
@@ -177,6 +178,7 @@ internal sealed partial class ClientConnection
         int limit = _memory.HasRoomFor(KeyValueRequests.ScanBytesMax) ? Math.Min(read.Limit, _options.ScanEntriesMax) : 1;
         int bytesMax = Math.Min(KeyValueRequests.ScanBytesMax, _answerBytesMax);
         (long appliedIndex, bool more) = _services.Store.Scan(read.Key, read.After, limit, bytesMax, _scanned);
+        if (RefusalOf(read) is { } refusal) return refusal;
         if (_scanned is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
 
         // The older form can be cut to fit a small frame.

@@ -1,5 +1,6 @@
 using System.Buffers;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Access;
 using DEngine.Network.Limits;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
@@ -42,7 +43,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         _answers.OnRequest();
         ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, mistake is null ? query : default, default);
         if (!_services.HasStore || mistake is not null) DecideHere(read, _services.HasStore ? ReadStatus.TooLarge : ReadStatus.NoStore);
-        else Confirm(read, _services.ConsistencyOf(message.Consistency));
+        else Admit(read, _services.ConsistencyOf(message.Consistency));
         return true;
     }
 
@@ -51,7 +52,8 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         if (StoreCodec.TryReadWatch(request.ToArray()) is not { } asked) return false;
         RequestMistake? mistake = Store!.Rules.MistakeOf(asked.Keys);
         _answers.OnRequest();
-        return Watches.TryBegin(message.Id, stopping => mistake is null ? Store.WatchAsync(asked, stopping) : throw mistake.ToException());
+        Caller caller = Caller;
+        return Watches.TryBegin(message.Id, stopping => mistake is null ? Store.WatchAsync(caller, asked, stopping) : throw mistake.ToException());
     }
 
     void IStoreRequestHandler.OnWatchCredit(in ClientWatchCredit message) => _watches?.Credit(message.Id, message.Weight);
@@ -80,7 +82,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         bool mayBeLong = query is StoreQuery.Ranges ranges
             ? ranges.Queries.Any(static range => MayBeLong(range.Keys, range.Options))
             : query is StoreQuery.Evaluate evaluate && MayBeLong(evaluate.Transaction);
-        if (!mayBeLong) return Store!.Answer(query);
+        if (!mayBeLong) return Store!.Answer(Caller, query);
         _longQueries.Enqueue(read);
         if (_longQueries.Count == 1) BeginLongQuery();
         return null;
@@ -90,7 +92,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     {
         _longAnswer = null;
         if (!_longQueries.TryPeek(out ClientRead? read)) return;
-        _longAnswer = Task.Run(() => Store!.Answer(StoreCodec.TryReadQuery(read.Query)!));
+        _longAnswer = Task.Run(() => Store!.Answer(Caller, StoreCodec.TryReadQuery(read.Query)!));
         _ = _longAnswer.ContinueWith(_ => DecideHere(read, ReadStatus.Ready), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
@@ -98,6 +100,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     private ReadStatus? ServeQuery(ClientRead read, FrameBuffer frames)
     {
         if (AnswerOf(read) is not { } answer) return null;
+        if (RefusalOf(read, answer) is { } refusal) return refusal;
         if (!answer.MayBeOutdated || read.Consistency == ReadConsistency.Linearizable) return WriteAnswer(frames, read.Id, answer);
         Confirm(read, ReadConsistency.Linearizable);
         return null;

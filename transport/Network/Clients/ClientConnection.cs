@@ -4,6 +4,7 @@ using DEngine.Connection;
 using DEngine.Core.EventLoop;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Limits;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -109,6 +110,9 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
                 DecodeError refused = Handle(reader.Buffer.AsSpan(at, whole));
                 if (refused != DecodeError.None) return $"a request could not be read ({refused})";
                 at += whole;
+                if (_pause is not { } pause) continue;
+                await pause.ConfigureAwait(false);
+                _pause = null;
             }
 
             reader.Consume(verified);
@@ -158,7 +162,19 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
             return;
         }
 
-        PostResult result = _services.Loop.TrySubmitCommand(this, id, kind, payload.ToArray());
+        if (Access is { IsEnabled: true } access) Admit(access, id, kind, payload, hasCaughtUp: false);
+        else Submit(id, kind, payload.ToArray());
+    }
+
+    private void Submit(ulong id, EntryKind kind, ReadOnlyMemory<byte> payload)
+    {
+        if (NamesNoSession(payload.Span))
+        {
+            AnswerHere(id, CommandStatus.SessionExpired);
+            return;
+        }
+
+        PostResult result = _services.Loop.TrySubmitCommand(this, id, kind, payload);
         if (result == PostResult.Full) AnswerHere(id, CommandStatus.Overloaded);
         else if (result == PostResult.Closed) AnswerHere(id, CommandStatus.NoLeader);
     }
@@ -166,6 +182,8 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     /// <summary>On the loop's thread.</summary>
     void ICommandReceiver.OnCommandResult(ulong id, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
+        if (AccessRefusal.In(reply) is not AccessVerdict.Allowed and var verdict) status = OnRefusedByLog(verdict);
+
         // A transaction's reply can exceed the smallest frame that a client may name, and the loop must not fail over that.
         bool fits = reply.Length <= _frameBytesMax - ResultOverheadBytes;
         _answers.Add(new ClientResult(id, fits ? status : CommandStatus.Unknown, leader), fits ? reply : default);
@@ -189,9 +207,9 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         _answers.Wake();
     }
 
-    private void AnswerHere(ulong id, CommandStatus status)
+    private void AnswerHere(ulong id, CommandStatus status, ReadOnlySpan<byte> reply = default)
     {
-        _answers.Add(new ClientResult(id, status, _services.Loop.Counters.Leader), default);
+        _answers.Add(new ClientResult(id, status, _services.Loop.Counters.Leader), reply);
         _answers.Wake();
     }
 

@@ -1,12 +1,15 @@
+using DEngine.Network.Access;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Network.Clients;
 
 /// <summary>A node's service for queries and watches, as native connections use it. Any thread.</summary>
 /// <param name="Rules">The node's limits.</param>
-/// <param name="Answer">Reads the published state, which the caller has confirmed.</param>
+/// <param name="Access">Checks every request.</param>
+/// <param name="Answer">Reads the published state, which the connection has confirmed. It checks nothing.</param>
 /// <param name="WatchAsync">Ends only with an exception.</param>
-internal sealed record ClientStore(TxnRules Rules, Func<StoreQuery, StoreAnswer> Answer, Func<WatchRequest, CancellationToken, IAsyncEnumerable<WatchBatch>> WatchAsync)
+internal sealed record ClientStore(
+    TxnRules Rules, AccessGate Access, Func<Caller, StoreQuery, StoreAnswer> Answer, Func<Caller, WatchRequest, CancellationToken, IAsyncEnumerable<WatchBatch>> WatchAsync)
 {
     public RequestMistake? MistakeOf(StoreQuery query) => query switch
     {

@@ -111,6 +111,8 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
     private static Ending EndingOf(Exception error) => error switch
     {
         RevisionCompactedException compacted => new(WatchEnd.Compacted, CompactRevision: compacted.CompactRevision),
+        UnauthenticatedException => new(WatchEnd.Unauthenticated),
+        PermissionDeniedException => new(WatchEnd.PermissionDenied),
         OverloadedException => new(WatchEnd.Overloaded, error.Message),
         InvalidRequestException { Code: ErrorCodes.UpgradeRequired } => new(WatchEnd.UpgradeRequired),
         InvalidRequestException { Code: ErrorCodes.HistoryChanged } => new(WatchEnd.HistoryChanged),

@@ -50,4 +50,40 @@ public static class ErrorCodes
 
     /// <summary>The cluster has accepted a loss or has been restored, so a revision that a watch has delivered may now stand for another change.</summary>
     public const string HistoryChanged = "history_changed";
+
+    /// <summary>The cluster requires a login, and the caller has none that is valid; nothing has happened.</summary>
+    public const string Unauthenticated = "unauthenticated";
+
+    /// <summary>The caller's roles do not allow the request; nothing has happened.</summary>
+    public const string PermissionDenied = "permission_denied";
+
+    /// <summary>A user of that name exists.</summary>
+    public const string UserExists = "user_exists";
+
+    /// <summary>No user has that name.</summary>
+    public const string UserNotFound = "user_not_found";
+
+    /// <summary>A role of that name exists.</summary>
+    public const string RoleExists = "role_exists";
+
+    /// <summary>No role has that name.</summary>
+    public const string RoleNotFound = "role_not_found";
+
+    /// <summary>The user does not have the role.</summary>
+    public const string RoleNotGranted = "role_not_granted";
+
+    /// <summary>The role has no permission on exactly that key or range.</summary>
+    public const string PermissionNotGranted = "permission_not_granted";
+
+    /// <summary>Authentication cannot be turned on without the user root.</summary>
+    public const string RootUserMissing = "root_user_missing";
+
+    /// <summary>Authentication cannot be turned on until the user root has the role root.</summary>
+    public const string RootRoleMissing = "root_role_missing";
+
+    /// <summary>The user root keeps the role root while authentication is on.</summary>
+    public const string RootRequired = "root_required";
+
+    /// <summary>There is no login while authentication is off.</summary>
+    public const string AuthNotEnabled = "auth_not_enabled";
 }

@@ -11,6 +11,8 @@ internal abstract record StoreCommand
     /// <summary>Whether the first byte is that of such a command.</summary>
     public static bool IsIn(ReadOnlySpan<byte> command) => command is [>= TransactKind and <= MaintainKind, ..];
 
+    public static bool IsMaintenance(ReadOnlySpan<byte> command) => command is [MaintainKind, ..];
+
     /// <summary>Total: any bytes give a command that the store can apply, or null. The result owns its bytes.</summary>
     public static StoreCommand? TryRead(ReadOnlySpan<byte> bytes)
     {

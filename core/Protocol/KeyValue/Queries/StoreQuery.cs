@@ -1,3 +1,5 @@
+using DEngine.Protocol.Access;
+
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>One range to read.</summary>
@@ -25,6 +27,9 @@ internal abstract record StoreQuery
 
     /// <summary>The answer has a page of leases in ascending order of id.</summary>
     internal sealed record Leases(long FromId) : StoreQuery;
+
+    /// <summary>The answer has the users and roles that the caller may see.</summary>
+    internal sealed record Users : StoreQuery;
 }
 
 /// <summary>The answer to a <see cref="StoreQuery"/>. Whatever was asked, it has at most the bytes of one page and one entry.</summary>
@@ -39,6 +44,8 @@ internal sealed record StoreAnswer(StoreStatus Status, long AppliedIndex, long S
     public StoreReply? Reply { get; init; }
 
     public IReadOnlyList<LeaseInfo> Leases { get; init; } = [];
+
+    public AccessView? Access { get; init; }
 
     /// <summary>There are more leases, or more keys of the lease.</summary>
     public bool More { get; init; }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 
@@ -7,7 +8,7 @@ namespace DEngine.Protocol.Wire.Bodies;
 /// <summary>Queries, answers, watches and batches, as they are attached to messages. Reading is total: any bytes give a value that refers to them, or null.</summary>
 internal static class StoreCodec
 {
-    private const byte RangesKind = 0, EvaluateKind = 1, LeaseKind = 2, LeasesKind = 3;
+    private const byte RangesKind = 0, EvaluateKind = 1, LeaseKind = 2, LeasesKind = 3, UsersKind = 4;
 
     public static ReadOnlyMemory<byte> Encode(StoreQuery query)
     {
@@ -29,6 +30,9 @@ internal static class StoreCodec
             case StoreQuery.Leases leases:
                 fields.Byte(LeasesKind).Number(leases.FromId);
                 break;
+            case StoreQuery.Users:
+                fields.Byte(UsersKind);
+                break;
             default:
                 throw new InvariantViolationException($"unknown query {query}");
         }
@@ -40,20 +44,23 @@ internal static class StoreCodec
     public static StoreQuery? TryReadQuery(ReadOnlyMemory<byte> bytes)
     {
         var fields = new FieldReader(bytes);
-        StoreQuery query = fields.Byte(max: LeasesKind) switch
+        StoreQuery query = fields.Byte(max: UsersKind) switch
         {
             RangesKind => new StoreQuery.Ranges(fields.List(StoreLimits.PartsMax, ReadRange)),
             EvaluateKind => new StoreQuery.Evaluate(TxnCodec.Read(fields)),
             LeaseKind => new StoreQuery.Lease(fields.Number(), fields.Flags(1)[0] ? fields.Bytes() : default(ReadOnlyMemory<byte>?)),
-            _ => new StoreQuery.Leases(fields.Number()),
+            LeasesKind => new StoreQuery.Leases(fields.Number()),
+            _ => new StoreQuery.Users(),
         };
         return fields.IsComplete && query is not StoreQuery.Evaluate { Transaction.IsReadOnly: false } ? query : null;
     }
 
     public static void Write(FieldWriter fields, StoreAnswer answer)
     {
-        fields.Byte((byte)answer.Status).Number(answer.AppliedIndex).Number(answer.StoreRevision).Number(answer.CompactRevision).Flags(answer.More, answer.Reply is not null);
+        fields.Byte((byte)answer.Status).Number(answer.AppliedIndex).Number(answer.StoreRevision).Number(answer.CompactRevision)
+            .Flags(answer.More, answer.Reply is not null, answer.Access is not null);
         answer.Reply?.Write(fields);
+        answer.Access?.Write(fields);
         fields.Number(answer.Pages.Count);
         foreach (RangeResult page in answer.Pages) Write(fields, page);
         fields.Number(answer.Leases.Count);
@@ -64,11 +71,12 @@ internal static class StoreCodec
     {
         var fields = new FieldReader(bytes);
         var answer = new StoreAnswer((StoreStatus)fields.Byte((byte)StoreStatus.UpgradeRequired), fields.Number(min: 0), fields.Number(min: 0), fields.Number(min: 0));
-        FieldFlags flags = fields.Flags(2);
+        FieldFlags flags = fields.Flags(3);
         answer = answer with
         {
             More = flags[0],
             Reply = flags[1] ? StoreReply.Read(fields) : null,
+            Access = flags[2] ? AccessView.Read(fields) : null,
             Pages = fields.List(StoreLimits.PartsMax, ReadPage),
             Leases = fields.List(StoreLimits.PageEntriesMax, ReadLease),
         };

@@ -32,6 +32,9 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
     /// <summary>Another one after each accepted loss; 0 until the cluster is formed.</summary>
     public ulong Branch => loop.Counters.Members.History.Branch;
 
+    /// <summary>Changes with users and roles. Each watch then checks its caller again.</summary>
+    public long AccessRevision => loop.Access.Published.Revision;
+
     private string? WhyRefused => _isStopped ? NodeCondition.Stopped : condition.WhyRefused;
 
     private TimeSpan LeaderPatience => electionTimeoutMax * LeaderlessTimeoutsMax;

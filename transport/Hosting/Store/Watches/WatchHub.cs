@@ -36,6 +36,7 @@ internal sealed class WatchHub : IDisposable
     private TimeSpan _nextProgressAt;
     private long _tendedCompactRevision;
     private ulong _branch;
+    private long _accessRevision;
 
     public WatchHub(IStore store, WatchOptions options, WatchGuard guard, Action<Exception> onFatal)
     {
@@ -214,9 +215,10 @@ internal sealed class WatchHub : IDisposable
         Guard.ListenForLeader();
         KeepAheadOfCompaction();
         (TimeSpan now, ulong branch, bool isLeaderless) = (Guard.Now, Guard.Branch, Guard.IsLeaderless);
-        bool wakesAll = Guard.EndsAll || branch != _branch;
+        long accessRevision = Guard.AccessRevision;
+        bool wakesAll = Guard.EndsAll || branch != _branch || accessRevision != _accessRevision;
         if (!wakesAll && !isLeaderless && now < _nextProgressAt) return;
-        (_branch, _nextProgressAt) = (branch, now + ProgressInterval);
+        (_branch, _accessRevision, _nextProgressAt) = (branch, accessRevision, now + ProgressInterval);
         lock (_gate)
         {
             foreach (OpenWatch watch in _watches)

@@ -1,0 +1,90 @@
+using System.Buffers;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Protocol.Access;
+
+/// <summary>In the log: never renumber.</summary>
+internal enum AccessAction : byte
+{
+    Enable = 0,
+    Disable = 1,
+    AddUser = 2,
+    DeleteUser = 3,
+    ChangePassword = 4,
+    GrantRole = 5,
+    RevokeRole = 6,
+    AddRole = 7,
+    DeleteRole = 8,
+    GrantPermission = 9,
+    RevokePermission = 10,
+}
+
+/// <summary>What came of an <see cref="AccessCommand"/>: the detail of its <see cref="StoreReply"/>. Anything but <see cref="Ok"/> has changed nothing. Never renumber.</summary>
+internal enum AccessStatus : byte
+{
+    Ok = 0,
+    UserExists = 1,
+    UserNotFound = 2,
+    RoleExists = 3,
+    RoleNotFound = 4,
+    RoleNotGranted = 5,
+    PermissionNotGranted = 6,
+    RootUserMissing = 7,
+    RootRoleMissing = 8,
+
+    /// <summary>The user root keeps its role while authentication is on.</summary>
+    RootRequired = 9,
+
+    /// <summary>See <see cref="AccessFields.StateBytesMax"/>.</summary>
+    Full = 10,
+}
+
+/// <summary>A change of users, roles or the switch, from feature level 0.2 on. Fields that its action does not use are empty.</summary>
+internal sealed record AccessCommand(AccessAction Action, string User = "", string Role = "")
+{
+    private const byte Kind = 11;
+
+    public PasswordHash? Password { get; init; }
+
+    public KeyRange Keys { get; init; }
+
+    public KeyAccess Access { get; init; }
+
+    public bool NamesUser => Action is >= AccessAction.AddUser and <= AccessAction.RevokeRole;
+
+    public bool NamesRole => Action >= AccessAction.GrantRole;
+
+    public bool NamesKeys => Action >= AccessAction.GrantPermission;
+
+    /// <summary>Why it can never succeed; null: it can.</summary>
+    public string? Mistake =>
+        (NamesUser ? AccessFields.MistakeOfName("user", User) : null) ?? (NamesRole ? AccessFields.MistakeOfName("role", Role) : null)
+        ?? (NamesKeys && (Keys.IsSingleKey ? Keys.Start.IsEmpty : !Keys.Contains(Keys.Start.Span)) ? "The permission's range holds no key." : null)
+        ?? (Action == AccessAction.GrantPermission && Access is < KeyAccess.Read or > KeyAccess.ReadWrite ? "A permission is read, write or both." : null);
+
+    public static bool IsIn(ReadOnlySpan<byte> command) => command is [Kind, ..];
+
+    /// <summary>Total: any bytes give a command without a <see cref="Mistake"/>, or null. The result owns its bytes.</summary>
+    public static AccessCommand? TryRead(ReadOnlySpan<byte> bytes)
+    {
+        if (!IsIn(bytes) || bytes.Length > AccessFields.StateBytesMax) return null;
+        var fields = new FieldReader(bytes[1..].ToArray());
+        var command = new AccessCommand((AccessAction)fields.Byte((byte)AccessAction.RevokePermission), fields.Name(), fields.Name())
+        {
+            Password = PasswordHash.Read(fields),
+            Keys = fields.Range(),
+            Access = (KeyAccess)fields.Byte((byte)KeyAccess.ReadWrite),
+        };
+        return fields.IsComplete && command.Mistake is null ? command : null;
+    }
+
+    public CommandBuffer Encode()
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        FieldWriter fields = new FieldWriter(bytes).Byte(Kind).Byte((byte)Action).Name(User).Name(Role);
+        PasswordHash.Write(fields, Password);
+        fields.Range(Keys).Byte((byte)Access);
+        return CommandBuffer.Copy(bytes.WrittenSpan);
+    }
+}

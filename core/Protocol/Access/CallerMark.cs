@@ -1,0 +1,60 @@
+using System.Buffers.Binary;
+using DEngine.Protocol.Client;
+
+namespace DEngine.Protocol.Access;
+
+/// <summary>In the log: never renumber.</summary>
+internal enum CallerKind : byte
+{
+    /// <summary>The command has no mark, which costs nothing and is refused while authentication is on.</summary>
+    Anonymous = 0,
+
+    /// <summary>The application that embeds a node.</summary>
+    Trusted = 1,
+
+    /// <summary>A user, in the session of the node that serves it.</summary>
+    User = 2,
+
+    /// <summary>A user, in a session that the user has opened.</summary>
+    SessionOwner = 3,
+}
+
+/// <summary>
+/// The caller of a command, in front of it in the log: <c>[0A][u8 kind][i64 login]</c>. Only a node writes one. It is also the payload of an entry that
+/// opens a user's session.
+/// </summary>
+/// <param name="Kind">Who it is.</param>
+/// <param name="Login">Of a user, the index of the entry that made it or last set its password; else 0.</param>
+internal readonly record struct CallerMark(CallerKind Kind, long Login = 0)
+{
+    public const int Size = 2 + sizeof(long);
+
+    private const byte First = 10;
+
+    public static CallerMark Trusted => new(CallerKind.Trusted);
+
+    public static bool IsIn(ReadOnlySpan<byte> command) => command.Length >= Size && command is [First, >= 1 and <= (byte)CallerKind.SessionOwner, ..];
+
+    /// <summary>Takes the mark off a command that has one. Total.</summary>
+    public static CallerMark Take(scoped ref ReadOnlySpan<byte> command)
+    {
+        if (!IsIn(command)) return default;
+        var mark = new CallerMark((CallerKind)command[1], BinaryPrimitives.ReadInt64LittleEndian(command[2..]));
+        command = command[Size..];
+        return mark;
+    }
+
+    /// <summary>A new buffer with this mark and the command.</summary>
+    public CommandBuffer Before(ReadOnlySpan<byte> command)
+    {
+        var marked = new CommandBuffer(Size + command.Length);
+        Span<byte> bytes = marked.Span;
+        (bytes[0], bytes[1]) = (First, (byte)Kind);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[2..], Login);
+        command.CopyTo(bytes[Size..]);
+        return marked;
+    }
+
+    /// <summary>A new payload with the envelope's session, this mark and the envelope's command.</summary>
+    public ReadOnlyMemory<byte> Into(in SessionEnvelope envelope) => Before(envelope.Command).Fill(envelope.SessionId, envelope.Sequence, envelope.AcknowledgedBelow);
+}

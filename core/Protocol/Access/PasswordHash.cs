@@ -1,0 +1,42 @@
+using System.Security.Cryptography;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Protocol.Access;
+
+/// <summary>What the log keeps of a password: PBKDF2 with HMAC-SHA-512. Making and verifying one is slow, and never happens on the loop.</summary>
+internal sealed class PasswordHash(int iterations, ReadOnlyMemory<byte> salt, ReadOnlyMemory<byte> hash)
+{
+    /// <summary>OWASP's recommendation for this function.</summary>
+    public const int DefaultIterations = 210_000;
+
+    public const int SaltBytes = 16, HashBytes = 32, PasswordBytesMax = 1024;
+
+    private const int IterationsMax = 5_000_000;
+
+    public ReadOnlySpan<byte> Hash => hash.Span;
+
+    public static PasswordHash Of(ReadOnlySpan<byte> password, byte[] salt, int iterations) => new(iterations, salt, Derive(password, salt, iterations));
+
+    /// <summary>Null: the user has no password.</summary>
+    public static PasswordHash? Read(FieldReader fields)
+    {
+        int count = (int)fields.Number(0, IterationsMax);
+        if (count == 0) return null;
+        (byte[] salt, byte[] hash) = (fields.Bytes().ToArray(), fields.Bytes().ToArray());
+        fields.Require(salt.Length == SaltBytes && hash.Length == HashBytes);
+        return new PasswordHash(count, salt, hash);
+    }
+
+    public static void Write(FieldWriter fields, PasswordHash? password)
+    {
+        if (password is null) fields.Number(0);
+        else password.Write(fields);
+    }
+
+    public bool Verifies(ReadOnlySpan<byte> password) => CryptographicOperations.FixedTimeEquals(Derive(password, salt.Span, iterations), hash.Span);
+
+    private static byte[] Derive(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations) =>
+        Rfc2898DeriveBytes.Pbkdf2(password, salt, iterations, HashAlgorithmName.SHA512, HashBytes);
+
+    private void Write(FieldWriter fields) => fields.Number(iterations).Bytes(salt.Span).Bytes(hash.Span);
+}

@@ -1,0 +1,62 @@
+using System.Buffers;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Core.StateMachine.Access;
+
+/// <summary>An <see cref="AccessCommand"/> has been applied.</summary>
+/// <param name="Index">Of its entry.</param>
+/// <param name="Caller">Who has sent it.</param>
+/// <param name="User">The caller's name; null: it is no user.</param>
+/// <param name="Command">What was asked for.</param>
+/// <param name="Status">What came of it.</param>
+internal sealed record AccessChange(long Index, CallerKind Caller, string? User, AccessCommand Command, AccessStatus Status);
+
+/// <summary>
+/// Checks every command of the store again when it is applied, so that a withdrawn right is never used, and applies the changes of users and roles. The loop's
+/// thread, but for <see cref="Published"/>.
+/// </summary>
+internal sealed class AccessControl(IStore? store)
+{
+    private AccessState _published = AccessState.Blank;
+
+    public AccessState State { get; set; } = AccessState.Blank;
+
+    /// <summary>Published before the store is: a check behind a read sees every withdrawal that precedes what was read. Any thread.</summary>
+    public AccessState Published => Volatile.Read(ref _published);
+
+    /// <summary>Must not block.</summary>
+    public Action<AccessChange>? OnChange { get; set; }
+
+    public void Publish()
+    {
+        if (_published != State) Volatile.Write(ref _published, State);
+    }
+
+    /// <summary>Answers a command that is refused, or that changes users or roles. False: it is for the state machine.</summary>
+    public bool TryAnswer(long index, CallerMark caller, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    {
+        if (State.IsEnabled && Judge(caller, command) is not AccessVerdict.Allowed and var verdict)
+        {
+            verdict.ToReply(index).Write(reply);
+            return true;
+        }
+
+        if (AccessCommand.TryRead(command) is not { } change) return false;
+        string? user = State.FindLogin(caller.Login)?.Name;
+        State = State.After(change, index, out AccessStatus status);
+        new StoreReply(StoreStatus.Ok, status == AccessStatus.Ok, index, StoreRevision: 0, [(long)status]).Write(new FieldWriter(reply));
+        OnChange?.Invoke(new AccessChange(index, caller.Kind, user, change, status));
+        return true;
+    }
+
+    private AccessVerdict Judge(CallerMark caller, ReadOnlySpan<byte> command)
+    {
+        // Only a node or the application that embeds it can propose these: no request from the network may hold one.
+        if (caller.Kind == CallerKind.Anonymous && (MachineName.IsIn(command) || StoreCommand.IsMaintenance(command))) return AccessVerdict.Allowed;
+        if (State.RightsOf(caller) is not { } rights) return AccessVerdict.Unauthenticated;
+        return rights.MayRun(command, store?.Engine.Leases) ? AccessVerdict.Allowed : AccessVerdict.Denied;
+    }
+}

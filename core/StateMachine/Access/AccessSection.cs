@@ -1,0 +1,38 @@
+using System.Buffers;
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Core.StateMachine.Access;
+
+/// <summary>Users, roles and the owners of sessions in a snapshot. The section is left out until there has been a user or a role.</summary>
+internal static class AccessSection
+{
+    /// <summary>Short enough for a flipped bit to be put right.</summary>
+    public const int PieceBytes = 1 << 10;
+
+    public static ReadOnlyMemory<byte> Write(AccessState state, SessionTable sessions)
+    {
+        if (state.Revision == 0) return default;
+        var bytes = new ArrayBufferWriter<byte>();
+        bytes.Write(state.Bytes.Span);
+        foreach (Session session in sessions.Owned()) new FieldWriter(bytes).Number((long)session.Id).Number(session.Owner);
+        return bytes.WrittenMemory;
+    }
+
+    /// <summary>Gives the sessions their owners too.</summary>
+    /// <exception cref="InvalidDataException">The bytes are no such section.</exception>
+    public static AccessState Read(ReadOnlyMemory<byte> bytes, SessionTable sessions)
+    {
+        if (bytes.IsEmpty) return AccessState.Blank;
+        var fields = new FieldReader(bytes);
+        var state = AccessState.Read(fields);
+        while (!fields.IsAtEnd)
+        {
+            Session? session = sessions.Find((ulong)fields.Number());
+            fields.Require(session is not null);
+            session?.Owner = fields.Number(min: 1);
+        }
+
+        return fields.IsValid ? state : throw new InvalidDataException("A snapshot's users and roles cannot be read: another version wrote it. Start with that version.");
+    }
+}

@@ -1,0 +1,17 @@
+using DEngine.Protocol.Access;
+
+namespace DEngine.Core.StateMachine.Access;
+
+/// <summary>A user.</summary>
+/// <param name="Name">Unique.</param>
+/// <param name="Login">Index of the entry that made it or last set its password. Tokens, sessions and commands name it, and end when it changes.</param>
+/// <param name="Password">Null: only a certificate logs it in.</param>
+/// <param name="Roles">In ordinal order.</param>
+internal sealed record Account(string Name, long Login, PasswordHash? Password, string[] Roles)
+{
+    public bool Has(string role) => Array.BinarySearch(Roles, role, StringComparer.Ordinal) >= 0;
+
+    public Account Without(string role) => Has(role) ? this with { Roles = Array.FindAll(Roles, other => other != role) } : this;
+
+    public StoreUser Describe() => new(Name, [.. Roles], Password is not null);
+}

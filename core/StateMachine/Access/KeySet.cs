@@ -1,0 +1,49 @@
+namespace DEngine.Core.StateMachine.Access;
+
+/// <summary>The union of ranges, as intervals in ascending order that neither overlap nor touch. Immutable.</summary>
+internal sealed class KeySet
+{
+    /// <summary>An empty end is no bound.</summary>
+    private readonly List<(ReadOnlyMemory<byte> Start, ReadOnlyMemory<byte> End)> _intervals = [];
+
+    public KeySet(IEnumerable<KeyRange> ranges)
+    {
+        foreach (KeyRange range in ranges.Order(Order))
+        {
+            ReadOnlyMemory<byte> end = range.IsSingleKey ? (byte[])[.. range.Start.Span, 0] : range.End;
+            if (_intervals is not [.., var last] || (!last.End.IsEmpty && last.End.Span.SequenceCompareTo(range.Start.Span) < 0)) _intervals.Add((range.Start, end));
+            else if (!EndsWithin(end.Span, last.End.Span)) _intervals[^1] = (last.Start, end);
+        }
+    }
+
+    /// <summary>By start, then the single key, then by end. Only the same range compares equal.</summary>
+    public static Comparer<KeyRange> Order { get; } = Comparer<KeyRange>.Create(static (left, right) =>
+        left.Start.Span.SequenceCompareTo(right.Start.Span) is not 0 and var byStart ? byStart
+        : left.IsSingleKey != right.IsSingleKey ? right.IsSingleKey.CompareTo(left.IsSingleKey)
+        : left.End.Span.SequenceCompareTo(right.End.Span));
+
+    public bool Covers(ReadOnlySpan<byte> key) => Find(key) >= 0;
+
+    /// <summary>A range without keys counts as its start.</summary>
+    public bool Covers(in KeyRange keys) => Find(keys.Start.Span) is >= 0 and int at && (keys.IsSingleKey || EndsWithin(keys.End.Span, _intervals[at].End.Span));
+
+    /// <summary>Whether it has both keys and all between them.</summary>
+    public bool Covers(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last) => Find(first) is >= 0 and int at && Find(last) == at;
+
+    private static bool EndsWithin(ReadOnlySpan<byte> end, ReadOnlySpan<byte> bound) => bound.IsEmpty || (!end.IsEmpty && end.SequenceCompareTo(bound) <= 0);
+
+    /// <returns>The interval that has the key; -1: none.</returns>
+    private int Find(ReadOnlySpan<byte> key)
+    {
+        for ((int low, int high) = (0, _intervals.Count - 1); low <= high;)
+        {
+            int middle = (low + high) / 2;
+            (ReadOnlyMemory<byte> start, ReadOnlyMemory<byte> end) = _intervals[middle];
+            if (key.SequenceCompareTo(start.Span) < 0) high = middle - 1;
+            else if (!end.IsEmpty && key.SequenceCompareTo(end.Span) >= 0) low = middle + 1;
+            else return middle;
+        }
+
+        return -1;
+    }
+}

@@ -1,0 +1,98 @@
+using System.Text;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Messages;
+
+namespace DEngine;
+
+/// <content>
+/// The login. It is the first request of each connection, and the node takes no other until it has judged it. A request that finds no valid login is sent once more,
+/// behind a new one: authentication may have been turned on since.
+/// </content>
+public sealed partial class DEngineClient
+{
+    /// <summary>No attempt of a session has this id.</summary>
+    private const ulong LoginId = 0;
+
+    /// <summary>A login that has failed is not tried again sooner.</summary>
+    private static readonly TimeSpan LoginRetryInterval = TimeSpan.FromSeconds(1);
+
+    private static void CheckLogin(DEngineClientOptions options)
+    {
+        string? mistake = options.User is null ? (options.Password is null ? null : "A password needs a user.")
+            : AccessFields.MistakeOfName("user", options.User) ?? (Encoding.UTF8.GetByteCount(options.Password ?? "") is 0 or > PasswordHash.PasswordBytesMax
+                ? $"A user needs a password of 1 to {PasswordHash.PasswordBytesMax} bytes. To log in by certificate, give neither."
+                : null);
+        if (mistake is not null) throw new ArgumentException(mistake, nameof(options));
+    }
+
+    private async Task<WriteResult> SubmitAgainAsync(WriteResult refused, CommandBuffer command, CancellationToken cancellationToken)
+    {
+        // A refusal by the log may only mean that the node had not heard of authentication, and has left out the name of the client's certificate.
+        if (refused.Refusal == AccessVerdict.Unauthenticated && (_options.User is not null || refused.Outcome == OperationOutcome.Applied) && TryLoginAgain())
+            refused = await SubmitOnceAsync(CommandBuffer.Copy(command.Span), cancellationToken).ConfigureAwait(false);
+        return refused.Refusal == AccessVerdict.Allowed ? refused : throw ErrorOf(refused.Refusal);
+    }
+
+    private ValueTask<ScanPage> ReadAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken) =>
+        _options.User is null ? ReadOnceAsync(read, timeout, cancellationToken) : ReadAsUserAsync(read, timeout, cancellationToken);
+
+    private async ValueTask<ScanPage> ReadAsUserAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadOnceAsync(read, timeout, cancellationToken).ConfigureAwait(false);
+        }
+        catch (UnauthenticatedException)
+        {
+            if (!TryLoginAgain()) throw;
+            read.Result = new TaskCompletionSource<ScanPage>(TaskCreationOptions.RunContinuationsAsynchronously);
+            return await ReadOnceAsync(read, timeout, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>False: the login has only just failed.</summary>
+    private bool TryLoginAgain()
+    {
+        lock (_gate)
+        {
+            // Without a connection, the next one begins with a login.
+            if (_wires.GetValueOrDefault(_router.Connection) is not { } wire) return true;
+            if (wire.LoginFailure is not null && _clock.Now - wire.LoginEndedAt < LoginRetryInterval) return false;
+            wire.Login();
+            return true;
+        }
+    }
+
+    private DEngineException ErrorOf(AccessVerdict verdict)
+    {
+        lock (_gate)
+        {
+            return verdict == AccessVerdict.Unauthenticated && _wires.GetValueOrDefault(_router.Connection)?.LoginFailure is { } failure
+                ? new UnauthenticatedException($"Nothing was done. {failure}")
+                : verdict.ToException();
+        }
+    }
+
+    /// <content>The login of one connection. Under the gate.</content>
+    private sealed partial class Wire
+    {
+        private bool _isLoggingIn;
+
+        /// <summary>What the node has said of the last login; null: it has not failed.</summary>
+        public string? LoginFailure { get; private set; }
+
+        public TimeSpan LoginEndedAt { get; private set; }
+
+        /// <summary>A node of an older release has no logins, and needs none.</summary>
+        public void Login()
+        {
+            if (_isLoggingIn || Connection is not { } connection) return;
+            byte[] credentials = ClientLogin.Encode(client._options.User ?? "", client._options.Password ?? "");
+            _isLoggingIn = connection.RefusalOf(credentials.Length) is null && connection.TrySend(new ClientLogin(LoginId), credentials);
+        }
+
+        private void OnLoginResult(ReadOnlySpan<byte> failure) =>
+            (_isLoggingIn, LoginFailure, LoginEndedAt) = (false, failure.IsEmpty ? null : Encoding.UTF8.GetString(failure), client._clock.Now);
+    }
+}

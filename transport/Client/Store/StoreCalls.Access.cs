@@ -1,0 +1,20 @@
+using DEngine.Protocol.Access;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Store;
+
+/// <content>Users and roles.</content>
+internal sealed partial class StoreCalls
+{
+    public StoreAuth Auth => field ??= new StoreAuth(this);
+
+    public async Task<AccessView> GetAccessAsync(CancellationToken cancellationToken) =>
+        (await QueryAsync(new StoreQuery.Users(), ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false)).Access!;
+
+    public async Task<AccessStatus> ChangeAsync(AccessCommand command, CancellationToken cancellationToken)
+    {
+        if (command.NamesKeys) ThrowIf(rules.MistakeOf(command.Keys));
+        return (AccessStatus)(await ExecuteAsync(command.Encode(), cancellationToken).ConfigureAwait(false)).Detail;
+    }
+}

@@ -1,0 +1,55 @@
+using DEngine.Engine;
+using DEngine.Network.Access;
+using DEngine.Protocol.Identity;
+using DEngine.Threads;
+
+namespace DEngine;
+
+/// <content>Logins, permissions and the audit log. The engine's own members and <see cref="Client"/> are the application's, and check nothing.</content>
+public sealed partial class EmbeddedEngine
+{
+    /// <summary>A check waits so long for a leader. It is below the time after which a native client leaves a silent node.</summary>
+    private static readonly TimeSpan CheckPatience = TimeSpan.FromSeconds(2);
+
+    private Task _auditing = Task.CompletedTask;
+    private EngineClient? _anonymous;
+
+    /// <summary>The check that every face of the node uses.</summary>
+    internal AccessGate Access => _client.Access;
+
+    /// <summary>A client that may do what the caller may. Its watches end when this node hears no leader for long.</summary>
+    /// <remarks>While authentication is off, anonymous callers share one, so that their renewals of leases are batched.</remarks>
+    internal IKeyValueClient ClientFor(Caller caller) =>
+        caller.IsAnonymous && !Access.IsEnabled ? _anonymous ??= _client.ForRemoteCallers(Caller.From(origin: "")) : _client.ForRemoteCallers(caller);
+
+    private void StartAccess()
+    {
+        var audit = new AuditLog(NodeId);
+        _loop.Access.OnChange = audit.OnChange;
+        _client.Access = new AccessGate(_loop.Access, CatchUpForCheckAsync, audit, TimeSpan.FromSeconds(_options.Auth.TokenTtlSecs));
+        _auditing = VitalTask.RunAsync(() => AuditWriter.RunAsync(audit.Lines, _options.Auth.AuditLogPath, _services.LoggerFactory, NodeId), OnFatal);
+    }
+
+    private Task CloseAuditAsync()
+    {
+        Access.Audit.Close();
+        return _auditing;
+    }
+
+    private async Task CatchUpForCheckAsync(CancellationToken cancellationToken)
+    {
+        // Below feature level 0.2 there are no users.
+        if (_loop.Counters.Members.Level == FeatureLevel.First || Metrics.IsWitness) return;
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(CheckPatience);
+        try
+        {
+            await _client.CatchUpAsync(patience.Token).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is DEngineException or OperationCanceledException)
+        {
+            // The node's own state decides.
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using DEngine.Core.StateMachine.Access;
+using DEngine.Protocol.Access;
+
+namespace DEngine.Network.Access;
+
+/// <summary>
+/// What a request says of who sends it. Each check looks the user up in the state of that moment, so a caller ends with its user or its password, and needs no
+/// renewal when roles change. Any thread.
+/// </summary>
+internal sealed class Caller
+{
+    private string? _name;
+    private LoginToken? _token;
+
+    /// <summary>The <see cref="Account.Login"/> that a password has proved; 0: there was none.</summary>
+    private long _login;
+
+    /// <summary>The token's signature is verified once for each state.</summary>
+    private volatile AccessState? _verifiedIn;
+
+    private Caller(string origin) => Origin = origin;
+
+    /// <summary>The application that embeds the node.</summary>
+    public static Caller Trusted { get; } = new("application");
+
+    /// <summary>Where the request comes from, without a port. For the audit log.</summary>
+    public string Origin { get; }
+
+    /// <summary>It has given a token, whether or not that is valid.</summary>
+    public bool HasToken { get; private init; }
+
+    /// <summary>It has given neither a token nor a name.</summary>
+    public bool IsAnonymous => this != Trusted && !HasToken && _name is null;
+
+    /// <summary>A caller from the network. A token counts before a certificate; without either it is anonymous.</summary>
+    /// <param name="origin">Its address, without a port.</param>
+    /// <param name="token">With or without <c>Bearer</c>. Its expiry is looked at here, so an open stream outlives it.</param>
+    /// <param name="certificateName">The name of a certificate that has been verified.</param>
+    public static Caller From(string origin, string? token = null, string? certificateName = null)
+    {
+        if (string.IsNullOrEmpty(token)) return new(origin) { _name = certificateName };
+        LoginToken? read = LoginToken.TryRead(token, DateTimeOffset.UtcNow);
+        return new(origin) { HasToken = true, _token = read, _name = read?.User };
+    }
+
+    /// <summary>A caller that has given the user's password.</summary>
+    public static Caller Of(Account user, string origin) => new(origin) { _name = user.Name, _login = user.Login };
+
+    /// <summary>Null: it is no user, or its login has ended.</summary>
+    public Account? UserIn(AccessState state)
+    {
+        if (_name is null || state.FindUser(_name) is not { } user || (_login != 0 && _login != user.Login)) return null;
+        if (_token is null || _verifiedIn == state) return user;
+        if (!_token.IsSignedFor(user, state)) return null;
+        _verifiedIn = state;
+        return user;
+    }
+
+    public CallerMark MarkIn(AccessState state) => this == Trusted ? CallerMark.Trusted : UserIn(state) is { } user ? new(CallerKind.User, user.Login) : default;
+}

@@ -1,0 +1,54 @@
+using System.Buffers.Binary;
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text;
+using DEngine.Core.StateMachine.Access;
+using DEngine.Protocol.Access;
+
+namespace DEngine.Network.Access;
+
+/// <summary>
+/// A token: signature, expiry in Unix milliseconds, and the user's name, in base64url. The key of its HMAC-SHA-256 is the user's salted hash, which every node has
+/// and no client. So no node keeps a list, and a token ends with the password. It also ends when authentication is turned off.
+/// </summary>
+internal sealed class LoginToken
+{
+    private const int NameOffset = HMACSHA256.HashSizeInBytes + sizeof(long);
+    private const string Scheme = "Bearer ";
+
+    private readonly byte[] _bytes;
+
+    private LoginToken(byte[] bytes) => (_bytes, User) = (bytes, Encoding.UTF8.GetString(bytes.AsSpan(NameOffset)));
+
+    /// <summary>As the token claims.</summary>
+    public string User { get; }
+
+    /// <summary>For a user with a password.</summary>
+    public static string Issue(Account user, AccessState state, DateTimeOffset expiry)
+    {
+        byte[] bytes = [.. new byte[NameOffset], .. Encoding.UTF8.GetBytes(user.Name)];
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(HMACSHA256.HashSizeInBytes), expiry.ToUnixTimeMilliseconds());
+        Sign(bytes, user, state).CopyTo(bytes, 0);
+        return Base64Url.EncodeToString(bytes);
+    }
+
+    /// <summary>Null: the text is no token, or one that has expired.</summary>
+    public static LoginToken? TryRead(string token, DateTimeOffset now)
+    {
+        ReadOnlySpan<char> text = token.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? token.AsSpan(Scheme.Length) : token;
+        if (!Base64Url.IsValid(text, out int length) || length is <= NameOffset or > NameOffset + AccessFields.NameBytesMax) return null;
+        byte[] bytes = new byte[length];
+        if (Base64Url.DecodeFromChars(text, bytes, out _, out _) != System.Buffers.OperationStatus.Done) return null;
+        return BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(HMACSHA256.HashSizeInBytes)) > now.ToUnixTimeMilliseconds() ? new LoginToken(bytes) : null;
+    }
+
+    public bool IsSignedFor(Account user, AccessState state) =>
+        user.Password is not null && CryptographicOperations.FixedTimeEquals(Sign(_bytes, user, state), _bytes.AsSpan(0, HMACSHA256.HashSizeInBytes));
+
+    private static byte[] Sign(byte[] token, Account user, AccessState state)
+    {
+        byte[] signed = [.. new byte[sizeof(long)], .. token.AsSpan(HMACSHA256.HashSizeInBytes)];
+        BinaryPrimitives.WriteInt64LittleEndian(signed, state.EnabledAt);
+        return HMACSHA256.HashData(user.Password!.Hash, signed);
+    }
+}
