@@ -30,6 +30,7 @@ internal static class Catalog
         .. Puts(Api.Etcd), .. Reads(Api.Etcd), new(Api.Etcd, Operation.Paced, 100),
         .. Puts(Api.Native), .. Reads(Api.Native), new(Api.Native, Operation.Paced, 100),
         new(Api.Http, Operation.Put, 100), new(Api.Http, Operation.Read, 100),
+        new(Api.Grpc, Operation.Put, 100), new(Api.Grpc, Operation.Read, 100),
         .. Puts(Api.DiskFirst), .. Reads(Api.DiskFirst),
         .. Enum.GetValues<Operation>().Select(operation => new LoadCase(Api.DiskFirst, operation, 1)).Where(load => load.IsLocal),
         .. Puts(Api.MemFirst),
@@ -61,14 +62,13 @@ internal static class Catalog
         new("native_diskfirst_1000_vs_etcd", "puts, native client, 1,000 callers", "native-put-1000", "etcd-put-1000"),
         new("single_writer_vs_etcd", "puts, native client, 1 caller", "native-put-1", "etcd-put-1"),
         new("http_100_vs_etcd", "puts, HTTP, 100 callers", "http-put-100", "etcd-put-100"),
-
-        // DEngine has no gRPC API yet, so no case has this name and the key is null.
         new("grpc_100_vs_etcd", "puts, gRPC, 100 callers", "grpc-put-100", "etcd-put-100"),
         new("linearizable_read_100_vs_etcd", "linearizable reads, embedded, 100 callers", "diskfirst-read-100", "etcd-read-100"),
         new("linearizable_read_1_vs_etcd", "linearizable reads, embedded, 1 caller", "diskfirst-read-1", "etcd-read-1"),
         new(null, "linearizable reads, native client, 100 callers", "native-read-100", "etcd-read-100"),
         new(null, "linearizable reads, native client, 1 caller", "native-read-1", "etcd-read-1"),
         new(null, "linearizable reads, HTTP, 100 callers", "http-read-100", "etcd-read-100"),
+        new("grpc_read_100_vs_etcd", "linearizable reads, gRPC, 100 callers", "grpc-read-100", "etcd-read-100"),
         new("cpu_per_write_etcd_vs_native", "CPU of a put, etcd's over ours", "native-put-100", "etcd-put-100", Figure.NodesCpuUs) { IsInverted = true },
         new("p99_half_load_etcd_vs_native", "p99 at half of etcd's rate, etcd's over ours", "native-paced", "etcd-paced", Figure.P99Ms) { IsInverted = true },
         new("txn_100_vs_etcd", "transactions, native client, 100 callers", "native-txn-100", "etcd-txn-100"),

@@ -1,7 +1,7 @@
 namespace DEngine.Bench.Etcd;
 
-/// <summary>How callers reach a store. With the last two they run in the leader's process.</summary>
-internal enum Api { Etcd, Native, Http, DiskFirst, MemFirst }
+/// <summary>How callers reach a store. Etcd and Grpc are one client, at etcd and at DEngine. With the last two they run in the leader's process.</summary>
+internal enum Api { Etcd, Native, Http, Grpc, DiskFirst, MemFirst }
 
 internal enum Operation { Put, Read, Paced, Txn, Event, Watches, Expiry, LocalEventual, LocalLease, LocalHot, LocalDictionary }
 

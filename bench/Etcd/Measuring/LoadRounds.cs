@@ -44,7 +44,7 @@ internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Result
     }
 
     private LoadCase[] CasesOf(Product product) =>
-        [.. loads.Where(load => options.Cases.Contains(load.Name) && (load.Api == Api.Http ? Api.Native : load.Api) == product.Api)];
+        [.. loads.Where(load => options.Cases.Contains(load.Name) && (load.Api is Api.Http or Api.Grpc ? Api.Native : load.Api) == product.Api)];
 
     private async Task WarmUpAsync(NodeGroup cluster, ServerProcess generator, CancellationToken cancellationToken)
     {

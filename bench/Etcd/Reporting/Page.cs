@@ -8,8 +8,8 @@ internal static class Page
     /// <summary>A row of a plot, by the word in the name of its case.</summary>
     private static readonly (string Word, string Label)[] Rows =
     [
-        ("etcd", "etcd"), ("dengine", "DEngine"), ("http", "HTTP"), ("native", "native client"), ("diskfirst", "embedded DiskFirst"),
-        ("memfirst", "embedded MemFirst"),
+        ("etcd", "etcd"), ("dengine", "DEngine"), ("http", "HTTP"), ("grpc", "gRPC"), ("native", "native client"),
+        ("diskfirst", "embedded DiskFirst"), ("memfirst", "embedded MemFirst"),
     ];
 
     private static readonly (string Name, string Label)[] LocalRows =

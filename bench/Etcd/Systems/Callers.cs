@@ -17,7 +17,7 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
         IEnumerable<int> connections = Enumerable.Range(0, (callers + CallersPerConnection - 1) / CallersPerConnection);
         return api switch
         {
-            Api.Etcd => Grpc([.. connections.Select(_ => OpenChannel(endpoint))]),
+            Api.Etcd or Api.Grpc => Grpc([.. connections.Select(_ => OpenChannel(endpoint))]),
             Api.Native => Native([.. connections.Select(_ => OpenClient(endpoint))]),
             Api.Http => Http(new HttpTarget([endpoint]) { Keys = Keys }),
             _ => throw new ArgumentOutOfRangeException(nameof(api), api, "Embedded callers have no connection."),
