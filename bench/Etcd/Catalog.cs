@@ -1,3 +1,5 @@
+using DEngine.Bench.Etcd.Measuring;
+
 namespace DEngine.Bench.Etcd;
 
 /// <summary>A figure of DEngine over the same figure of another case, both of one round.</summary>
@@ -46,7 +48,7 @@ internal static class Catalog
 
     public static IReadOnlyList<string> Names { get; } =
     [
-        .. Loads.Select(load => load.Name), Machine,
+        .. Loads.Select(load => load.Name), Machine, GrowthRounds.Small, GrowthRounds.Large,
         .. from what in Lifecycles from product in (string[])["etcd", "dengine"] select $"{product}-{what}",
     ];
 
@@ -86,6 +88,8 @@ internal static class Catalog
         {
             TheirFigure = Figure.LimitMs,
         },
+        new("puts_1m_keys_vs_100k", "puts with 1,000,000 keys over 100,000", GrowthRounds.Large, GrowthRounds.Small),
+        new("bytes_per_key", "resident bytes of a key beyond its data", GrowthRounds.Large, null, Figure.BytesPerKey),
         new("local_read_vs_dictionary", "local reads over those of a bare dictionary", "local-eventual", "local-dictionary"),
         new("local_read_per_second", "local reads a second", "local-eventual", null),
     ];

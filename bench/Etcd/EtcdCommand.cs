@@ -36,6 +36,7 @@ internal static class EtcdCommand
         {
             await new LoadRounds(options, data, results, Catalog.PlainLoads) { MeasuresMachine = options.Cases.Contains(Catalog.Machine) }.RunAsync(cancellationToken);
             await new LoadRounds(options, data, results, Catalog.StoreLoads).RunAsync(cancellationToken);
+            await new GrowthRounds(options, data, results).RunAsync(cancellationToken);
             await new LifecycleRounds(options, data, results).RunAsync(cancellationToken);
         }
         catch (Exception error) when (error is IOException or TimeoutException or Win32Exception)

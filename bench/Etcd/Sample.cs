@@ -40,4 +40,5 @@ internal static class Figure
     public const string NodesCpuUs = "nodes_cpu_us", GeneratorCpuUs = "generator_cpu_us";
     public const string SyncMs = "sync_ms", RoundTripMs = "round_trip_ms", LimitMs = "limit_ms";
     public const string FirstWriteMs = "first_write_ms", ResidentMb = "resident_mb", CorePercent = "core_percent";
+    public const string BytesPerKey = "bytes_per_key";
 }

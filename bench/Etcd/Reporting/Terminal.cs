@@ -47,6 +47,7 @@ internal static class Terminal
         Figure.SyncMs => $"sync {value} ms",
         Figure.RoundTripMs => $"round trip {value} ms",
         Figure.FirstWriteMs => $"{value} ms",
+        Figure.BytesPerKey => $"{value} bytes for each further key, beyond its data",
         Figure.ResidentMb => $"{value} MB",
         Figure.CorePercent => $"{value}% of a core, for each node",
         _ => throw new ArgumentOutOfRangeException(nameof(figure), figure, "This figure has no text."),
