@@ -117,11 +117,11 @@ limits: ## floods of connections and bytes against real nodes, at full size, wit
 soak: ## 1,000 operations a second and a kill -9 each minute: nothing lost or stale, nothing grows; MINUTES=30
 	@dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false -- soak $(MINUTES)
 
-bench: build ## load on three servers and on three embedded engines; then puts by persistence strategy; five minutes
+bench: build ## load on three servers and on three embedded engines; then puts by persistence strategy
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- cluster dist/dengine
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- strategies
 
-bench-etcd: build ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots; under seven minutes
+bench-etcd: build ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- etcd dist/dengine artifacts/bench $(ETCD_BENCH)
 
 bench-flat: build ## puts at full speed over 20,000 keys; fails if memory or disk of a node grows; FLAT_SECONDS=600
