@@ -35,6 +35,7 @@ internal sealed partial class StoreService
             // A cancellation frees the watch's place even if its reader never comes back.
             using CancellationTokenRegistration closing = cancellationToken.UnsafeRegister(_ => hub.Close(watch), null);
             request = await BeginAsync(hub, watch, cancellationToken).ConfigureAwait(false);
+            request.Options.Probe?.OnOpened(watch.Wake);
             var cursor = new WatchCursor(request);
             List<WatchBatch> batches = request.Options.WithProgress ? [cursor.Progress()] : [];
             while (true)
@@ -51,7 +52,9 @@ internal sealed partial class StoreService
 
                 if (batches.Count > 0 && request.Options.WithProgress) (watch.ProgressAt, watch.ToldRevision) = (hub.Guard.Now + hub.ProgressInterval, batches[^1].Revision);
                 batches.Clear();
-                if (!isBehind) await watch.WaitAsync().ConfigureAwait(false);
+                if (isBehind) continue;
+                request.Options.Probe?.OnCaughtUp(cursor.NextRevision - 1);
+                await watch.WaitAsync().ConfigureAwait(false);
             }
         }
         finally
