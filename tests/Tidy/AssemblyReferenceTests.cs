@@ -19,7 +19,8 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Simulation"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Testing"],
         ["DEngine.Hosting"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster", "DEngine.Runtime", "DEngine.Network"],
         ["DEngine.AspNetCore"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Network", "DEngine.Hosting"],
-        ["dengine"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore"],
+        ["DEngine.Etcd"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore"],
+        ["dengine"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd"],
         ["dengine-sim"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Simulation"],
     };
 
@@ -37,7 +38,8 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Simulation"] = ["System."],
         ["DEngine.Hosting"] = ["System.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Tomlyn"],
         ["DEngine.AspNetCore"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives"],
-        ["dengine"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Spectre.Console"],
+        ["DEngine.Etcd"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Google.Protobuf", "Grpc."],
+        ["dengine"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Spectre.Console", "Google.Protobuf", "Grpc."],
         ["dengine-sim"] = ["System.", "Spectre.Console"],
     };
 
@@ -53,7 +55,7 @@ public sealed class AssemblyReferenceTests
             where IsOurs(other) && !MayReferTo[name].Contains(other)
             select new Finding(name, $"refers to {other}, allowed are: {string.Join(", ", MayReferTo[name])}"),
             "protocol <- core <- storage <- storage/Faster, protocol <- client, core + client <- runtime <- network, storage/Testing <- simulation, "
-            + "all of these but the simulation <- hosting <- AspNetCore <- server.");
+            + "all of these but the simulation <- hosting <- AspNetCore <- Etcd <- server.");
     }
 
     [Theory]

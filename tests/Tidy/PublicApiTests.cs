@@ -12,7 +12,7 @@ public sealed class PublicApiTests
     internal static readonly string[] Names =
     [
         "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster",
-        "DEngine.Testing", "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Simulation",
+        "DEngine.Testing", "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd", "DEngine.Simulation",
     ];
 
     public static TheoryData<string> Libraries => [.. Names];

@@ -1,4 +1,6 @@
+using DEngine.Configuration;
 using DEngine.Etcd.Rpc;
+using DEngine.Protocol.Messages;
 using DEngine.Store;
 
 namespace DEngine.Etcd;
@@ -10,6 +12,10 @@ internal readonly record struct EtcdCall(EmbeddedEngine Engine, IKeyValueClient 
 {
     /// <summary>What is behind <see cref="Client"/>.</summary>
     public StoreCalls Store => StoreCalls.Of(Client);
+
+    /// <summary>For a read that is not "serializable". Never eventual, whatever the node's default is: etcd's clients rely on it.</summary>
+    public ReadConsistency Linearizable =>
+        Engine.Options.ReadConsistency.DefaultPolicy == ReadPolicy.LeaseRead ? ReadConsistency.Lease : ReadConsistency.Linearizable;
 
     /// <summary>The header of an answer, with the revision that this node's store has now.</summary>
     public ResponseHeader Header() => Header(Engine.StoreRevision);

@@ -1,4 +1,6 @@
+using System.Text;
 using DEngine.Protocol.KeyValue;
+using Google.Protobuf;
 using Grpc.Core;
 
 namespace DEngine.Etcd;
@@ -54,7 +56,9 @@ internal static partial class EtcdErrors
             case RpcException known:
                 return known;
             case DEngineException refusal:
-                return new RpcException(Translate(refusal, node).Status, new Metadata { { DetailTrailer, System.Text.Encoding.UTF8.GetBytes(refusal.Message) } });
+                return new RpcException(Translate(refusal, node).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(refusal.Message) } });
+            case InvalidProtocolBufferException:
+                return Own(StatusCode.InvalidArgument, "a message of the stream is malformed");
             case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
                 return Stopped();
             case OperationCanceledException or IOException:

@@ -1,3 +1,4 @@
+using DEngine.Network.Access;
 using DEngine.Server.Http;
 using Grpc.Core;
 
@@ -12,7 +13,7 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     /// <summary>The metadata by which a client asks for an error instead of a wait while there is no leader.</summary>
     private const string RequireLeader = "hasleader";
 
-    private IKeyValueClient? _client;
+    private static readonly Caller Anonymous = Caller.From(origin: "");
 
     /// <summary>For what needs no caller, such as health. Calls use <see cref="Enter(HttpContext)"/>.</summary>
     public NodeHandle Handle => handle;
@@ -27,6 +28,8 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     /// <inheritdoc cref="NodeHandle.Stopping"/>
     public CancellationToken Stopping => handle.Stopping;
 
+    public static bool RequiresLeader(HttpContext context) => context.Request.Headers[RequireLeader] == "true";
+
     /// <inheritdoc cref="Enter(HttpContext)"/>
     public EtcdCall Enter(ServerCallContext context) => Enter(context.GetHttpContext());
 
@@ -35,8 +38,11 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     public EtcdCall Enter(HttpContext context)
     {
         if (Stopping.IsCancellationRequested) throw EtcdErrors.Stopped();
-        EmbeddedEngine engine = handle.Engine ?? throw EtcdErrors.NoLeader();
-        if (engine.Leader is null && context.Request.Headers[RequireLeader] == "true") throw EtcdErrors.NoLeader();
-        return new EtcdCall(engine, _client ??= engine.ClientForRemoteCallers);
+        EmbeddedEngine engine = handle.Engine ?? throw EtcdErrors.Own(StatusCode.Unavailable, "this node is still starting; try again in a moment");
+        if (engine.Leader is null && RequiresLeader(context)) throw EtcdErrors.NoLeader();
+
+        // The engine's own members check nothing, so no call may reach them.
+        if (engine.Access.IsEnabled) throw EtcdErrors.Own(StatusCode.PermissionDenied, "authentication is on, and etcd's API takes no logins");
+        return new EtcdCall(engine, engine.ClientFor(Anonymous));
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 
 namespace DEngine;
 
@@ -16,6 +17,13 @@ internal readonly struct LockQueue
         Keys = KeyRange.Prefix(name + "/");
     }
 
+    /// <summary>For etcd's clients, whose names are any bytes, or none.</summary>
+    public LockQueue(ReadOnlySpan<byte> name)
+    {
+        Name = Encoding.UTF8.GetString(name);
+        Keys = KeyRange.Prefix((byte[])[.. name, (byte)'/']);
+    }
+
     public static RangeOptions Owner { get; } = new() { OrderBy = RangeOrder.CreateRevision, Limit = 1 };
 
     public string Name { get; }
@@ -24,6 +32,10 @@ internal readonly struct LockQueue
 
     public static RangeOptions PredecessorOf(long createRevision) => Owner with { Descending = true, MaxCreateRevision = createRevision - 1, KeysOnly = true };
 
-    /// <summary>The ids that the store chooses are positive.</summary>
-    public string KeyOf(KeyLease lease) => string.Create(CultureInfo.InvariantCulture, $"{Name}/{lease.Id:x}");
+    public string KeyOf(KeyLease lease) => $"{Name}/{Hex(lease.Id)}";
+
+    public byte[] KeyOf(long lease) => [.. Keys.Start.Span, .. Encoding.ASCII.GetBytes(Hex(lease))];
+
+    /// <summary>With a sign, as etcd's clients write it.</summary>
+    private static string Hex(long lease) => lease < 0 ? "-" + (-lease).ToString("x", CultureInfo.InvariantCulture) : lease.ToString("x", CultureInfo.InvariantCulture);
 }

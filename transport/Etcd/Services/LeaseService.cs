@@ -1,9 +1,109 @@
+using System.Threading.Channels;
 using DEngine.Etcd.Rpc;
+using DEngine.Etcd.Serving;
+using DEngine.Protocol.KeyValue;
+using Google.Protobuf;
+using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
 
 /// <summary>etcd's service Lease.</summary>
 internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
 {
-    public EtcdNode Node => node;
+    /// <summary>What etcd grants at least, with its default timeouts.</summary>
+    private const long SecondsMin = 2;
+
+    /// <summary>What a key or a lease of a list takes beside its bytes.</summary>
+    private const int ItemBytes = 64;
+
+    public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        if (request.TTL > StoreLimits.TimeToLiveMsMax / 1000) throw EtcdErrors.Of(StatusCode.OutOfRange, "too large lease TTL");
+        long seconds = Math.Max(request.TTL, SecondsMin);
+        StoreReply reply = await call.Store.ReplyToAsync(new StoreCommand.Grant(request.ID, seconds * 1000), context.CancellationToken).ConfigureAwait(false);
+        return new LeaseGrantResponse { Header = call.Header(reply.StoreRevision), ID = reply.Detail, TTL = seconds };
+    }
+
+    public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        StoreReply reply = await call.Store.ReplyToAsync(new StoreCommand.Revoke(request.ID), context.CancellationToken).ConfigureAwait(false);
+        return new LeaseRevokeResponse { Header = call.Header(reply.StoreRevision) };
+    }
+
+    /// <summary>A client renews all its leases on one stream. The renewals run side by side, so that they share entries of the log, and are answered in order.</summary>
+    public override async Task LeaseKeepAlive(
+        IAsyncStreamReader<LeaseKeepAliveRequest> requestStream, IServerStreamWriter<LeaseKeepAliveResponse> responseStream, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
+        var renewals = Channel.CreateBounded<Renewal>(StoreLimits.RenewalsMax);
+        Task reading = ReadRenewalsAsync(call, requestStream, renewals.Writer, ending.Token);
+        try
+        {
+            await foreach (Renewal renewal in renewals.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
+            {
+                long seconds = await renewal.Lease.ConfigureAwait(false) is { } lease ? SecondsOf(lease.TimeToLive) : 0;
+                await responseStream.WriteAsync(new LeaseKeepAliveResponse { Header = call.Header(), ID = renewal.Id, TTL = seconds }).ConfigureAwait(false);
+            }
+
+            await reading.ConfigureAwait(false);
+        }
+        finally
+        {
+            await ending.CancelAsync().ConfigureAwait(false);
+            await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            while (renewals.Reader.TryRead(out Renewal left)) await ((Task)left.Lease).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    public override async Task<LeaseTimeToLiveResponse> LeaseTimeToLive(LeaseTimeToLiveRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        if (await call.Store.GetLeaseAsync(request.ID, request.Keys, context.CancellationToken).ConfigureAwait(false) is not { } lease)
+            return new LeaseTimeToLiveResponse { Header = call.Header(), ID = request.ID, TTL = -1 };
+        new AnswerMemory(node, context).Add(lease.Keys.Sum(static key => (long)ItemBytes + key.Length));
+        return new LeaseTimeToLiveResponse
+        {
+            Header = call.Header(),
+            ID = lease.Id,
+            TTL = Math.Max(0, lease.Remaining.Ticks / TimeSpan.TicksPerSecond),
+            GrantedTTL = SecondsOf(lease.TimeToLive),
+            Keys = { lease.Keys.Select(UnsafeByteOperations.UnsafeWrap) },
+        };
+    }
+
+    public override async Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        (LeaseLeasesResponse response, AnswerMemory memory) = (new(), new(node, context));
+        await foreach (LeaseInfo lease in call.Store.ListLeasesAsync(context.CancellationToken).ConfigureAwait(false))
+        {
+            memory.Add(ItemBytes);
+            response.Leases.Add(new LeaseStatus { ID = lease.Id });
+        }
+
+        response.Header = call.Header();
+        return response;
+    }
+
+    /// <summary>Another API may have granted a fraction of a second. It is rounded down, so that no client counts on more, but 0 would say that the lease is gone.</summary>
+    private static long SecondsOf(TimeSpan timeToLive) => Math.Max(1, timeToLive.Ticks / TimeSpan.TicksPerSecond);
+
+    private static async Task ReadRenewalsAsync(
+        EtcdCall call, IAsyncStreamReader<LeaseKeepAliveRequest> requests, ChannelWriter<Renewal> renewals, CancellationToken cancellationToken)
+    {
+        try
+        {
+            while (await renewals.WaitToWriteAsync(cancellationToken).ConfigureAwait(false) && await requests.MoveNext(cancellationToken).ConfigureAwait(false))
+                renewals.TryWrite(new Renewal(requests.Current.ID, call.Store.RenewLeaseAsync(requests.Current.ID, cancellationToken).AsTask()));
+        }
+        finally
+        {
+            renewals.Complete();
+        }
+    }
+
+    private readonly record struct Renewal(long Id, Task<LeaseInfo?> Lease);
 }

@@ -1,7 +1,25 @@
+using DEngine.Etcd.Rpc.Locks;
+using DEngine.Etcd.Services.Keys;
+using DEngine.Etcd.Services.Locks;
+using Google.Protobuf;
+using Grpc.Core;
+
 namespace DEngine.Etcd.Services;
 
-/// <summary>etcd's service Lock.</summary>
+/// <summary>etcd's service Lock. It has the keys of a <see cref="KeyLock"/>, so the two exclude each other.</summary>
 internal sealed class LockService(EtcdNode node) : Rpc.Locks.Lock.LockBase
 {
-    public EtcdNode Node => node;
+    public override async Task<LockResponse> Lock(LockRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        QueuedKey owner = await QueuedKey.AcquireAsync(node, call, new LockQueue(request.Name.Span), request.Lease, default, context.CancellationToken).ConfigureAwait(false);
+        return new LockResponse { Header = call.Header(), Key = ByteString.CopyFrom(owner.Key) };
+    }
+
+    public override async Task<UnlockResponse> Unlock(UnlockRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        Txn delete = Txn.Do(Txn.Delete(Requests.RangeOf(request.Key, ByteString.Empty)));
+        return new UnlockResponse { Header = call.Header((await call.Store.CommitAsync(delete, null, context.CancellationToken).ConfigureAwait(false)).StoreRevision) };
+    }
 }

@@ -6,30 +6,63 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace DEngine.Etcd.Serving;
 
-/// <summary>Hands each request of HTTP/2 to its gRPC method, without routing or middleware.</summary>
-internal sealed class GrpcDispatcher(GrpcMethods methods) : IHttpApplication<DefaultHttpContext>
+/// <summary>Hands each request of HTTP/2 to its gRPC method, without routing or middleware, and keeps the calls within the node's limits.</summary>
+internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttpApplication<GrpcDispatcher.Slot>
 {
-    public const int CallsMax = 50_000;
+    private const string ContentType = "application/grpc";
 
-    /// <summary>A context is kept with its stream, which Kestrel uses again.</summary>
-    public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
+    private int _calls;
+
+    /// <summary>A call costs about what a connection does, and each watch may have a call of its own. A node that is starting refuses calls at once.</summary>
+    private long CallsMax => node.Handle.Engine?.Options is { } options ? (long)options.Limits.MaxConnections + options.Watch.MaxWatcherCount : long.MaxValue;
+
+    public Slot CreateContext(IFeatureCollection contextFeatures)
     {
-        if (contextFeatures is not IHostContextContainer<DefaultHttpContext> stream) return new DefaultHttpContext(contextFeatures);
-        if (stream.HostContext is not { } used) return stream.HostContext = new DefaultHttpContext(contextFeatures);
-        used.Initialize(contextFeatures);
-        return used;
+        var container = contextFeatures as IHostContextContainer<Slot>;
+        if (container?.HostContext is { } used)
+        {
+            used.Http.Initialize(contextFeatures);
+            return used;
+        }
+
+        DefaultHttpContext context = new(contextFeatures);
+        Slot slot = new(context, new MemoryShare(node.Limits.Memory, context));
+        container?.HostContext = slot;
+        return slot;
     }
 
-    public void DisposeContext(DefaultHttpContext context, Exception? exception) => context.Uninitialize();
-
-    public Task ProcessRequestAsync(DefaultHttpContext context) =>
-        methods.Find(context.Request.Path.Value) is { } method ? method(context) : Refuse(context, StatusCode.Unimplemented, "unknown method");
-
-    private static Task Refuse(HttpContext context, StatusCode code, string message)
+    public Task ProcessRequestAsync(Slot context)
     {
-        context.Response.ContentType = "application/grpc";
-        context.Response.Headers.GrpcStatus = ((int)code).ToString(CultureInfo.InvariantCulture);
-        context.Response.Headers.GrpcMessage = message;
+        HttpContext http = context.Http;
+        if (Interlocked.Increment(ref _calls) > CallsMax) return RefuseAsync(http, EtcdErrors.TooManyRequests().Status);
+        if (methods.Find(http.Request.Path.Value) is not { } method) return RefuseUnknownAsync(http);
+        http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http.Request.BodyReader, context.RequestMemory));
+        return method(http);
+    }
+
+    public void DisposeContext(Slot context, Exception? exception)
+    {
+        Interlocked.Decrement(ref _calls);
+        context.RequestMemory.TryHold(0);
+        context.Http.Uninitialize();
+    }
+
+    private static Task RefuseUnknownAsync(HttpContext context)
+    {
+        if (context.Request.ContentType?.StartsWith(ContentType, StringComparison.OrdinalIgnoreCase) == true)
+            return RefuseAsync(context, new Status(StatusCode.Unimplemented, "dengine: unknown service or method"));
+        (context.Response.StatusCode, context.Response.ContentType) = (StatusCodes.Status505HttpVersionNotsupported, "application/json");
+        return context.Response.WriteAsync($$"""{"error":"{{ErrorCodes.InvalidRequest}}","message":"HTTP/2 is for gRPC here; use HTTP/1.1"}""" + "\n");
+    }
+
+    private static Task RefuseAsync(HttpContext context, Status status)
+    {
+        context.Response.ContentType = ContentType;
+        context.Response.Headers.GrpcStatus = ((int)status.StatusCode).ToString(CultureInfo.InvariantCulture);
+        context.Response.Headers.GrpcMessage = status.Detail;
         return Task.CompletedTask;
     }
+
+    /// <summary>Kept with a stream of Kestrel's, which serves one call after the other.</summary>
+    internal sealed record Slot(DefaultHttpContext Http, MemoryShare RequestMemory);
 }

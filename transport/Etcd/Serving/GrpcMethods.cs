@@ -1,10 +1,13 @@
 using System.Collections.Frozen;
+using DEngine.Etcd.Services;
+using DEngine.Protocol.KeyValue;
 using Grpc.AspNetCore.Server;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Etcd.Serving;
 
@@ -22,9 +25,13 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
         ServiceCollection parts = [];
 
         // The library would log every refusal. EtcdErrors logs what is unexpected.
-        parts.AddSingleton<ILoggerFactory>(Microsoft.Extensions.Logging.Abstractions.NullLoggerFactory.Instance).AddLogging();
+        parts.AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance).AddLogging();
         parts.AddSingleton<IServiceMethodProvider<EtcdServices>>(this).AddSingleton<IGrpcServiceActivator<EtcdServices>>(this);
-        parts.AddGrpc(options => options.IgnoreUnknownServices = true);
+        parts.AddGrpc(options =>
+        {
+            long transactionBytesMax = new TxnRules(node.Limits.KeyBytesMax, node.Limits.ValueBytesMax).TransactionBytesMax;
+            (options.IgnoreUnknownServices, options.MaxReceiveMessageSize) = (true, (int)Math.Min(int.MaxValue, transactionBytesMax));
+        });
         _provider = parts.BuildServiceProvider();
         this.MapGrpcService<EtcdServices>();
         _handlers = DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>()
@@ -42,6 +49,8 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
     public void OnServiceMethodDiscovery(ServiceMethodProviderContext<EtcdServices> context)
     {
         Binder binder = new(context, _node);
+        Grpc.Health.V1.Health.BindService(binder, new HealthService(_node));
+        ReflectionService.Bind(binder);
         _services.Bind(binder);
     }
 
@@ -69,17 +78,21 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
 
         public override void AddMethod<TRequest, TResponse>(
             Method<TRequest, TResponse> method, Grpc.Core.ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
-            methods.AddServerStreamingMethod(method, [], (_, request, responses, context) => StreamAsync(() => handler!(request, responses, context)));
+            methods.AddServerStreamingMethod(method, [], (_, request, responses, context) => StreamAsync(() => handler!(request, responses, context), context));
 
         public override void AddMethod<TRequest, TResponse>(
             Method<TRequest, TResponse> method, Grpc.Core.DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
-            methods.AddDuplexStreamingMethod(method, [], (_, requests, responses, context) => StreamAsync(() => handler!(requests, responses, context)));
+            methods.AddDuplexStreamingMethod(method, [], (_, requests, responses, context) => StreamAsync(() => handler!(requests, responses, context), context));
 
-        private async Task StreamAsync(Func<Task> call)
+        private async Task StreamAsync(Func<Task> call, ServerCallContext context)
         {
             try
             {
                 await call().ConfigureAwait(false);
+            }
+            catch (InvalidOperationException) when (context.CancellationToken.IsCancellationRequested || context.GetHttpContext().RequestAborted.IsCancellationRequested)
+            {
+                // The library throws this at a write to a client that has left.
             }
             catch (Exception error) when (error is not RpcException)
             {

@@ -11,6 +11,9 @@ namespace DEngine.Etcd.Serving;
 /// </summary>
 internal sealed class GrpcServer : IAsyncDisposable
 {
+    /// <summary>In effect no limit: <see cref="GrpcDispatcher"/> refuses what is too much for the node, where this would make clients wait.</summary>
+    private const int StreamsMax = 1 << 24;
+
     private readonly KestrelServer _kestrel;
     private readonly GrpcMethods _methods;
     private ConnectionDelegate? _http2;
@@ -23,7 +26,11 @@ internal sealed class GrpcServer : IAsyncDisposable
         KestrelServerOptions options = new() { AddServerHeader = false, AllowAlternateSchemes = true };
 
         // With the default of 100, a unary call waits behind as many watches.
-        options.Limits.Http2.MaxStreamsPerConnection = GrpcDispatcher.CallsMax;
+        options.Limits.Http2.MaxStreamsPerConnection = StreamsMax;
+
+        // What a client may send ahead of the handlers, and so outside of every budget. One stream that is not read leaves room for the others.
+        options.Limits.Http2.InitialStreamWindowSize = 64 << 10;
+        options.Limits.Http2.InitialConnectionWindowSize = 256 << 10;
 
         // A least rate would reset the whole connection for one stalled watcher.
         options.Limits.MinResponseDataRate = null;
@@ -41,7 +48,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     public static async Task<GrpcServer> StartAsync(EtcdNode node, EtcdServices services)
     {
         GrpcServer server = new(node, services);
-        await server._kestrel.StartAsync(new GrpcDispatcher(server._methods), CancellationToken.None).ConfigureAwait(false);
+        await server._kestrel.StartAsync(new GrpcDispatcher(node, server._methods), CancellationToken.None).ConfigureAwait(false);
         return server;
     }
 

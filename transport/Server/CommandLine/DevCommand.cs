@@ -85,6 +85,8 @@ internal sealed class DevCommand(Terminal terminal)
               curl 'http://{{address}}/get?key=greeting'
               curl -N 'http://{{address}}/watch?key=greeting'
 
+              etcdctl --endpoints {{address}} get greeting
+
               // C#, with the package DEngine.Client and using DEngine;
               await using var store = DEngineClient.Connect("{{address}}");
               await store.PutAsync("greeting", "hello");

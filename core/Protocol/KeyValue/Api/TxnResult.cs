@@ -1,3 +1,5 @@
+using DEngine.Protocol.KeyValue;
+
 namespace DEngine;
 
 /// <summary>What came of a transaction.</summary>
@@ -51,4 +53,7 @@ public sealed class TxnResponse(TxnResponseKind kind, IReadOnlyList<KeyValueEntr
 
     /// <summary>Of a nested transaction: its result.</summary>
     public TxnResult? Nested { get; init; }
+
+    /// <summary>What <see cref="Entries"/> were read by, for a caller that wants the next page; null: nothing was read.</summary>
+    internal RangeQuery? Query { get; init; }
 }

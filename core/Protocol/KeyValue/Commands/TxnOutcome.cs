@@ -63,15 +63,15 @@ internal sealed class TxnOutcome
         var responses = new TxnResponse[branch.Length];
         for (int i = 0; i < branch.Length; i++)
         {
-            bool reads = ReadOf(branch[i], step) is not null;
-            RangeResult? read = reads ? pages?[page++] : null;
-            IReadOnlyList<KeyValueEntry>? entries = reads ? read?.Entries : [];
+            RangeQuery? query = ReadOf(branch[i], step);
+            RangeResult? read = query is null ? null : pages?[page++];
+            IReadOnlyList<KeyValueEntry>? entries = query is null ? [] : read?.Entries;
             long number = NumberOf(step++);
             responses[i] = branch[i] switch
             {
                 PutOperation => new TxnResponse(TxnResponseKind.Put, entries) { Lease = number },
-                DeleteOperation => new TxnResponse(TxnResponseKind.Delete, entries) { Deleted = number, More = read?.More == true },
-                GetOperation => new TxnResponse(TxnResponseKind.Get, entries) { Count = read?.Count, More = read?.More == true },
+                DeleteOperation => new TxnResponse(TxnResponseKind.Delete, entries) { Deleted = number, More = read?.More == true, Query = query },
+                GetOperation => new TxnResponse(TxnResponseKind.Get, entries) { Count = read?.Count, More = read?.More == true, Query = query },
                 _ => new TxnResponse(TxnResponseKind.Txn, entries) { Nested = ResultOf((Txn)branch[i], number == 1, pages, ref step, ref page) },
             };
         }

@@ -1,0 +1,29 @@
+using Grpc.Core;
+using Grpc.Health.V1;
+using ServingStatus = Grpc.Health.V1.HealthCheckResponse.Types.ServingStatus;
+
+namespace DEngine.Etcd.Services;
+
+/// <summary>gRPC's health check. As in etcd it does not depend on a leader, so that a probe does not restart the nodes of a cluster that has lost its majority.</summary>
+internal sealed class HealthService(EtcdNode node) : Health.HealthBase
+{
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
+
+    private ServingStatus Current =>
+        node.Handle.Engine is { Completion.IsCompleted: false } && !node.Stopping.IsCancellationRequested ? ServingStatus.Serving : ServingStatus.NotServing;
+
+    public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) => request.Service.Length == 0
+        ? Task.FromResult(new HealthCheckResponse { Status = Current })
+        : throw new RpcException(new Status(StatusCode.NotFound, "unknown service"));
+
+    public override async Task Watch(HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responseStream, ServerCallContext context)
+    {
+        for (ServingStatus told = ServingStatus.Unknown; ; await Task.Delay(LookInterval, context.CancellationToken).ConfigureAwait(false))
+        {
+            bool isLast = node.Stopping.IsCancellationRequested;
+            ServingStatus status = request.Service.Length == 0 ? Current : ServingStatus.ServiceUnknown;
+            if (status != told) await responseStream.WriteAsync(new HealthCheckResponse { Status = told = status }).ConfigureAwait(false);
+            if (isLast) return;
+        }
+    }
+}

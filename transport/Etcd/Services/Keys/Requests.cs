@@ -1,0 +1,102 @@
+using DEngine.Etcd.Rpc;
+using DEngine.Protocol.KeyValue;
+using Google.Protobuf;
+using Grpc.Core;
+using SortTarget = DEngine.Etcd.Rpc.RangeRequest.Types.SortTarget;
+
+namespace DEngine.Etcd.Services.Keys;
+
+/// <summary>Turns etcd's requests into the store's. It refuses only what the store has no word for: <see cref="TxnRules"/> judges the rest.</summary>
+internal static class Requests
+{
+    private static readonly RangeOptions Page = new() { Limit = StoreLimits.PageEntriesMax };
+
+    /// <summary>No end is one key, and the end <c>\0</c> is no bound.</summary>
+    public static KeyRange RangeOf(ByteString key, ByteString end) => key.IsEmpty ? throw EtcdErrors.Invalid("key is not provided") : end.Span switch
+    {
+        [] => KeyRange.Key(key.Memory),
+        [0] => KeyRange.From(key.Memory),
+        _ => KeyRange.Between(key.Memory, end.Memory),
+    };
+
+    public static long LimitOf(RangeRequest request) => request.Limit > 0 ? request.Limit : long.MaxValue;
+
+    /// <summary>The options of the first page. It counts only if the answer's entries may be fewer than the keys of the range.</summary>
+    public static RangeOptions OptionsOf(RangeRequest request)
+    {
+        if (request.SortOrder is < 0 or > RangeRequest.Types.SortOrder.Descend) throw EtcdErrors.Invalid("invalid sort option");
+        bool filters = (request.MinModRevision | request.MaxModRevision | request.MinCreateRevision | request.MaxCreateRevision) != 0;
+        bool passesNone = request.MaxModRevision < 0 || request.MaxCreateRevision < 0;
+        return Page with
+        {
+            Revision = Math.Max(0, request.Revision),
+            Limit = (int)Math.Min(LimitOf(request), StoreLimits.PageEntriesMax),
+            OrderBy = request.SortTarget switch
+            {
+                SortTarget.Key => RangeOrder.Key,
+                SortTarget.Version => RangeOrder.Version,
+                SortTarget.Create => RangeOrder.CreateRevision,
+                SortTarget.Mod => RangeOrder.Revision,
+                SortTarget.Value => RangeOrder.Value,
+                _ => throw EtcdErrors.Invalid("invalid sort option"),
+            },
+            Descending = request.SortOrder == RangeRequest.Types.SortOrder.Descend,
+            KeysOnly = request.KeysOnly,
+            CountOnly = request.CountOnly,
+            WithCount = filters || (request.Limit > 0 && !request.RangeEnd.IsEmpty),
+            MinRevision = passesNone ? long.MaxValue : Math.Max(0, request.MinModRevision),
+            MaxRevision = Math.Max(0, request.MaxModRevision),
+            MinCreateRevision = Math.Max(0, request.MinCreateRevision),
+            MaxCreateRevision = Math.Max(0, request.MaxCreateRevision),
+        };
+    }
+
+    /// <summary>The reads of both branches, nested ones too.</summary>
+    public static IEnumerable<RangeRequest> RangesIn(TxnRequest request) =>
+        request.Success.Concat(request.Failure).SelectMany(static op => op.RequestRange is { } range ? [range] : op.RequestTxn is { } nested ? RangesIn(nested) : []);
+
+    public static Txn TxnOf(TxnRequest request) =>
+        new([.. request.Compare.Select(ConditionOf)], [.. request.Success.Select(OperationOf)], [.. request.Failure.Select(OperationOf)]);
+
+    private static TxnOperation OperationOf(RequestOp op) => op.RequestCase switch
+    {
+        RequestOp.RequestOneofCase.RequestRange => Txn.Get(RangeOf(op.RequestRange.Key, op.RequestRange.RangeEnd), OptionsOf(op.RequestRange)),
+        RequestOp.RequestOneofCase.RequestPut => PutOf(op.RequestPut),
+        RequestOp.RequestOneofCase.RequestDeleteRange =>
+            Txn.Delete(RangeOf(op.RequestDeleteRange.Key, op.RequestDeleteRange.RangeEnd), op.RequestDeleteRange.PrevKv),
+        RequestOp.RequestOneofCase.RequestTxn => TxnOf(op.RequestTxn),
+        _ => throw EtcdErrors.Invalid("key not found"),
+    };
+
+    private static TxnOperation PutOf(PutRequest put) => put switch
+    {
+        { Key.IsEmpty: true } => throw EtcdErrors.Invalid("key is not provided"),
+        { IgnoreValue: true, Value.IsEmpty: false } => throw EtcdErrors.Invalid("value is provided"),
+        { IgnoreLease: true, Lease: not 0 } => throw EtcdErrors.Invalid("lease is provided"),
+        _ => Txn.Put(
+            put.Key.Memory, put.Value.Memory, new PutOptions { Lease = put.Lease, KeepLease = put.IgnoreLease, KeepValue = put.IgnoreValue, WithPrevious = put.PrevKv }),
+    };
+
+    /// <summary>An operand of another target than the one that is named counts as zero.</summary>
+    private static TxnCondition ConditionOf(Compare compare)
+    {
+        KeyRange keys = RangeOf(compare.Key, compare.RangeEnd);
+        CompareResult result = compare.Result switch
+        {
+            Compare.Types.CompareResult.Equal => CompareResult.Equal,
+            Compare.Types.CompareResult.Greater => CompareResult.Greater,
+            Compare.Types.CompareResult.Less => CompareResult.Less,
+            Compare.Types.CompareResult.NotEqual => CompareResult.NotEqual,
+            _ => throw EtcdErrors.Own(StatusCode.InvalidArgument, $"a comparison has the unknown result {compare.Result}"),
+        };
+        return compare.Target switch
+        {
+            Compare.Types.CompareTarget.Version => new(keys, CompareTarget.Version, result, compare.Version, default),
+            Compare.Types.CompareTarget.Create => new(keys, CompareTarget.CreateRevision, result, compare.CreateRevision, default),
+            Compare.Types.CompareTarget.Mod => new(keys, CompareTarget.Revision, result, compare.ModRevision, default),
+            Compare.Types.CompareTarget.Value => new(keys, CompareTarget.Value, result, 0, compare.Value.Memory),
+            Compare.Types.CompareTarget.Lease => new(keys, CompareTarget.Lease, result, compare.Lease, default),
+            _ => throw EtcdErrors.Own(StatusCode.InvalidArgument, $"a comparison has the unknown target {compare.Target}"),
+        };
+    }
+}

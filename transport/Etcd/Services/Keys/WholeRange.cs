@@ -1,0 +1,51 @@
+using DEngine.Etcd.Serving;
+using DEngine.Protocol.KeyValue;
+using DEngine.Store;
+
+namespace DEngine.Etcd.Services.Keys;
+
+/// <summary>etcd answers with a whole range where the store gives a page. This reads the other pages, all at the revision of the first.</summary>
+internal sealed class WholeRange(StoreCalls store, AnswerMemory memory, CancellationToken cancellationToken)
+{
+    private static readonly Comparer<KeyValueEntry> ByValue = Comparer<KeyValueEntry>.Create(static (left, right) => left.Value.Span.SequenceCompareTo(right.Value.Span));
+
+    /// <param name="query">Of the first page, with its revision.</param>
+    /// <param name="first">That page, which has left entries out and is below the limit.</param>
+    /// <param name="limit">Most entries.</param>
+    public async Task<(IReadOnlyList<KeyValueEntry> Entries, bool More)> ReadAsync(RangeQuery query, IReadOnlyList<KeyValueEntry> first, long limit)
+    {
+        RangeOptions options = query.Options with { WithCount = false };
+        if (options.OrderBy == RangeOrder.Key) return await ReadOnAsync(query with { Options = options }, [.. first], limit).ConfigureAwait(false);
+
+        // Only the order of keys can be continued, so any other is made here.
+        RangeOptions byKey = options with { OrderBy = RangeOrder.Key, Descending = false, KeysOnly = options.KeysOnly && options.OrderBy != RangeOrder.Value };
+        (List<KeyValueEntry> all, _) = await ReadOnAsync(query with { Options = byKey }, [], long.MaxValue).ConfigureAwait(false);
+        Comparer<KeyValueEntry> order = OrderOf(options.OrderBy);
+        IEnumerable<KeyValueEntry> kept = (options.Descending ? all.OrderDescending(order) : all.Order(order)).Take((int)Math.Min(limit, all.Count));
+        return ([.. options.KeysOnly ? kept.Select(static entry => entry with { Value = default }) : kept], all.Count > limit);
+    }
+
+    private static Comparer<KeyValueEntry> OrderOf(RangeOrder order) => order switch
+    {
+        RangeOrder.Version => Comparer<KeyValueEntry>.Create(static (left, right) => left.Version.CompareTo(right.Version)),
+        RangeOrder.CreateRevision => Comparer<KeyValueEntry>.Create(static (left, right) => left.CreateRevision.CompareTo(right.CreateRevision)),
+        RangeOrder.Revision => Comparer<KeyValueEntry>.Create(static (left, right) => left.Revision.CompareTo(right.Revision)),
+        _ => ByValue,
+    };
+
+    private async Task<(List<KeyValueEntry>, bool)> ReadOnAsync(RangeQuery query, List<KeyValueEntry> entries, long limit)
+    {
+        while (true)
+        {
+            RangeQuery next = query with
+            {
+                Keys = entries.Count == 0 ? query.Keys : query.Keys.Behind(entries[^1].Key, query.Options.Descending),
+                Options = query.Options with { Limit = (int)Math.Min(limit - entries.Count, StoreLimits.PageEntriesMax) },
+            };
+            RangeResult page = await store.ReadPageAsync(next, cancellationToken).ConfigureAwait(false);
+            memory.Add(page.Entries);
+            entries.AddRange(page.Entries);
+            if (!page.More || entries.Count == limit) return (entries, page.More);
+        }
+    }
+}

@@ -1,0 +1,39 @@
+using DEngine.Etcd.Rpc;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+using Grpc.Reflection;
+using V1 = Grpc.Reflection.V1;
+using V1Alpha = Grpc.Reflection.V1Alpha;
+
+namespace DEngine.Etcd.Services;
+
+/// <summary>gRPC's reflection, in both of its versions. Descriptors are slow to build and nothing else needs them, so they wait for the first question.</summary>
+internal static class ReflectionService
+{
+    private static ServiceDescriptor[] Services =>
+    [
+        KV.Descriptor, Watch.Descriptor, Lease.Descriptor, Cluster.Descriptor, Maintenance.Descriptor, Auth.Descriptor, Rpc.Locks.Lock.Descriptor,
+        Rpc.Elections.Election.Descriptor, Grpc.Health.V1.Health.Descriptor,
+    ];
+
+    public static void Bind(ServiceBinderBase binder)
+    {
+        V1.ServerReflection.BindService(binder, new Current());
+        V1Alpha.ServerReflection.BindService(binder, new Alpha());
+    }
+
+    private sealed class Current : V1.ServerReflection.ServerReflectionBase
+    {
+        public override Task ServerReflectionInfo(
+            IAsyncStreamReader<V1.ServerReflectionRequest> requestStream, IServerStreamWriter<V1.ServerReflectionResponse> responseStream, ServerCallContext context) =>
+            new ReflectionV1ServiceImpl(Services).ServerReflectionInfo(requestStream, responseStream, context);
+    }
+
+    private sealed class Alpha : V1Alpha.ServerReflection.ServerReflectionBase
+    {
+        public override Task ServerReflectionInfo(
+            IAsyncStreamReader<V1Alpha.ServerReflectionRequest> requestStream,
+            IServerStreamWriter<V1Alpha.ServerReflectionResponse> responseStream,
+            ServerCallContext context) => new ReflectionServiceImpl(Services).ServerReflectionInfo(requestStream, responseStream, context);
+    }
+}

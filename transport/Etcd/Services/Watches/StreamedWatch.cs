@@ -1,0 +1,153 @@
+using DEngine.Etcd.Rpc;
+using DEngine.Etcd.Services.Keys;
+using DEngine.Etcd.Serving;
+using DEngine.Protocol.KeyValue;
+using FilterType = DEngine.Etcd.Rpc.WatchCreateRequest.Types.FilterType;
+
+namespace DEngine.Etcd.Services.Watches;
+
+/// <summary>One watch of a stream: it turns the store's batches into etcd's answers, one for each revision.</summary>
+internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCall call, WatchOutput output, ProgressBarrier progress, CancellationToken ending)
+    : IWatchProbe, IAsyncDisposable
+{
+    /// <summary>etcd's limit of a request, at which it cuts fragments.</summary>
+    private const long FragmentBytesMax = 1536 << 10;
+
+    private readonly CancellationTokenSource _cancelled = CancellationTokenSource.CreateLinkedTokenSource(ending);
+
+    /// <summary>Of a revision that comes in several batches.</summary>
+    private List<WatchResponse> _fragments = [];
+    private long _bytes;
+    private long _fragmentBytes;
+    private IAsyncEnumerator<WatchBatch>? _batches;
+    private Action? _wake;
+
+    public long Id => id;
+
+    public bool HasEnded { get; set; }
+
+    /// <summary>Completes when the watch has ended, and has said so.</summary>
+    public Task Delivering { get; set; } = Task.CompletedTask;
+
+    /// <summary>Any other error ends the stream, so that the client resumes all its watches at another node.</summary>
+    public static bool EndsOneWatch(DEngineException error) => error is not (NoLeaderException or NotReadyException);
+
+    public bool BeginsAfter(long revision) => request.StartRevision - 1 > revision;
+
+    public void Wake() => _wake?.Invoke();
+
+    void IWatchProbe.OnOpened(Action wake) => _wake = wake;
+
+    void IWatchProbe.OnCaughtUp(long revision) => progress.OnDelivered(this, revision);
+
+    /// <summary>Finds the watch's place in history, and tells the client that it is created.</summary>
+    public async Task OpenAsync(KeyRange keys)
+    {
+        KeyWatchOptions options = new()
+        {
+            FromRevision = request.StartRevision,
+            WithPrevious = request.PrevKv,
+            SkipPuts = request.Filters.Contains(FilterType.Noput),
+            SkipDeletes = request.Filters.Contains(FilterType.Nodelete),
+            WithProgress = true,
+            Probe = this,
+        };
+        _batches = call.Store.WatchAsync(keys, options, _cancelled.Token).GetAsyncEnumerator(CancellationToken.None);
+        await _batches.MoveNextAsync().ConfigureAwait(false);
+        long position = _batches.Current.Revision;
+
+        // A watch from now delivers what follows the revision of this header.
+        long revision = request.StartRevision == 0 ? Math.Min(position, call.Engine.StoreRevision) : call.Engine.StoreRevision;
+        await output.SendAsync(new WatchResponse { Header = call.Header(revision), WatchId = id, Created = true }).ConfigureAwait(false);
+        progress.Add(this, position);
+    }
+
+    /// <returns>What has ended the watch; null: the client has.</returns>
+    public async Task<DEngineException?> DeliverAsync()
+    {
+        try
+        {
+            // A long history must not keep the stream's next request waiting.
+            await Task.Yield();
+            while (await _batches!.MoveNextAsync().ConfigureAwait(false))
+            {
+                WatchBatch batch = _batches.Current;
+                if (batch.Events.Count > 0) await SendEventsAsync(batch).ConfigureAwait(false);
+                else if (request.ProgressNotify && !batch.More) await SendProgressAsync(batch.Revision).ConfigureAwait(false);
+            }
+
+            return null;
+        }
+        catch (OperationCanceledException) when (!ending.IsCancellationRequested)
+        {
+            return null;
+        }
+        catch (DEngineException error) when (EndsOneWatch(error))
+        {
+            return error;
+        }
+    }
+
+    /// <returns><see cref="Delivering"/>.</returns>
+    public Task CancelAsync()
+    {
+        try
+        {
+            _cancelled.Cancel();
+        }
+        catch (ObjectDisposedException)
+        {
+            // It has just ended by itself.
+        }
+
+        return Delivering;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_batches is not null) await _batches.DisposeAsync().ConfigureAwait(false);
+        _cancelled.Dispose();
+    }
+
+    private static Event EventOf(KeyEvent change) => new()
+    {
+        Type = change.Type == KeyEventType.Put ? Event.Types.EventType.Put : Event.Types.EventType.Delete,
+        Kv = Answers.KeyValueOf(change.Entry),
+        PrevKv = change.Previous is { } previous ? Answers.KeyValueOf(previous) : null,
+    };
+
+    /// <summary>The header has the revision of the events, not the store's: some clients resume behind it.</summary>
+    private async Task SendEventsAsync(WatchBatch batch)
+    {
+        foreach (KeyEvent change in batch.Events)
+        {
+            long bytes = AnswerMemory.BytesOf(change.Entry) + (change.Previous is { } previous ? AnswerMemory.BytesOf(previous) : 0);
+            if (_fragments.Count == 0 || (request.Fragment && _fragmentBytes + bytes > FragmentBytesMax))
+            {
+                _fragments.Add(new WatchResponse { Header = call.Header(batch.Revision), WatchId = id, Fragment = true });
+                _fragmentBytes = 0;
+            }
+
+            _fragments[^1].Events.Add(EventOf(change));
+            (_bytes, _fragmentBytes) = (_bytes + bytes, _fragmentBytes + bytes);
+        }
+
+        if (_bytes > AnswerMemory.BytesMax)
+            throw new InvalidRequestException($"The events of revision {batch.Revision} exceed {AnswerMemory.BytesMax >> 20} MiB. Watch without prev_kv.", ErrorCodes.TooLarge);
+        if (batch.More) return;
+        _fragments[^1].Fragment = false;
+        await progress.PassAsync(this, batch.Revision).ConfigureAwait(false);
+        await output.SendAsync(_fragments, _bytes).ConfigureAwait(false);
+        progress.OnDelivered(this, batch.Revision);
+        (_fragments, _bytes) = ([], 0);
+    }
+
+    /// <summary>The watch's position is an index of the log, and may lie above the store's last change.</summary>
+    private async Task SendProgressAsync(long position)
+    {
+        long revision = Math.Min(position, call.Engine.StoreRevision);
+        if (BeginsAfter(revision)) return;
+        await progress.PassAsync(this, revision).ConfigureAwait(false);
+        await output.SendAsync(new WatchResponse { Header = call.Header(revision), WatchId = id }).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,151 @@
+using System.Collections.Concurrent;
+using System.Runtime.ExceptionServices;
+using DEngine.Etcd.Rpc;
+using DEngine.Etcd.Services.Keys;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace DEngine.Etcd.Services.Watches;
+
+/// <summary>One stream with its watches. Its requests are served one after the other, and each watch delivers on a task of its own.</summary>
+internal sealed class WatchSession : IDisposable
+{
+    /// <summary>In an answer that is for no watch, or for all.</summary>
+    private const long NoWatch = -1;
+
+    private static readonly ByteString LeastKey = ByteString.CopyFrom(0);
+
+    private readonly EtcdNode _node;
+    private readonly EtcdCall _call;
+    private readonly CancellationTokenSource _ending;
+    private readonly WatchOutput _output;
+    private readonly ProgressBarrier _progress = new();
+    private readonly ConcurrentDictionary<long, StreamedWatch> _watches = new();
+    private Exception? _failure;
+    private long _nextId;
+
+    public WatchSession(EtcdNode node, EtcdCall call, IServerStreamWriter<WatchResponse> responses, ServerCallContext context)
+    {
+        (_node, _call) = (node, call);
+        _ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
+        _output = new WatchOutput(node, responses, context.GetHttpContext(), _ending.Token);
+    }
+
+    /// <summary>Ends only with an exception: events go on after the client's last request.</summary>
+    public async Task RunAsync(IAsyncStreamReader<WatchRequest> requests)
+    {
+        try
+        {
+            while (await requests.MoveNext(_ending.Token).ConfigureAwait(false)) await ServeAsync(requests.Current).ConfigureAwait(false);
+            await Task.Delay(Timeout.Infinite, _ending.Token).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            Fail(error);
+        }
+
+        await Task.WhenAll(_watches.Values.Select(watch => watch.Delivering)).ConfigureAwait(false);
+        ExceptionDispatchInfo.Throw(_failure!);
+    }
+
+    public void Dispose()
+    {
+        _ending.Dispose();
+        _output.Dispose();
+    }
+
+    private Task ServeAsync(WatchRequest request) => request.RequestUnionCase switch
+    {
+        WatchRequest.RequestUnionOneofCase.CreateRequest => CreateAsync(request.CreateRequest),
+        WatchRequest.RequestUnionOneofCase.CancelRequest => CancelAsync(request.CancelRequest.WatchId),
+        WatchRequest.RequestUnionOneofCase.ProgressRequest => _progress.AnswerAsync(
+            () => _call.Engine.StoreRevision, revision => _output.SendAsync(new WatchResponse { Header = _call.Header(revision), WatchId = NoWatch }), _ending.Token),
+
+        // etcd passes over a request that it does not know.
+        _ => Task.CompletedTask,
+    };
+
+    private async Task CreateAsync(WatchCreateRequest request)
+    {
+        // The client may know of a watch's end, and use its id again, before that watch has left the table.
+        if (_watches.TryGetValue(request.WatchId, out StreamedWatch? earlier) && earlier.HasEnded) await earlier.Delivering.ConfigureAwait(false);
+        KeyRange keys = Requests.RangeOf(request.Key.IsEmpty ? LeastKey : request.Key, request.RangeEnd);
+        string? refusal = request.StartRevision < 0 ? EtcdErrors.CompactedText
+            : !keys.Contains(keys.Start.Span) ? "mvcc: watcher range is empty"
+            : request.WatchId != 0 && _watches.ContainsKey(request.WatchId) ? "mvcc: duplicate watch ID provided on the WatchStream"
+            : await OpenAsync(keys, request).ConfigureAwait(false);
+        if (refusal is null) return;
+        await _output.SendAsync(new WatchResponse { Header = _call.Header(), WatchId = NoWatch, Created = true, Canceled = true, CancelReason = refusal }).ConfigureAwait(false);
+    }
+
+    /// <returns>Why the watch is refused; null: it has been created.</returns>
+    private async Task<string?> OpenAsync(KeyRange keys, WatchCreateRequest request)
+    {
+        while (request.WatchId == 0 && _watches.ContainsKey(_nextId)) _nextId++;
+        StreamedWatch watch = new(request.WatchId == 0 ? _nextId : request.WatchId, request, _call, _output, _progress, _ending.Token);
+        try
+        {
+            await watch.OpenAsync(keys).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            await watch.DisposeAsync().ConfigureAwait(false);
+            if (error is not DEngineException refusal || !StreamedWatch.EndsOneWatch(refusal)) throw;
+            if (refusal is not RevisionCompactedException) return ReasonOf(refusal);
+            await _output.SendAsync(new WatchResponse { Header = _call.Header(), WatchId = watch.Id, Created = true }).ConfigureAwait(false);
+            await SendEndAsync(watch.Id, refusal).ConfigureAwait(false);
+            if (request.WatchId == 0) _nextId++;
+            return null;
+        }
+
+        if (request.WatchId == 0) _nextId++;
+        _watches[watch.Id] = watch;
+        watch.Delivering = DeliverAsync(watch);
+        return null;
+    }
+
+    /// <summary>An unknown id gets no answer.</summary>
+    private Task CancelAsync(long id) => _watches.TryGetValue(id, out StreamedWatch? watch) ? watch.CancelAsync() : Task.CompletedTask;
+
+    /// <summary>Never throws. It leaves the table last, so that the stream outlives it.</summary>
+    private async Task DeliverAsync(StreamedWatch watch)
+    {
+        try
+        {
+            DEngineException? end = await watch.DeliverAsync().ConfigureAwait(false);
+            watch.HasEnded = true;
+            await SendEndAsync(watch.Id, end).ConfigureAwait(false);
+            _progress.Remove(watch);
+        }
+        catch (Exception error)
+        {
+            Fail(error);
+        }
+
+        await watch.DisposeAsync().ConfigureAwait(false);
+        _watches.TryRemove(watch.Id, out _);
+    }
+
+    /// <summary>After a loss of history a client has to read the present state, which is what it does after a compaction.</summary>
+    private Task SendEndAsync(long id, DEngineException? end) => _output.SendAsync(end switch
+    {
+        null => new WatchResponse { Header = _call.Header(), WatchId = id, Canceled = true },
+        RevisionCompactedException compacted => new WatchResponse { Header = _call.Header(0), WatchId = id, Canceled = true, CompactRevision = compacted.CompactRevision },
+        { Code: ErrorCodes.HistoryChanged } =>
+            new WatchResponse { Header = _call.Header(0), WatchId = id, Canceled = true, CompactRevision = _call.Engine.StoreRevision, CancelReason = end.Message },
+        _ => new WatchResponse { Header = _call.Header(), WatchId = id, Canceled = true, CancelReason = ReasonOf(end) },
+    });
+
+    /// <summary>A reason is free text, so limits name their setting. The errors that etcd gives here, it gives as Go prints them.</summary>
+    private string ReasonOf(DEngineException refusal)
+    {
+        if (refusal is OverloadedException or InvalidRequestException) return refusal.Message;
+        Status status = EtcdErrors.From(refusal, _node).Status;
+        return $"rpc error: code = {status.StatusCode} desc = {status.Detail}";
+    }
+
+    private void Fail(Exception error)
+    {
+        if (Interlocked.CompareExchange(ref _failure, error, null) is null) _ending.Cancel();
+    }
+}

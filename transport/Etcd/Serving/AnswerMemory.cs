@@ -1,0 +1,45 @@
+using DEngine.Network.Limits;
+using Grpc.Core;
+
+namespace DEngine.Etcd.Serving;
+
+/// <summary>
+/// The room of one answer, from when it is read until the client has taken it. An answer of etcd's is one message however long it is, so it shares the larger
+/// budget with the events of watches.
+/// </summary>
+internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
+{
+    /// <summary>A message is one block of memory, at the node and at the client.</summary>
+    public const long BytesMax = 512 << 20;
+
+    /// <summary>What an entry takes beside its key and value, as objects and on the wire.</summary>
+    private const int EntryBytes = 256;
+
+    private long _bytes;
+    private MemoryShare? _share;
+
+    public static long BytesOf(in KeyValueEntry entry) => EntryBytes + entry.Key.Length + entry.Value.Length;
+
+    /// <exception cref="RpcException">There is no room.</exception>
+    public void Add(IReadOnlyList<KeyValueEntry> entries)
+    {
+        long bytes = 0;
+        for (int i = 0; i < entries.Count; i++) bytes += BytesOf(entries[i]);
+        Add(bytes);
+    }
+
+    /// <inheritdoc cref="Add(IReadOnlyList{KeyValueEntry})"/>
+    public void Add(long bytes)
+    {
+        _bytes += bytes;
+        if (_bytes <= ByteBudget.FreeBytes) return;
+        if (_bytes > BytesMax) throw EtcdErrors.Own(StatusCode.ResourceExhausted, $"the answer would exceed {BytesMax >> 20} MiB; read the range in pages, with a limit");
+        if (_share is null)
+        {
+            HttpContext http = context.GetHttpContext();
+            http.Response.RegisterForDispose(_share = new MemoryShare(node.Limits.WatchMemory, http));
+        }
+
+        if (!_share.TryHold(_bytes)) throw EtcdErrors.TooManyRequests();
+    }
+}
