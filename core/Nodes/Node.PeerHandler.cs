@@ -37,7 +37,7 @@ public sealed partial class Node
                 case ReadIndexResponse m: node.OnReadIndexResponse(from, m); break;
                 case ForwardedCommand m: node.OnForwardedCommand(from, m, attachment.Bytes, now); break;
                 case ForwardedResult m: node.OnForwardedResult(from, m, attachment.Bytes); break;
-                case OrderRequest m: node._sender.Send(from, node._orderServer.Serve(m, now)); break;
+                case OrderRequest m: node._sender.Send(from, node.ServeOrder(from, m, now)); break;
                 case OrderResponse m: node._orderClient.OnResponse(from, m, now); break;
                 case JoinProbe m: node._orderServer.OnProbe(from, m); break;
                 case StateRequest m: node.Machines?.OnStateRequest(from, m, now); break;
