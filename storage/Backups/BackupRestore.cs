@@ -63,8 +63,10 @@ internal static class BackupRestore
         _ = files.BeginReceive(snapshot);
         byte[] buffer = new byte[64 << 10];
         long left = snapshot.Bytes;
-        for (int count = source.Read(buffer); count > 0 && (left -= count) >= 0; count = source.Read(buffer)) files.Receive(buffer.AsSpan(0, count));
+        for (int count; (count = source.Read(buffer, 0, (int)Math.Min(left, buffer.Length))) > 0; left -= count) files.Receive(buffer.AsSpan(0, count));
         if (left != 0) return Changed;
+        int rest = source.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
+        if (rest > 0 && !EtcdTrailer.Is(buffer.AsSpan(0, rest), snapshot.Bytes)) return Changed;
 
         SnapshotCheck check;
         do check = files.FinishReceive(restore);

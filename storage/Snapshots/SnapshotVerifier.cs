@@ -56,7 +56,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
         {
             if (HasEnded)
             {
-                Lose($"Something follows its end, at offset {Bytes}");
+                TakeTrailer(bytes);
                 return;
             }
 
@@ -75,7 +75,8 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
     {
         if (_isLost) return;
         if (Last == LogPosition.Origin) Lose("This is no snapshot: it does not begin with a header of one (ENGSNAP1)");
-        else if (_count > 0 || !HasEnded) Lose($"It ends in the middle, {_count} bytes behind offset {Bytes}");
+        else if (!HasEnded) Lose($"It ends in the middle, {_count} bytes behind offset {Bytes}");
+        else if (_count > 0 && !EtcdTrailer.Is(_pending.AsSpan(0, _count), Bytes)) LoseAtEnd();
         IsWhole = _damage.Count == 0;
     }
 
@@ -132,6 +133,20 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
         Bytes += _count;
         _count = 0;
     }
+
+    private void TakeTrailer(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length > EtcdTrailer.LengthAfter(Bytes) - _count)
+        {
+            LoseAtEnd();
+            return;
+        }
+
+        bytes.CopyTo(_pending.AsSpan(_count));
+        _count += bytes.Length;
+    }
+
+    private void LoseAtEnd() => Lose($"Something follows its end, at offset {Bytes}");
 
     private void Lose(string why)
     {
