@@ -94,11 +94,40 @@ public sealed partial class EmbeddedEngine
         }
     }
 
-    private async Task<bool> OrderAsync(MemberOrder order, CancellationToken cancellationToken)
+    /// <summary>False for a witness.</summary>
+    internal bool ServesClients(uint node) => _board.Members.Current?.Any(member => member.Id == node && member.IsWitness) != true;
+
+    /// <summary>The members, with every change that was done when this was called. A witness cannot catch up, and says what it knows.</summary>
+    internal async Task<IReadOnlyList<EngineMember>> GetCurrentMembersAsync(CancellationToken cancellationToken)
+    {
+        if (!Metrics.IsWitness) await _client.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        return (await GetStatusAsync(cancellationToken).ConfigureAwait(false)).Members;
+    }
+
+    /// <summary>The committed members, and the index of the entry that made them so. Waits while a change is under way.</summary>
+    internal async Task<(IReadOnlyList<EngineMember> Members, long Index)> GetCommittedMembersAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            (EngineStatus status, long index, bool isJoint) = await AskLoopAsync(
+                (running, now) => (CreateStatus(running, now), running.Raft.MembershipIndex, running.Raft.Membership.IsJoint), cancellationToken).ConfigureAwait(false);
+            if (index <= status.CommitIndex && !isJoint) return (status.Members, index);
+            await Task.Delay(OrderPause, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private Task<bool> OrderAsync(MemberOrder order, CancellationToken cancellationToken) =>
+        OrderAsync(order, _services.RequestTimeout, errorOf: null, cancellationToken);
+
+    /// <param name="order">What the members are to become.</param>
+    /// <param name="patience">How long it may wait for its turn.</param>
+    /// <param name="errorOf">Makes another API's error of a refusal, which has changed nothing, and of our words for it.</param>
+    /// <param name="cancellationToken">Stops the waiting, not the order.</param>
+    internal async Task<bool> OrderAsync(MemberOrder order, TimeSpan patience, Func<OrderStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
     {
         if (!order.IsWellFormed) throw new InvalidRequestException($"Name 1 to {MemberOrder.NodesMax} nodes, each once, by numbers from 1 on.");
         cancellationToken.ThrowIfCancellationRequested();
-        (OrderAnswer answer, bool mayHaveActed) = await SubmitAsync(order, _services.RequestTimeout, cancellationToken).ConfigureAwait(false);
+        (OrderAnswer answer, bool mayHaveActed) = await SubmitAsync(order, patience, cancellationToken).ConfigureAwait(false);
 
         // The leader may be waiting for its services. It runs the same application, so this node knows for how long.
         if (answer.Status == OrderStatus.Busy && !mayHaveActed && LeaderServices.StopTimeout is { Ticks: > 0 } longer)
@@ -108,7 +137,7 @@ public sealed partial class EmbeddedEngine
         if (mayHaveActed) throw new UnknownOutcomeException($"The order may have been carried out, or may still be: give it again. The last answer was: {reason}");
         throw answer.Status is OrderStatus.NoLeader or OrderStatus.Confirming
             ? new NoLeaderException($"{reason} Nothing was changed.", null)
-            : new InvalidRequestException($"{reason} Nothing was changed.");
+            : errorOf?.Invoke(answer.Status, $"{reason} Nothing was changed.") ?? new InvalidRequestException($"{reason} Nothing was changed.");
     }
 
     private async Task<OrderResult> SubmitAsync(MemberOrder order, TimeSpan patience, CancellationToken cancellationToken)

@@ -1,9 +1,132 @@
 using DEngine.Etcd.Rpc;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Primitives;
+using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>etcd's service Cluster.</summary>
+/// <summary>etcd's service Cluster, as orders to the engine. A member's id is its node id, and its one address serves peers and clients.</summary>
 internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
 {
-    public EtcdNode Node => node;
+    /// <summary>etcdctl gives up after 5 s, and would never show why an order has waited.</summary>
+    private static readonly TimeSpan OrderPatience = TimeSpan.FromSeconds(3);
+
+    public override async Task<MemberListResponse> MemberList(MemberListRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        IReadOnlyList<EngineMember> members = request.Linearizable
+            ? await call.Engine.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false)
+            : (await call.Engine.GetStatusAsync(context.CancellationToken).ConfigureAwait(false)).Members;
+        return new MemberListResponse { Header = call.Header(), Members = { Describe(call, members) } };
+    }
+
+    /// <summary>
+    /// etcd adds a member before it runs. Here a node runs first, and has its id from its configuration. It may have joined as a learner by itself, and is then
+    /// not refused.
+    /// </summary>
+    public override async Task<MemberAddResponse> MemberAdd(MemberAddRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        NodeAddress address = AddressOf(request.PeerURLs);
+        IReadOnlyList<EngineMember> members = await call.Engine.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false);
+        EngineMember? added = members.FirstOrDefault(member => member.Address == address.ToString());
+        if (added is { IsVoter: true }) throw UrlTaken();
+        uint id = added?.Id ?? await FindNewNodeAsync(call, address, members, context.CancellationToken).ConfigureAwait(false);
+        _ = await OrderAsync(call, MemberOrder.Join(new NodeId(id), address.ToString()), context).ConfigureAwait(false);
+        if (!request.IsLearner)
+        {
+            _ = await call.Engine.OrderAsync(
+                MemberOrder.Change([new NodeId(id)], []), OrderPatience,
+                (_, reason) => Refused($"node {id} has joined as a learner, but its promotion is refused; try 'member promote {id:x}' later. {reason}"),
+                context.CancellationToken).ConfigureAwait(false);
+        }
+
+        members = await call.Engine.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false);
+        Member joined = Describe(call, id, address.ToString(), request.IsLearner);
+        return new MemberAddResponse { Header = call.Header(), Member = joined, Members = { Describe(call, members) } };
+    }
+
+    public override async Task<MemberRemoveResponse> MemberRemove(MemberRemoveRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        (EngineMember removed, IEnumerable<EngineMember> others) = await FindAsync(call, request.ID, context).ConfigureAwait(false);
+        _ = await OrderAsync(call, MemberOrder.Change([], [new NodeId(removed.Id)]), context).ConfigureAwait(false);
+        return new MemberRemoveResponse { Header = call.Header(), Members = { Describe(call, others) } };
+    }
+
+    public override async Task<MemberUpdateResponse> MemberUpdate(MemberUpdateRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        string address = AddressOf(request.PeerURLs).ToString();
+        (EngineMember moved, IEnumerable<EngineMember> others) = await FindAsync(call, request.ID, context).ConfigureAwait(false);
+        if (address != moved.Address) _ = await OrderAsync(call, MemberOrder.Join(new NodeId(moved.Id), address), context).ConfigureAwait(false);
+        return new MemberUpdateResponse { Header = call.Header(), Members = { Describe(call, others.Append(moved with { Address = address })) } };
+    }
+
+    public override async Task<MemberPromoteResponse> MemberPromote(MemberPromoteRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        (EngineMember learner, IEnumerable<EngineMember> others) = await FindAsync(call, request.ID, context).ConfigureAwait(false);
+        if (learner.IsVoter) throw EtcdErrors.Of(StatusCode.FailedPrecondition, "can only promote a learner member");
+        _ = await OrderAsync(call, MemberOrder.Change([new NodeId(learner.Id)], []), context).ConfigureAwait(false);
+        return new MemberPromoteResponse { Header = call.Header(), Members = { Describe(call, others.Append(learner with { IsVoter = true })) } };
+    }
+
+    /// <summary>Gives an order. A refusal has etcd's text where etcd has one for its cause.</summary>
+    public static Task<bool> OrderAsync(EtcdCall call, MemberOrder order, ServerCallContext context) =>
+        call.Engine.OrderAsync(order, OrderPatience, (status, reason) => (order.Kind, status) switch
+        {
+            (OrderKind.Transfer, OrderStatus.NotMember or OrderStatus.NotVoter or OrderStatus.Witness) => BadTransferee(),
+            (OrderKind.Change, OrderStatus.NotCaughtUp or OrderStatus.NotHeard) when !order.Promoted.IsEmpty =>
+                EtcdErrors.Of(StatusCode.FailedPrecondition, "can only promote a learner member which is in sync with leader"),
+            (_, OrderStatus.NotMember or OrderStatus.NotJoined) => NotFound(),
+            (_, OrderStatus.AddressTaken) => UrlTaken(),
+            (_, OrderStatus.NoQuorum) => EtcdErrors.Of(StatusCode.FailedPrecondition, "re-configuration failed due to not enough started members"),
+            _ => Refused(reason),
+        }, context.CancellationToken);
+
+    public static RpcException BadTransferee() => EtcdErrors.Of(StatusCode.FailedPrecondition, "bad leader transferee");
+
+    private static RpcException NotFound() => EtcdErrors.Of(StatusCode.NotFound, "member not found");
+
+    private static RpcException UrlTaken() => EtcdErrors.Of(StatusCode.FailedPrecondition, "Peer URLs already exists");
+
+    private static RpcException Refused(string reason) => EtcdErrors.Own(StatusCode.FailedPrecondition, reason);
+
+    private static async Task<(EngineMember Found, IEnumerable<EngineMember> Others)> FindAsync(EtcdCall call, ulong id, ServerCallContext context)
+    {
+        IReadOnlyList<EngineMember> members = await call.Engine.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false);
+        return (members.FirstOrDefault(member => member.Id == id) ?? throw NotFound(), members.Where(member => member.Id != id));
+    }
+
+    private static async Task<uint> FindNewNodeAsync(EtcdCall call, NodeAddress address, IReadOnlyList<EngineMember> members, CancellationToken cancellationToken)
+    {
+        uint id = await NodeProbe.IdAtAsync(call.Engine, address, cancellationToken).ConfigureAwait(false) ?? throw Refused(
+            $"no node answers at {address}, and nothing was changed. Unlike in etcd, a node runs before it is added: start it with a free node_id, and with the "
+            + "members and itself (role = \"learner\") in its initial_cluster");
+
+        // The order would take a member's id at a new address for a move.
+        return members.Any(member => member.Id == id) ? throw EtcdErrors.Of(StatusCode.FailedPrecondition, "member ID already exist") : id;
+    }
+
+    private static NodeAddress AddressOf(IReadOnlyList<string> urls)
+    {
+        if (urls.Count > 1) throw EtcdErrors.Own(StatusCode.InvalidArgument, $"a member has one address, not {urls.Count}: give one peer URL");
+        return urls is [var url] && url.Split("://", 2) is ["http" or "https", var rest] && NodeAddress.TryParse(rest, out NodeAddress address)
+            ? address
+            : throw EtcdErrors.Invalid("given member URLs are invalid");
+    }
+
+    /// <summary>A witness has no data, so clients are not sent to it.</summary>
+    private static IEnumerable<Member> Describe(EtcdCall call, IEnumerable<EngineMember> members) => members.OrderBy(member => member.Id)
+        .Select(member => Describe(call, member.Id, member.Address, !member.IsVoter, call.Engine.ServesClients(member.Id)));
+
+    private static Member Describe(EtcdCall call, uint id, string address, bool isLearner, bool servesClients = true)
+    {
+        string scheme = call.Engine.Options.Tls.EnableTls ? "https://" : "http://";
+        Member member = new() { ID = id, Name = $"node{id}", PeerURLs = { scheme + address }, IsLearner = isLearner };
+        string? advertised = id == call.Engine.NodeId ? call.Engine.Options.Cluster.AdvertiseAddress : null;
+        if (servesClients) member.ClientURLs.Add(scheme + (advertised ?? address));
+        return member;
+    }
 }

@@ -1,9 +1,123 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
 using DEngine.Etcd.Rpc;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Primitives;
+using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
 
 /// <summary>etcd's service Maintenance.</summary>
 internal sealed class MaintenanceService(EtcdNode node) : Maintenance.MaintenanceBase
 {
-    public EtcdNode Node => node;
+    /// <summary>The store has no file of its own, so its size is that of its keys, values and history.</summary>
+    public override async Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        EngineStatus status = await call.Engine.GetStatusAsync(context.CancellationToken).ConfigureAwait(false);
+        KeyValueStoreStatus store = status.Store;
+        StatusResponse response = new()
+        {
+            Header = call.Header(),
+            Version = EtcdNode.Version,
+            DbSize = store.LiveBytes + store.HistoryBytes,
+            DbSizeInUse = store.LiveBytes + store.HistoryBytes,
+            DbSizeQuota = store.QuotaBytes,
+            Leader = status.LeaderId ?? 0,
+            RaftIndex = (ulong)status.CommitIndex,
+            RaftTerm = (ulong)status.Term,
+            RaftAppliedIndex = (ulong)status.AppliedIndex,
+            IsLearner = status.Members.Any(member => member.Id == status.NodeId && !member.IsVoter),
+            Errors = { AlarmsOf(call.Engine).Select(alarm => $"memberID:{alarm.MemberID} alarm:{alarm.Alarm.ToString().ToUpperInvariant()}") },
+        };
+        if (status.LeaderId is null) response.Errors.Add(EtcdErrors.NoLeader().Status.Detail);
+        return response;
+    }
+
+    /// <summary>An alarm is a condition of this node, and ends with its cause.</summary>
+    public override Task<AlarmResponse> Alarm(AlarmRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        AlarmMember[] alarms = [.. AlarmsOf(call.Engine).Where(alarm => request.Alarm == AlarmType.None || request.Alarm == alarm.Alarm)];
+        return request.Action switch
+        {
+            AlarmRequest.Types.AlarmAction.Get => Task.FromResult(new AlarmResponse { Header = call.Header(), Alarms = { alarms } }),
+            AlarmRequest.Types.AlarmAction.Deactivate when alarms.Length == 0 => Task.FromResult(new AlarmResponse { Header = call.Header() }),
+            AlarmRequest.Types.AlarmAction.Deactivate => throw EtcdErrors.Own(
+                StatusCode.FailedPrecondition, "an alarm cannot be disarmed: it ends by itself with its cause, which /readyz of this node names"),
+            _ => throw EtcdErrors.Own(StatusCode.Unimplemented, "an alarm cannot be raised by a client: it shows a condition of the node"),
+        };
+    }
+
+    /// <summary>There is nothing to do: compaction frees memory, and snapshots free the disk. It succeeds for the sake of etcd's maintenance jobs.</summary>
+    public override Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context) =>
+        Task.FromResult(new DefragmentResponse { Header = node.Enter(context).Header() });
+
+    public override async Task<HashResponse> Hash(HashRequest request, ServerCallContext context)
+    {
+        HashKVResponse hashed = await HashKV(new HashKVRequest(), context).ConfigureAwait(false);
+        return new HashResponse { Header = hashed.Header, Hash = hashed.Hash };
+    }
+
+    /// <summary>Hashes this node's keys as they were at a revision. History is left out, so nodes agree however far each has compacted.</summary>
+    public override async Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        KeyValueStoreStatus store = (await call.Engine.GetStatusAsync(context.CancellationToken).ConfigureAwait(false)).Store;
+        if (request.Revision > store.Revision) throw EtcdErrors.FutureRevision();
+        long revision = request.Revision > 0 ? request.Revision : store.Revision;
+        Crc32 hash = new();
+        RangeOptions options = new() { Revision = revision, Consistency = Consistency.Eventual };
+        await foreach (KeyValueEntry entry in call.Client.ScanAllAsync(KeyRange.All, options, context.CancellationToken).ConfigureAwait(false)) Add(hash, entry);
+        return new HashKVResponse
+        {
+            Header = call.Header(Math.Max(1, store.Revision)),
+            Hash = hash.GetCurrentHashAsUInt32(),
+            CompactRevision = store.CompactRevision,
+            HashRevision = revision,
+        };
+    }
+
+    public override async Task Snapshot(SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
+        await using SnapshotBlobs blobs = new(responseStream, call);
+        _ = await call.Engine.WriteSnapshotAsync(blobs, Consistency.Linearizable, ending.Token).ConfigureAwait(false);
+        await blobs.WriteTrailerAsync(ending.Token).ConfigureAwait(false);
+    }
+
+    public override async Task<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        if (!call.Engine.IsLeader) throw EtcdErrors.Of(StatusCode.FailedPrecondition, "not leader");
+        if (request.TargetID is 0 or > uint.MaxValue) throw ClusterService.BadTransferee();
+        _ = await ClusterService.OrderAsync(call, MemberOrder.Transfer(new NodeId((uint)request.TargetID)), context).ConfigureAwait(false);
+        return new MoveLeaderResponse { Header = call.Header() };
+    }
+
+    public override Task<DowngradeResponse> Downgrade(DowngradeRequest request, ServerCallContext context)
+    {
+        _ = node.Enter(context);
+        throw EtcdErrors.Own(StatusCode.Unimplemented, "there is no downgrade: an earlier release can be put back until 'dengine upgrade' is given");
+    }
+
+    private static IEnumerable<AlarmMember> AlarmsOf(EmbeddedEngine engine)
+    {
+        if (engine.Metrics.IsStorageFull) yield return new AlarmMember { MemberID = engine.NodeId, Alarm = AlarmType.Nospace };
+        if (engine.Metrics.DoubtIndex > 0) yield return new AlarmMember { MemberID = engine.NodeId, Alarm = AlarmType.Corrupt };
+    }
+
+    private static void Add(Crc32 hash, in KeyValueEntry entry)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(long)];
+        foreach (long number in (ReadOnlySpan<long>)[entry.Key.Length, entry.Value.Length, entry.CreateRevision, entry.Revision, entry.Version, entry.Lease])
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(bytes, number);
+            hash.Append(bytes);
+        }
+
+        hash.Append(entry.Key.Span);
+        hash.Append(entry.Value.Span);
+    }
 }

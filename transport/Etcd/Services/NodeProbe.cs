@@ -1,0 +1,29 @@
+using System.Text.Json;
+using DEngine.Connection;
+using DEngine.Server.Http;
+
+namespace DEngine.Etcd.Services;
+
+/// <summary>Asks a node for its id, which etcd's request to add a member does not carry.</summary>
+internal static class NodeProbe
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+
+    /// <returns>Null: no node with the HTTP API answers there.</returns>
+    public static async Task<uint?> IdAtAsync(EmbeddedEngine engine, NodeAddress address, CancellationToken cancellationToken)
+    {
+        using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(Patience);
+        try
+        {
+            byte[] body = await NodeCalls.Of(engine).GetByteArrayAsync(TcpDialer.UrlOf(address, "/cluster?view=own"), patience.Token).ConfigureAwait(false);
+            using JsonDocument answer = JsonDocument.Parse(body);
+            return answer.RootElement.GetProperty("node_id").GetUInt32();
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException or FormatException or KeyNotFoundException
+            or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,66 @@
+using System.Security.Cryptography;
+using DEngine.Etcd.Rpc;
+using DEngine.Storage.Snapshots;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace DEngine.Etcd.Services;
+
+/// <summary>Sends a backup as the answers of etcd's call Snapshot, followed by the <see cref="EtcdTrailer"/>. Only asynchronous writes are possible.</summary>
+internal sealed class SnapshotBlobs(IServerStreamWriter<SnapshotResponse> responses, EtcdCall call) : Stream
+{
+    private const int BlobBytesMax = 32 << 10;
+
+    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private long _length;
+
+    public override bool CanRead => false;
+
+    public override bool CanSeek => false;
+
+    public override bool CanWrite => true;
+
+    public override long Length => _length;
+
+    public override long Position
+    {
+        get => _length;
+        set => throw new NotSupportedException();
+    }
+
+    /// <summary>The length is not known before the end, so each blob says only that the hash remains.</summary>
+    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        _hash.AppendData(buffer.Span);
+        _length += buffer.Length;
+        for (int at = 0; at < buffer.Length; at += BlobBytesMax)
+            await SendAsync(buffer.Span.Slice(at, Math.Min(BlobBytesMax, buffer.Length - at)), EtcdTrailer.HashBytes, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task WriteTrailerAsync(CancellationToken cancellationToken)
+    {
+        await WriteAsync(EtcdTrailer.PaddingAfter(_length), cancellationToken).ConfigureAwait(false);
+        await SendAsync(_hash.GetCurrentHash(), remainingBytes: 0, cancellationToken).ConfigureAwait(false);
+    }
+
+    public override void Flush()
+    {
+    }
+
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing) _hash.Dispose();
+        base.Dispose(disposing);
+    }
+
+    private Task SendAsync(ReadOnlySpan<byte> blob, ulong remainingBytes, CancellationToken cancellationToken) =>
+        responses.WriteAsync(new SnapshotResponse { Header = call.Header(), RemainingBytes = remainingBytes, Blob = ByteString.CopyFrom(blob) }, cancellationToken);
+}
