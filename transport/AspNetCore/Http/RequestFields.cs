@@ -85,6 +85,8 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
     /// <summary>For the events of watches. Their readers may stall for long, and must not take the room of requests.</summary>
     public ByteBudget WatchMemory { get; init; } = Memory;
 
+    public HeldConnections Held { get; } = new();
+
     public static RequestLimits Of(DEngineOptions options) =>
         new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(2 * options.Backpressure.MaxPendingWriteBytes))
         {

@@ -39,7 +39,8 @@ internal static class RequestReader
     public static ValueTask<TxnRequest> ReadTxnAsync(HttpContext context, RequestLimits limits) =>
         ReadAsync(context, limits, limits.TxnBodyBytesMax, 0, static (json, _, _) => TxnReader.Parse(json));
 
-    private static async ValueTask<TBody> ReadAsync<TState, TBody>(
+    /// <summary>Waits for the whole body, within the limits of memory, and parses it.</summary>
+    public static async ValueTask<TBody> ReadAsync<TState, TBody>(
         HttpContext context, RequestLimits limits, long bytesMax, TState state, Func<ReadOnlySequence<byte>, RequestLimits, TState, TBody> parse)
     {
         if (context.Request.ContentLength > bytesMax)

@@ -14,8 +14,6 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
 
     private static readonly string[] Names = ["key", "prefix", "start", "end", "from_revision", "previous", "skip_puts", "skip_deletes", "encoding"];
 
-    private int _open;
-
     public async Task WatchAsync(HttpContext context)
     {
         QueryText query = new(context.Request.QueryString.Value, Names);
@@ -34,27 +32,12 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
         EmbeddedEngine engine = node.RequireReady();
         NameHistory(context, engine.History);
 
-        // Each watch keeps a connection for good. A quarter of them stays for the requests that watchers wait for.
-        int openMax = Math.Max(1, engine.Metrics.ClientConnectionsMax * 3 / 4);
-        try
-        {
-            if (Interlocked.Increment(ref _open) > openMax)
-            {
-                context.Response.Headers.Connection = "close";
-                throw new OverloadedException(
-                    $"This node serves {openMax} watches over HTTP, three quarters of its connections (raft.limits.max_connections). Watch at another node.");
-            }
-
-            using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
-            if (lastSeen is { } seen && seen > engine.Metrics.AppliedIndex)
-                await ConfirmHistoryAsync(engine.Client, seen, ending.Token).ConfigureAwait(false);
-            using WatchStream stream = new(context, engine, wantsBase64, limits.WatchMemory, ending.Token);
-            await stream.RunAsync(keys, options).ConfigureAwait(false);
-        }
-        finally
-        {
-            _ = Interlocked.Decrement(ref _open);
-        }
+        using HeldConnections.Place place = limits.Held.Take(context, engine);
+        using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
+        if (lastSeen is { } seen && seen > engine.Metrics.AppliedIndex)
+            await ConfirmHistoryAsync(engine.Client, seen, ending.Token).ConfigureAwait(false);
+        using WatchStream stream = new(context, engine, wantsBase64, limits.WatchMemory, ending.Token);
+        await stream.RunAsync(keys, options).ConfigureAwait(false);
     }
 
     private static void NameHistory(HttpContext context, HistoryId history)

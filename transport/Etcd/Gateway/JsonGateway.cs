@@ -1,13 +1,119 @@
+using System.Collections.Frozen;
 using DEngine.Server.Http;
+using Google.Protobuf;
+using Grpc.Core;
 
 namespace DEngine.Etcd.Gateway;
 
-/// <summary>etcd's services as JSON over HTTP/1.1.</summary>
-internal sealed class JsonGateway(EtcdNode node, EtcdServices services)
+/// <summary>etcd's services as JSON over HTTP/1.1. It only translates: a path leads to the method that gRPC calls too.</summary>
+internal sealed class JsonGateway
 {
-    public EtcdNode Node => node;
+    private const string MetadataPrefix = "Grpc-Metadata-";
 
-    public EtcdServices Services => services;
+    private readonly EtcdNode _node;
+    private readonly FrozenDictionary<string, Func<HttpContext, Task>> _methods;
 
-    public Task ServeAsync(HttpContext context) => throw new ApiException(ApiError.NotImplemented($"{context.Request.Path.Value} of etcd's API is not served yet"));
+    public JsonGateway(EtcdNode node, EtcdServices services)
+    {
+        _node = node;
+        Binder binder = new(node);
+        services.Bind(binder);
+        _methods = GatewayPaths.All.ToFrozenDictionary(route => route.Path, route => binder.Handlers[route.Method], StringComparer.Ordinal);
+    }
+
+    public async Task ServeAsync(HttpContext context)
+    {
+        try
+        {
+            await RouteAsync(context).ConfigureAwait(false);
+        }
+        catch (Exception error) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            await GatewayAnswers.WriteErrorAsync(context, Translate(error, _node)).ConfigureAwait(false);
+        }
+    }
+
+    private static Status Translate(Exception error, EtcdNode node) => (error switch
+    {
+        ApiException { Error.Code: ErrorCodes.TooLarge } or BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => EtcdErrors.TooLarge(),
+        ApiException { Error.Code: ErrorCodes.Overloaded } => EtcdErrors.TooManyRequests(),
+        BadHttpRequestException => EtcdErrors.Own(StatusCode.InvalidArgument, error.Message),
+        _ => EtcdErrors.From(error, node),
+    }).Status;
+
+    private Task RouteAsync(HttpContext context)
+    {
+        HttpRequest request = context.Request;
+        string path = request.Path.Value!;
+        if (GatewayHealth.Find(path) is { } check)
+            return HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? check(context, _node) : RefuseMethodAsync(context, "GET, HEAD");
+        if (!_methods.TryGetValue(path, out Func<HttpContext, Task>? method)) throw EtcdErrors.Own(StatusCode.NotFound, $"etcd's API has no path {path}");
+        if (!HttpMethods.IsPost(request.Method)) return RefuseMethodAsync(context, HttpMethods.Post);
+
+        foreach ((string name, var value) in request.Headers.Where(header => header.Key.StartsWith(MetadataPrefix, StringComparison.OrdinalIgnoreCase)).ToArray())
+        {
+            if (name.Length > MetadataPrefix.Length) _ = request.Headers.TryAdd(name[MetadataPrefix.Length..], value);
+        }
+
+        return method(context);
+    }
+
+    private static Task RefuseMethodAsync(HttpContext context, string allowed)
+    {
+        context.Response.Headers.Allow = allowed;
+        Status status = EtcdErrors.Own(StatusCode.Unimplemented, $"{context.Request.Path.Value} takes {allowed}, not {context.Request.Method}").Status;
+        return GatewayAnswers.WriteErrorAsync(context, status, StatusCodes.Status405MethodNotAllowed);
+    }
+
+    /// <summary>Makes a handler of HTTP for each method.</summary>
+    private sealed class Binder(EtcdNode node) : ServiceBinderBase
+    {
+        public Dictionary<string, Func<HttpContext, Task>> Handlers { get; } = [];
+
+        public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
+            Handlers.Add(method.FullName, async context =>
+            {
+                TRequest request = await ReadAsync<TRequest>(context).ConfigureAwait(false);
+                using HeldConnections.Place? place = TakePlace(context, method);
+                TResponse response = await handler!(request, new GatewayCallContext(context, method, context.RequestAborted)).ConfigureAwait(false);
+                await GatewayAnswers.WriteAsync(context, (IMessage)response, node.Limits.Memory).ConfigureAwait(false);
+            });
+
+        public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
+            Handlers.Add(method.FullName, context => StreamAsync(context, method, async call =>
+                await handler!(await ReadAsync<TRequest>(context).ConfigureAwait(false), new ResponseLines<TResponse>(context), call).ConfigureAwait(false)));
+
+        public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
+            Handlers.Add(method.FullName, context => StreamAsync(context, method, async call =>
+            {
+                await using RequestValues<TRequest> requests = new(context, node.Limits, call.CancellationToken);
+                await handler!(requests, new ResponseLines<TResponse>(context), call).ConfigureAwait(false);
+            }));
+
+        /// <summary>An empty body is an empty request.</summary>
+        private ValueTask<TRequest> ReadAsync<TRequest>(HttpContext context) =>
+            RequestReader.ReadAsync(context, node.Limits, node.Limits.TxnBodyBytesMax, 0, static (json, _, _) =>
+            {
+                TRequest request = Activator.CreateInstance<TRequest>();
+                ProtoJsonReader.TryRead(ref json, isLast: true, (IMessage)request!);
+                return request;
+            });
+
+        private async Task StreamAsync(HttpContext context, IMethod method, Func<ServerCallContext, Task> run)
+        {
+            using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
+            try
+            {
+                using HeldConnections.Place? place = TakePlace(context, method);
+                await run(new GatewayCallContext(context, method, ending.Token)).ConfigureAwait(false);
+            }
+            catch (Exception error) when (!context.RequestAborted.IsCancellationRequested)
+            {
+                await GatewayAnswers.WriteStreamErrorAsync(context, Translate(error, node)).ConfigureAwait(false);
+            }
+        }
+
+        private HeldConnections.Place? TakePlace(HttpContext context, IMethod method) =>
+            GatewayPaths.Waits(method) && node.Handle.Engine is { } engine ? node.Limits.Held.Take(context, engine) : null;
+    }
 }

@@ -1,0 +1,103 @@
+using System.Buffers;
+using System.Text.Json;
+using DEngine.Etcd.Rpc;
+using DEngine.Network.Limits;
+using DEngine.Server.Http;
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.AspNetCore.WebUtilities;
+
+namespace DEngine.Etcd.Gateway;
+
+/// <summary>The gateway's answers and errors, in the forms that the clients of etcd 3.4 and of later versions read.</summary>
+internal static class GatewayAnswers
+{
+    /// <summary>A long answer counts against the node's memory until the client has it. Only a range is refused for that: other calls may have changed something.</summary>
+    public static async Task WriteAsync(HttpContext context, IMessage answer, ByteBudget memory)
+    {
+        long held = 0;
+        try
+        {
+            if (!memory.TryHold(ref held, 2L * answer.CalculateSize()) && answer is RangeResponse) throw EtcdErrors.TooManyRequests();
+            await SendAsync(context, StatusCodes.Status200OK, json => ProtoJsonWriter.WriteFields(json, answer)).ConfigureAwait(false);
+        }
+        finally
+        {
+            memory.Release(ref held);
+        }
+    }
+
+    public static Task WriteErrorAsync(HttpContext context, Status error, int? httpStatus = null) =>
+        SendAsync(context, httpStatus ?? HttpStatusOf(error.StatusCode), json =>
+        {
+            json.WriteString("error"u8, error.Detail);
+            json.WriteNumber("code"u8, (int)error.StatusCode);
+            json.WriteString("message"u8, error.Detail);
+        });
+
+    /// <summary>The last line of a stream.</summary>
+    public static Task WriteStreamErrorAsync(HttpContext context, Status error)
+    {
+        int httpStatus = HttpStatusOf(error.StatusCode);
+        if (!context.Response.HasStarted) context.Response.StatusCode = httpStatus;
+        return WriteLineAsync(context, "error", json =>
+        {
+            json.WriteNumber("grpc_code"u8, (int)error.StatusCode);
+            json.WriteNumber("http_code"u8, httpStatus);
+            json.WriteString("message"u8, error.Detail);
+            json.WriteString("http_status"u8, ReasonPhrases.GetReasonPhrase(httpStatus));
+            json.WriteNumber("code"u8, (int)error.StatusCode);
+        }, context.RequestAborted);
+    }
+
+    /// <summary>Writes <c>{"name":{…}}</c> as one chunk, because some clients parse each chunk by itself.</summary>
+    public static async Task WriteLineAsync(HttpContext context, string name, Action<Utf8JsonWriter> write, CancellationToken cancellationToken)
+    {
+        if (!context.Response.HasStarted) context.Response.ContentType = ApiResponse.Json;
+        ReadOnlyMemory<byte> line = Line(json =>
+        {
+            json.WriteStartObject(name);
+            write(json);
+            json.WriteEndObject();
+        });
+        _ = await context.Response.BodyWriter.WriteAsync(line, cancellationToken).ConfigureAwait(false);
+    }
+
+    public static async Task SendAsync(HttpContext context, int status, Action<Utf8JsonWriter> write)
+    {
+        ReadOnlyMemory<byte> body = Line(write);
+        HttpResponse response = context.Response;
+        (response.StatusCode, response.ContentType, response.ContentLength) = (status, ApiResponse.Json, body.Length);
+        if (!HttpMethods.IsHead(context.Request.Method)) _ = await response.BodyWriter.WriteAsync(body, context.RequestAborted).ConfigureAwait(false);
+    }
+
+    private static ReadOnlyMemory<byte> Line(Action<Utf8JsonWriter> write)
+    {
+        ArrayBufferWriter<byte> buffer = new();
+        using (Utf8JsonWriter json = new(buffer, ApiResponse.WriterOptions))
+        {
+            json.WriteStartObject();
+            write(json);
+            json.WriteEndObject();
+        }
+
+        buffer.Write("\n"u8);
+        return buffer.WrittenMemory;
+    }
+
+    private static int HttpStatusOf(StatusCode code) => code switch
+    {
+        StatusCode.InvalidArgument or StatusCode.OutOfRange => StatusCodes.Status400BadRequest,
+        StatusCode.Unauthenticated => StatusCodes.Status401Unauthorized,
+        StatusCode.PermissionDenied => StatusCodes.Status403Forbidden,
+        StatusCode.NotFound => StatusCodes.Status404NotFound,
+        StatusCode.Cancelled => StatusCodes.Status408RequestTimeout,
+        StatusCode.AlreadyExists or StatusCode.Aborted => StatusCodes.Status409Conflict,
+        StatusCode.FailedPrecondition => StatusCodes.Status412PreconditionFailed,
+        StatusCode.ResourceExhausted => StatusCodes.Status429TooManyRequests,
+        StatusCode.Unimplemented => StatusCodes.Status501NotImplemented,
+        StatusCode.Unavailable => StatusCodes.Status503ServiceUnavailable,
+        StatusCode.DeadlineExceeded => StatusCodes.Status504GatewayTimeout,
+        _ => StatusCodes.Status500InternalServerError,
+    };
+}

@@ -1,0 +1,53 @@
+namespace DEngine.Etcd.Gateway;
+
+/// <summary>What etcd answers beside its services. <c>/readyz</c> is the node's own, whose status means the same.</summary>
+internal static class GatewayHealth
+{
+    public static Func<HttpContext, EtcdNode, Task>? Find(string path) => path switch
+    {
+        "/version" => VersionAsync,
+        "/health" => HealthAsync,
+        "/livez" => LiveAsync,
+        _ => null,
+    };
+
+    private static Task VersionAsync(HttpContext context, EtcdNode node) => GatewayAnswers.SendAsync(context, StatusCodes.Status200OK, static json =>
+    {
+        json.WriteString("etcdserver"u8, EtcdNode.Version);
+        json.WriteString("etcdcluster"u8, $"{Version.Parse(EtcdNode.Version).ToString(2)}.0");
+    });
+
+    /// <summary>Ready; with <c>?serializable=true</c> only alive, which needs no leader.</summary>
+    private static async Task HealthAsync(HttpContext context, EtcdNode node)
+    {
+        string? reason = await WhyNotAsync(node, needsLeader: context.Request.Query["serializable"] != "true", context.RequestAborted).ConfigureAwait(false);
+        await GatewayAnswers.SendAsync(context, StatusOf(reason), json =>
+        {
+            json.WriteString("health"u8, reason is null ? "true" : "false");
+            json.WriteString("reason"u8, reason ?? "");
+        }).ConfigureAwait(false);
+    }
+
+    private static async Task LiveAsync(HttpContext context, EtcdNode node)
+    {
+        string? reason = await WhyNotAsync(node, needsLeader: false, context.RequestAborted).ConfigureAwait(false);
+        context.Response.StatusCode = StatusOf(reason);
+        context.Response.ContentType = "text/plain; charset=utf-8";
+        string text = reason is not null ? $"[-]serializable_read failed: {reason}\n"
+            : context.Request.Query.ContainsKey("verbose") ? "[+]serializable_read ok\nok\n"
+            : "ok\n";
+        if (!HttpMethods.IsHead(context.Request.Method)) await context.Response.WriteAsync(text, context.RequestAborted).ConfigureAwait(false);
+    }
+
+    private static int StatusOf(string? reason) => reason is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+
+    /// <returns>Null: it is healthy.</returns>
+    private static async Task<string?> WhyNotAsync(EtcdNode node, bool needsLeader, CancellationToken cancellationToken)
+    {
+        if (node.Handle.Engine is not { } engine) return needsLeader ? "This node is still starting." : null;
+        if (needsLeader && node.Stopping.IsCancellationRequested) return "This node is stopping.";
+
+        // As for /healthz, a node whose state another one contradicts is not alive.
+        return needsLeader || engine.Metrics.DoubtIndex > 0 ? (await engine.GetReadinessAsync(cancellationToken).ConfigureAwait(false)).Reason : null;
+    }
+}

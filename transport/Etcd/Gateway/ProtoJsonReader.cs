@@ -1,0 +1,102 @@
+using System.Buffers;
+using System.Collections;
+using System.Globalization;
+using System.Numerics;
+using System.Text.Json;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+
+namespace DEngine.Etcd.Gateway;
+
+/// <summary>
+/// Reads a request as etcd's gateway does: fields by either spelling, numbers bare or quoted, null for absent, unknown fields ignored. Protobuf's own parser
+/// will not do: it rounds a bare lease id to 53 bits, and takes a misspelt enum for the first one.
+/// </summary>
+internal static class ProtoJsonReader
+{
+    /// <summary>A nested transaction takes three levels, and the store refuses those that are too deep by its own rule.</summary>
+    private const int DepthMax = 128;
+
+    /// <summary>Reads the next value of a body into an empty message.</summary>
+    /// <param name="bytes">What has come; afterwards what follows the value.</param>
+    /// <param name="isLast">The body ends with these bytes.</param>
+    /// <param name="message">Untouched unless there is a value.</param>
+    /// <returns>False: there is no whole value.</returns>
+    /// <exception cref="RpcException">It is no JSON, or not such a message.</exception>
+    public static bool TryRead(ref ReadOnlySequence<byte> bytes, bool isLast, IMessage message)
+    {
+        SequenceReader<byte> start = new(bytes);
+        _ = start.AdvancePastAny(" \t\r\n"u8);
+        bytes = start.UnreadSequence;
+        if (bytes.IsEmpty) return false;
+        try
+        {
+            Utf8JsonReader reader = new(bytes, isLast, new JsonReaderState(new JsonReaderOptions { MaxDepth = DepthMax }));
+            if (!JsonDocument.TryParseValue(ref reader, out JsonDocument? document)) return false;
+            using (document) _ = Fill(message, document.RootElement);
+            bytes = bytes.Slice(reader.BytesConsumed);
+            return true;
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            throw Invalid($"the body is not JSON: {e.Message}");
+        }
+    }
+
+    private static IMessage Fill(IMessage message, JsonElement json)
+    {
+        if (json.ValueKind == JsonValueKind.Null) return message;
+        if (json.ValueKind != JsonValueKind.Object) throw Invalid($"a {message.Descriptor.Name} must be a JSON object");
+        foreach (JsonProperty property in json.EnumerateObject())
+        {
+            if (property.Value.ValueKind == JsonValueKind.Null || Find(message.Descriptor, property) is not { } field) continue;
+            if (!field.IsRepeated)
+            {
+                field.Accessor.SetValue(message, ValueOf(field, property.Value));
+                continue;
+            }
+
+            if (property.Value.ValueKind != JsonValueKind.Array) throw Invalid($"{field.Name} must be an array");
+            IList items = (IList)field.Accessor.GetValue(message);
+            foreach (JsonElement item in property.Value.EnumerateArray()) _ = items.Add(ValueOf(field, item));
+        }
+
+        return message;
+    }
+
+    private static FieldDescriptor? Find(MessageDescriptor message, JsonProperty property) =>
+        message.Fields.InDeclarationOrder().FirstOrDefault(field => property.NameEquals(field.Name) || property.NameEquals(field.JsonName));
+
+    private static object ValueOf(FieldDescriptor field, JsonElement json) => field.FieldType switch
+    {
+        FieldType.Message => Fill(field.MessageType.Parser.ParseFrom(ByteString.Empty), json),
+        FieldType.Bytes => json.ValueKind == JsonValueKind.String && json.TryGetBytesFromBase64(out byte[]? bytes)
+            ? UnsafeByteOperations.UnsafeWrap(bytes)
+            : throw Invalid($"{field.Name} must be a string in base64"),
+        FieldType.String => json.ValueKind == JsonValueKind.String ? json.GetString()! : throw Invalid($"{field.Name} must be a string"),
+        FieldType.Bool => json.ValueKind is JsonValueKind.True or JsonValueKind.False ? json.GetBoolean() : throw Invalid($"{field.Name} must be true or false"),
+        FieldType.Enum => EnumOf(field, json),
+        FieldType.Int64 => NumberOf<long>(field, json),
+        FieldType.UInt64 => NumberOf<ulong>(field, json),
+        FieldType.Int32 => NumberOf<int>(field, json),
+        FieldType.UInt32 => NumberOf<uint>(field, json),
+        _ => throw new NotSupportedException($"{field.FullName} is of type {field.FieldType}, which no request has"),
+    };
+
+    private static object EnumOf(FieldDescriptor field, JsonElement json)
+    {
+        int number = json.ValueKind != JsonValueKind.String ? NumberOf<int>(field, json)
+            : field.EnumType.Values.FirstOrDefault(value => json.ValueEquals(value.Name))?.Number
+            ?? throw Invalid($"{field.Name} must be one of {string.Join(", ", field.EnumType.Values.Select(value => value.Name))}");
+        return Enum.ToObject(field.EnumType.ClrType, number);
+    }
+
+    private static T NumberOf<T>(FieldDescriptor field, JsonElement json)
+        where T : struct, IBinaryInteger<T>, IMinMaxValue<T> =>
+        T.TryParse(json.ValueKind == JsonValueKind.String ? json.GetString() : json.GetRawText(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out T number)
+            ? number
+            : throw Invalid($"{field.Name} must be a whole number from {T.MinValue} to {T.MaxValue}");
+
+    private static RpcException Invalid(string message) => EtcdErrors.Own(StatusCode.InvalidArgument, message);
+}

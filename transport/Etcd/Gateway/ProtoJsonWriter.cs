@@ -1,0 +1,62 @@
+using System.Collections;
+using System.Globalization;
+using System.Text.Json;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+
+namespace DEngine.Etcd.Gateway;
+
+/// <summary>Writes an answer as etcd's gateway does: the fields' own names, 64-bit numbers as strings, no zero values, and no spaces, for scripts match on it.</summary>
+internal static class ProtoJsonWriter
+{
+    public static void WriteFields(Utf8JsonWriter json, IMessage message)
+    {
+        foreach (FieldDescriptor field in message.Descriptor.Fields.InFieldNumberOrder())
+        {
+            object? value = field.Accessor.GetValue(message);
+            if (field.HasPresence ? !field.Accessor.HasValue(message) : IsZero(value)) continue;
+            json.WritePropertyName(field.Name);
+            if (!field.IsRepeated)
+            {
+                WriteValue(json, field, value);
+                continue;
+            }
+
+            json.WriteStartArray();
+            foreach (object item in (IList)value) WriteValue(json, field, item);
+            json.WriteEndArray();
+        }
+    }
+
+    private static bool IsZero(object value) =>
+        value is 0L or 0UL or 0 or 0U or false or "" or ByteString { IsEmpty: true } or IList { Count: 0 } || (value is Enum && NumberOf(value) == 0);
+
+    private static int NumberOf(object value) => Convert.ToInt32(value, CultureInfo.InvariantCulture);
+
+    private static void WriteValue(Utf8JsonWriter json, FieldDescriptor field, object value)
+    {
+        switch (value)
+        {
+            case IMessage message:
+                json.WriteStartObject();
+                WriteFields(json, message);
+                json.WriteEndObject();
+                break;
+            case ByteString bytes:
+                json.WriteBase64StringValue(bytes.Span);
+                break;
+            case bool flag:
+                json.WriteBooleanValue(flag);
+                break;
+            case string or long or ulong:
+                json.WriteStringValue(Convert.ToString(value, CultureInfo.InvariantCulture));
+                break;
+            case Enum when field.EnumType.FindValueByNumber(NumberOf(value)) is { } known:
+                json.WriteStringValue(known.Name);
+                break;
+            default:
+                json.WriteNumberValue(Convert.ToInt64(value, CultureInfo.InvariantCulture));
+                break;
+        }
+    }
+}

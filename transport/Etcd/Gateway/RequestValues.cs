@@ -1,0 +1,92 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using DEngine.Server.Http;
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace DEngine.Etcd.Gateway;
+
+/// <summary>The requests of a stream: JSON values, one after the other, in a body that may stay open for hours. Its end is the client's half-close.</summary>
+internal sealed class RequestValues<T> : IAsyncStreamReader<T>, IAsyncDisposable
+    where T : class
+{
+    private readonly PipeReader _body;
+    private readonly RequestLimits _limits;
+    private readonly CancellationTokenSource _ending;
+    private readonly Lock _gate = new();
+    private Task _reading = Task.CompletedTask;
+    private bool _isDisposed;
+
+    public RequestValues(HttpContext context, RequestLimits limits, CancellationToken ending)
+    {
+        context.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
+        context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
+        (_body, _limits, _ending) = (context.Request.BodyReader, limits, CancellationTokenSource.CreateLinkedTokenSource(ending));
+    }
+
+    public T Current { get; private set; } = null!;
+
+    /// <summary>The longest request of a stream names two keys.</summary>
+    private long ValueBytesMax => (4L * _limits.KeyBytesMax) + (4 << 10);
+
+    public Task<bool> MoveNext(CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            Task<bool> reading = _isDisposed ? Task.FromResult(false) : ReadAsync(cancellationToken);
+            _reading = reading;
+            return reading;
+        }
+    }
+
+    /// <summary>A service may return while its read waits. That read has to end before the body is used again.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        lock (_gate) _isDisposed = true;
+        await _ending.CancelAsync().ConfigureAwait(false);
+        await _reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _ending.Dispose();
+    }
+
+    private async Task<bool> ReadAsync(CancellationToken cancellationToken)
+    {
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token, cancellationToken);
+        T request = Activator.CreateInstance<T>();
+        long held = 0;
+        try
+        {
+            while (true)
+            {
+                ReadResult read = await ReadBytesAsync(either.Token).ConfigureAwait(false);
+                ReadOnlySequence<byte> rest = read.Buffer;
+                bool isWhole = false;
+                try
+                {
+                    isWhole = ProtoJsonReader.TryRead(ref rest, read.IsCompleted, (IMessage)request);
+                    if (isWhole) Current = request;
+                    if (isWhole || read.IsCompleted) return isWhole;
+                    if (rest.Length > ValueBytesMax) throw EtcdErrors.TooLarge();
+                    if (!_limits.Memory.TryHold(ref held, rest.Length)) throw EtcdErrors.TooManyRequests();
+                }
+                finally
+                {
+                    _body.AdvanceTo(rest.Start, isWhole ? rest.Start : rest.End);
+                }
+            }
+        }
+        finally
+        {
+            _limits.Memory.Release(ref held);
+        }
+    }
+
+    /// <summary>Kestrel's body cannot be read again after a read that a token has cancelled, so the read is woken instead.</summary>
+    private async ValueTask<ReadResult> ReadBytesAsync(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        await using (cancellationToken.Register(_body.CancelPendingRead).ConfigureAwait(false))
+            return await _body.ReadAsync(CancellationToken.None).ConfigureAwait(false);
+    }
+}
