@@ -52,6 +52,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
         Grpc.Health.V1.Health.BindService(binder, new HealthService(_node));
         ReflectionService.Bind(binder);
         _services.Bind(binder);
+        Rust.RustClientService.Bind(binder, _node);
     }
 
     public GrpcActivatorHandle<EtcdServices> Create(IServiceProvider serviceProvider) => new(_services, created: false, state: null);

@@ -1,0 +1,172 @@
+using DEngine.Etcd.Rpc.Rust;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+using Google.Protobuf;
+using Grpc.Core;
+using EventKind = DEngine.Etcd.Rpc.Rust.WatchResponse.Types.Kind;
+using Policy = DEngine.Etcd.Rpc.Rust.ClientReadRequest.Types.Policy;
+using WatchRequest = DEngine.Etcd.Rpc.Rust.WatchRequest;
+
+namespace DEngine.Etcd.Rust;
+
+/// <summary>The client service of the Rust library d-engine. Every node serves it, so no answer sends a client to the leader.</summary>
+internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftClientServiceBase
+{
+    /// <summary>Hands the methods of both of d-engine's services to a binder.</summary>
+    public static void Bind(ServiceBinderBase binder, EtcdNode node)
+    {
+        RaftClientService.BindService(binder, new RustClientService(node));
+        ClusterManagementService.BindService(binder, new RustClusterService(node));
+    }
+
+    public override Task<ClientResponse> HandleClientWrite(ClientWriteRequest request, ServerCallContext context) => AnswerAsync(async () =>
+        new ClientResponse { WriteResult = new() { Succeeded = await WriteAsync(node.Enter(context).Client, request.Command, context.CancellationToken).ConfigureAwait(false) } });
+
+    /// <summary>All keys are read at one revision. Those that do not exist are left out.</summary>
+    public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context) => AnswerAsync(async () =>
+    {
+        IKeyValueClient client = node.Enter(context).Client;
+        ReadConsistency? consistency = ConsistencyOf(request);
+        ClientResponse response = new() { ReadData = new() };
+        RangeOptions options = new();
+        long bytes = 0;
+        foreach (ByteString[] keys in request.Keys.Chunk(StoreLimits.OperationsMax))
+        {
+            Txn reads = Txn.Do(keys.Select(key => Txn.Get(key.Memory, options)));
+            TxnResult result = await client.CommitAsync(reads, consistency, context.CancellationToken).ConfigureAwait(false);
+            if (result.AreValuesUnavailable) throw TooLong();
+            foreach (KeyValueEntry entry in result.Responses.SelectMany(read => read.Entries)) response.ReadData.Results.Add(ToPair(entry, ref bytes));
+            options = options with { Revision = options.Revision > 0 ? options.Revision : result.Revision };
+        }
+
+        return response;
+    });
+
+    public override async Task<ScanResponse> HandleClientScan(ScanRequest request, ServerCallContext context)
+    {
+        IKeyValueClient client = node.Enter(context).Client;
+        ScanResponse response = new();
+        KeyRange keys = KeyRange.Prefix(request.Prefix.Memory);
+        RangeOptions options = new() { Limit = StoreLimits.PageEntriesMax };
+        for (long bytes = 0; ;)
+        {
+            RangeResult page = await client.GetRangeAsync(keys, options, context.CancellationToken).ConfigureAwait(false);
+            response.Revision = (ulong)page.Revision;
+            foreach (KeyValueEntry entry in page.Entries) response.Entries.Add(ToPair(entry, ref bytes));
+            if (!page.More) return response;
+            (keys, options) = (keys.Behind(page.Entries[^1].Key, descending: false), options with { Revision = page.Revision, Consistency = Consistency.Eventual });
+        }
+    }
+
+    public override async Task Watch(WatchRequest request, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
+    {
+        IKeyValueClient client = node.Enter(context).Client;
+        using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
+        KeyRange keys = request.Prefix ? KeyRange.Prefix(request.Key.Memory) : KeyRange.Key(request.Key.Memory);
+        long? revision = null;
+        try
+        {
+            await foreach (WatchBatch batch in client.WatchAsync(keys, new() { WithPrevious = request.PrevKv, WithProgress = true }, ending.Token).ConfigureAwait(false))
+            {
+                // The first batch says that the watch has begun. Clients learn that from the headers, and then scan.
+                if (revision is null)
+                    await context.WriteResponseHeadersAsync([]).ConfigureAwait(false);
+                else if (batch.Events.Count == 0)
+                    await responseStream.WriteAsync(new() { EventType = EventKind.Progress, Revision = (ulong)batch.Revision }, ending.Token).ConfigureAwait(false);
+                foreach (KeyEvent change in batch.Events) await responseStream.WriteAsync(ToResponse(change), ending.Token).ConfigureAwait(false);
+                revision = batch.Revision;
+            }
+        }
+        catch (DEngineException lost) when (lost.Code is ErrorCodes.Compacted or ErrorCodes.HistoryChanged)
+        {
+            WatchResponse canceled = new() { Key = request.Key, EventType = EventKind.Canceled, Error = ErrorCode.WatchBufferOverflow, Revision = (ulong)(revision ?? 0) };
+            await responseStream.WriteAsync(canceled, ending.Token).ConfigureAwait(false);
+        }
+    }
+
+    public override async Task WatchMembership(WatchMembershipRequest request, IServerStreamWriter<MembershipSnapshot> responseStream, ServerCallContext context)
+    {
+        EmbeddedEngine engine = node.Enter(context).Engine;
+        using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
+        long told = -1;
+        await foreach (IReadOnlyList<MemberDescription> _ in engine.MembershipChanges.WithCancellation(ending.Token).ConfigureAwait(false))
+        {
+            (IReadOnlyList<EngineMember> members, long index) = await engine.GetCommittedMembersAsync(ending.Token).ConfigureAwait(false);
+            if (index <= told) continue;
+            MembershipSnapshot snapshot = new() { CommittedIndex = (ulong)(told = index) };
+            foreach (EngineMember member in members) (member.IsVoter ? snapshot.Members : snapshot.Learners).Add(member.Id);
+            await responseStream.WriteAsync(snapshot, ending.Token).ConfigureAwait(false);
+        }
+
+        throw EtcdErrors.Stopped();
+    }
+
+    /// <returns>False only for a swap whose comparison has failed: deleting an absent key succeeds in d-engine.</returns>
+    private static async Task<bool> WriteAsync(IKeyValueClient client, ClientWriteRequest.Types.Command? command, CancellationToken cancellationToken)
+    {
+        switch (command)
+        {
+            case { CompareAndSwap: { } swap }:
+                ReadOnlyMemory<byte>? expected = (swap.HasExpectedValue ? swap.ExpectedValue : null)?.Memory;
+                return (await client.CompareAndSwapAsync(swap.Key.Memory, expected, swap.NewValue.Memory, cancellationToken).ConfigureAwait(false)).Succeeded;
+            case { Delete: { } delete }:
+                _ = await client.DeleteAsync(delete.Key.Memory, cancellationToken).ConfigureAwait(false);
+                return true;
+            case { Insert: { TtlSecs: 0 } insert }:
+                _ = await client.PutAsync(insert.Key.Memory, insert.Value.Memory, cancellationToken).ConfigureAwait(false);
+                return true;
+            case { Insert: { } insert }:
+                // The store refuses a time beyond its limit; the bound only keeps it from overflowing first.
+                TimeSpan timeToLive = TimeSpan.FromSeconds((long)Math.Min(insert.TtlSecs, (StoreLimits.TimeToLiveMsMax / 1000) + 1));
+                _ = await client.PutAsync(insert.Key.Memory, insert.Value.Memory, timeToLive, cancellationToken).ConfigureAwait(false);
+                return true;
+            default:
+                throw new InvalidRequestException("A write needs an insert, a delete or a compare-and-swap.");
+        }
+    }
+
+    /// <summary>d-engine's clients expect the refusal of a read or write inside its answer.</summary>
+    private static async Task<ClientResponse> AnswerAsync(Func<Task<ClientResponse>> serve)
+    {
+        try
+        {
+            return await serve().ConfigureAwait(false);
+        }
+        catch (DEngineException refusal)
+        {
+            ErrorCode code = refusal.Code switch
+            {
+                ErrorCodes.UnknownOutcome => ErrorCode.ConnectionTimeout,
+                ErrorCodes.NoLeader or ErrorCodes.NotReady => ErrorCode.ClusterUnavailable,
+                ErrorCodes.Overloaded => ErrorCode.RateLimited,
+                ErrorCodes.StorageFull => ErrorCode.DiskFull,
+                _ => ErrorCode.InvalidRequest,
+            };
+            return new ClientResponse { Error = code, Metadata = new() { DebugMessage = refusal.Message } };
+        }
+    }
+
+    private static ReadConsistency? ConsistencyOf(ClientReadRequest request) => !request.HasConsistencyPolicy ? null : request.ConsistencyPolicy switch
+    {
+        Policy.Lease => ReadConsistency.Lease,
+        Policy.Linearizable => ReadConsistency.Linearizable,
+        Policy.Eventual => ReadConsistency.Eventual,
+        _ => throw new InvalidRequestException($"There is no consistency policy {request.ConsistencyPolicy}; there are 0, 1 and 2."),
+    };
+
+    private static Pair ToPair(in KeyValueEntry entry, ref long bytes) => (bytes += entry.Key.Length + entry.Value.Length) > StoreLimits.ResultBytesMax
+        ? throw TooLong()
+        : new Pair { Key = UnsafeByteOperations.UnsafeWrap(entry.Key), Value = UnsafeByteOperations.UnsafeWrap(entry.Value) };
+
+    private static RpcException TooLong() =>
+        EtcdErrors.Own(StatusCode.ResourceExhausted, $"the answer would have more than {StoreLimits.ResultBytesMax >> 20} MiB; ask for fewer keys");
+
+    private static WatchResponse ToResponse(in KeyEvent change) => new()
+    {
+        Key = UnsafeByteOperations.UnsafeWrap(change.Entry.Key),
+        Value = UnsafeByteOperations.UnsafeWrap(change.Entry.Value),
+        EventType = change.Type == KeyEventType.Put ? EventKind.Put : EventKind.Delete,
+        Revision = (ulong)change.Entry.Revision,
+        PrevValue = UnsafeByteOperations.UnsafeWrap(change.Previous?.Value ?? default),
+    };
+}

@@ -1,0 +1,34 @@
+using DEngine.Etcd.Rpc.Rust;
+using Grpc.Core;
+using static DEngine.Etcd.Rpc.Rust.NodeMeta.Types;
+
+namespace DEngine.Etcd.Rust;
+
+/// <summary>Tells clients of the Rust library d-engine the members and the leader. Its calls between nodes are not served.</summary>
+internal sealed class RustClusterService(EtcdNode node) : ClusterManagementService.ClusterManagementServiceBase
+{
+    /// <summary>Clients read from every node that is listed, so witnesses are left out.</summary>
+    public override async Task<ClusterMembership> GetClusterMetadata(MetadataRequest request, ServerCallContext context)
+    {
+        EmbeddedEngine engine = node.Enter(context).Engine;
+        (IReadOnlyList<EngineMember> members, long index) = await engine.GetCommittedMembersAsync(context.CancellationToken).ConfigureAwait(false);
+        uint? leader = engine.Leader?.NodeId;
+        ClusterMembership response = new() { Version = (ulong)index };
+        if (leader is { } known) response.CurrentLeaderId = known;
+        response.Nodes.AddRange(members.Where(member => engine.ServesClients(member.Id)).Select(member => new NodeMeta
+        {
+            Id = member.Id,
+            Address = member.Address,
+            Role = member.Id == leader ? Duty.Leader : member.IsVoter ? Duty.Follower : Duty.Learner,
+            Status = member.IsVoter ? State.Active : member.Status == "read_only" ? State.ReadOnly : State.Promotable,
+        }));
+        return response;
+    }
+
+    public override Task<LeaderDiscoveryResponse> DiscoverLeader(LeaderDiscoveryRequest request, ServerCallContext context)
+    {
+        EmbeddedEngine engine = node.Enter(context).Engine;
+        LeaderInfo? leader = engine.Leader;
+        return Task.FromResult(new LeaderDiscoveryResponse { LeaderId = leader?.NodeId ?? 0, LeaderAddress = leader?.Address ?? "", Term = (ulong)engine.Metrics.Term });
+    }
+}
