@@ -19,7 +19,7 @@ namespace DEngine.Storage.Backups;
 internal sealed class RevisionBump : IDisposable
 {
     /// <summary>Half of the indexes that messages can carry. The other half is left for the new cluster's entries.</summary>
-    private const long IndexMax = 1L << 47;
+    public const long IndexMax = 1L << 47;
 
     private readonly SnapshotFiles _target;
     private readonly long _index;

@@ -39,12 +39,14 @@ internal sealed class BackupFile : IDisposable
     public void Write(ReadOnlySpan<byte> bytes) => Open().Write(bytes);
 
     /// <summary>Makes it durable and gives it its name.</summary>
+    /// <param name="check">Told where to read it before it has its name. If this throws, nothing is left of it.</param>
     /// <exception cref="IOException">There is a file of that name by now, or the device failed.</exception>
-    public void Complete()
+    public void Complete(Action<string>? check = null)
     {
         Open().Flush();
         DurableFile.Sync(Open().SafeFileHandle, PartialPath);
         Open().Dispose();
+        check?.Invoke(PartialPath);
         _file = null;
         try
         {

@@ -1,0 +1,67 @@
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Storage.Backups;
+
+/// <summary>Gathers another system's keys and leases in memory, and writes them as a backup. One thread at a time.</summary>
+internal sealed class ImportedStore
+{
+    private readonly StoreEngine _engine = new(NodeFill.Default, MemoryValues.Instance);
+    private readonly Dictionary<long, List<byte[]>> _leasedKeys = [];
+
+    /// <param name="sourceRevision">The revision at which the other system is read.</param>
+    /// <exception cref="InvalidDataException">A store cannot go on from it.</exception>
+    public ImportedStore(long sourceRevision)
+    {
+        if (sourceRevision is < 1 or >= RevisionBump.IndexMax)
+            throw new InvalidDataException($"its revision is {sourceRevision}, and a store goes on only from 1 to {RevisionBump.IndexMax - 1}");
+
+        // The changes of the source's last revision are not here, so a watch from that one has to be told "compacted".
+        _engine.BeginHistoryAt(Revision = sourceRevision + 1);
+    }
+
+    /// <summary>The backup's index, where its history begins. No key has this revision.</summary>
+    public long Revision { get; }
+
+    /// <summary>The leases that keys name. <see cref="AddLease"/> is due for each.</summary>
+    public IEnumerable<long> LeasesInUse => _leasedKeys.Keys;
+
+    /// <summary>Adds a key, each once.</summary>
+    /// <exception cref="InvalidDataException">No store can hold such an entry.</exception>
+    public void AddKey(in KeyValueEntry entry)
+    {
+        if (entry.Key.IsEmpty || entry.Version < 1 || entry.CreateRevision < 1 || entry.Revision < entry.CreateRevision || entry.Revision >= Revision)
+        {
+            throw new InvalidDataException(
+                $"it has a key of {entry.Key.Length} bytes with version {entry.Version} and revisions {entry.CreateRevision} to {entry.Revision}, which cannot be");
+        }
+
+        _engine.Keys.RestoreBase(entry.Key.Span, entry.Value.Span, new RecordFacts(entry.CreateRevision, entry.Revision, entry.Version, entry.Lease));
+        if (entry.Lease == 0) return;
+        if (!_leasedKeys.TryGetValue(entry.Lease, out List<byte[]>? keys)) _leasedKeys[entry.Lease] = keys = [];
+        keys.Add(entry.Key.ToArray());
+    }
+
+    /// <summary>Adds a lease, each once, after all keys. Its remaining time runs from when the restored cluster has a leader.</summary>
+    public void AddLease(long id, long timeToLiveMs, long remainingMs)
+    {
+        _engine.Leases.Set(new LeaseRecord(id, timeToLiveMs, remainingMs, IsImplicit: false));
+        if (!_leasedKeys.Remove(id, out List<byte[]>? keys)) return;
+        foreach (byte[] key in keys) _engine.Leases.Attach(_engine.Keys.Live.Find(key)!);
+    }
+
+    /// <param name="receive">Told the bytes of the backup, in order; valid during the call.</param>
+    public void Write(Action<ReadOnlyMemory<byte>> receive)
+    {
+        Invariant.Holds(_leasedKeys.Count == 0, "every lease that a key names is in the backup");
+        using var capture = new SnapshotCapture(
+            new LogPosition(Term: 1, Index: Revision), membership: null, new SessionTable(new SessionOptions()).Capture(),
+            new StoreCapture(_engine.Freeze(Revision), KeyValueStore.PieceBytes), applied: _engine.Digest, _engine.Digest, TimeSpan.Zero)
+        { Level = FeatureLevel.Second };
+        var writer = new BackupWriter(capture);
+        while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
+    }
+}

@@ -1,0 +1,112 @@
+using DEngine.Configuration;
+using DEngine.Etcd.Rpc;
+using DEngine.Server.CommandLine.Snapshots;
+using DEngine.Storage.Backups;
+
+namespace DEngine.Server.CommandLine.Import;
+
+/// <summary>What an import has written.</summary>
+/// <param name="SourceRevision">The revision of etcd that the keys are of.</param>
+/// <param name="Revision">Of the backup.</param>
+/// <param name="Keys">How many.</param>
+/// <param name="Leases">How many.</param>
+internal sealed record ImportResult(long SourceRevision, long Revision, long Keys, long Leases);
+
+/// <summary>One import: etcd's keys at one revision and its leases, as a backup. It takes as much memory as a node with those keys.</summary>
+internal sealed class EtcdImport(EtcdSource source, Terminal terminal)
+{
+    /// <summary>The most that raft.limits.max_key_bytes and max_value_bytes may be.</summary>
+    private const int KeyBytesMax = 65_536, ValueBytesMax = 16 << 20;
+
+    private const long LeaseSecondsMax = 9_000_000_000;
+    private const int LeasesAtOnce = 64;
+
+    /// <summary>The file gets its name only when it has been read back.</summary>
+    /// <exception cref="InvalidDataException">etcd has answered with what no store can hold, or the file is not what was read.</exception>
+    public async Task<ImportResult> RunAsync(BackupFile file, CancellationToken cancellationToken)
+    {
+        ImportResult result = await CopyAsync(file, cancellationToken).ConfigureAwait(false);
+        file.Complete(path => Verify(SnapshotContent.Read(path), result));
+        return result;
+    }
+
+    private static void Verify(SnapshotContent content, ImportResult expected)
+    {
+        if (content.Damage.Count > 0) throw new InvalidDataException($"the file cannot be read back: {content.Damage[0]}");
+        if ((content.Keys, content.Store?.Leases, content.Store?.Revision) != (expected.Keys, expected.Leases, expected.Revision))
+            throw new InvalidDataException($"it has {expected.Keys} keys and {expected.Leases} leases, and the file {content.Keys} and {content.Store?.Leases}");
+    }
+
+    private async Task<ImportResult> CopyAsync(BackupFile file, CancellationToken cancellationToken)
+    {
+        (long revision, long keys) = await source.CountAsync(cancellationToken).ConfigureAwait(false);
+        ImportedStore store = new(revision);
+        await CopyKeysAsync(store, revision, keys, cancellationToken).ConfigureAwait(false);
+        long leases = await CopyLeasesAsync(store, cancellationToken).ConfigureAwait(false);
+        if ((await source.CountAsync(cancellationToken).ConfigureAwait(false)).Revision is var now && now > revision)
+        {
+            terminal.Warn(
+                $"etcd has gone on to revision {now} meanwhile, and those writes are not in the file. For a move without loss, stop its writers and import again");
+        }
+
+        store.Write(bytes =>
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            file.Write(bytes.Span);
+        });
+        return new ImportResult(revision, store.Revision, keys, leases);
+    }
+
+    private async Task CopyKeysAsync(ImportedStore store, long revision, long count, CancellationToken cancellationToken)
+    {
+        (long done, int keyBytes, int valueBytes) = (0, 0, 0);
+        using (ProgressBar bar = new(terminal.Error, $"reading {count} keys at revision {revision}", count))
+        {
+            await foreach (KeyValueEntry entry in source.ReadKeysAsync(revision, cancellationToken).ConfigureAwait(false))
+            {
+                store.AddKey(entry);
+                (keyBytes, valueBytes) = (Math.Max(keyBytes, entry.Key.Length), Math.Max(valueBytes, entry.Value.Length));
+                bar.Show(++done);
+            }
+
+            bar.Show(done);
+        }
+
+        LimitsOptions defaults = new();
+        JudgeLength("key", keyBytes, defaults.MaxKeyBytes, KeyBytesMax);
+        JudgeLength("value", valueBytes, defaults.MaxValueBytes, ValueBytesMax);
+    }
+
+    private void JudgeLength(string what, int longest, int byDefault, int atMost)
+    {
+        if (longest > atMost) throw new InvalidDataException($"its longest {what} has {longest} bytes, and a node takes at most {atMost}. Delete or shorten it");
+        if (longest > byDefault) terminal.Warn($"the longest {what} has {longest} bytes: set raft.limits.max_{what}_bytes to at least that on every node");
+    }
+
+    /// <returns>How many the backup has.</returns>
+    private async Task<long> CopyLeasesAsync(ImportedStore store, CancellationToken cancellationToken)
+    {
+        HashSet<long> inUse = [.. store.LeasesInUse];
+        long[] ids = [.. inUse.Union(await source.ListLeasesAsync(cancellationToken).ConfigureAwait(false))];
+        if (ids.Length == 0) return 0;
+        (long done, long added) = (0, 0);
+        using ProgressBar bar = new(terminal.Error, $"reading {ids.Length} leases", ids.Length);
+        foreach (long[] some in ids.Chunk(LeasesAtOnce))
+        {
+            LeaseTimeToLiveResponse[] leases = await Task.WhenAll(some.Select(id => source.ReadLeaseAsync(id, cancellationToken))).ConfigureAwait(false);
+
+            // A lease that has ended since the keys were read is kept for them, without time left: the new cluster deletes them as etcd has.
+            foreach ((long id, LeaseTimeToLiveResponse lease) in some.Zip(leases).Where(pair => pair.Second.GrantedTTL > 0 || inUse.Contains(pair.First)))
+            {
+                // etcd rounds the remaining time down, and a lease must not end early.
+                long seconds = Math.Clamp(lease.GrantedTTL, 1, LeaseSecondsMax);
+                store.AddLease(id, seconds * 1000, (Math.Clamp(lease.TTL, -1, seconds - 1) + 1) * 1000);
+                added++;
+            }
+
+            bar.Show(done += some.Length);
+        }
+
+        return added;
+    }
+}

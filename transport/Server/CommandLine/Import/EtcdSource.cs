@@ -1,0 +1,96 @@
+using System.Net.Security;
+using System.Runtime.CompilerServices;
+using DEngine.Etcd.Rpc;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+
+namespace DEngine.Server.CommandLine.Import;
+
+/// <summary>Reads a running etcd, and changes nothing there. Its calls throw <see cref="RpcException"/>.</summary>
+internal sealed class EtcdSource : IDisposable
+{
+    /// <summary>etcd builds a whole page in memory, so the number of keys follows their size.</summary>
+    private const int PageBytes = 8 << 20;
+
+    private const int PageKeysMax = 10_000;
+
+    private static readonly ByteString Zero = ByteString.CopyFrom(0);
+
+    private readonly GrpcChannel _channel;
+    private readonly TimeSpan _timeout;
+    private readonly Metadata _login = [];
+
+    /// <param name="endpoint">With the scheme http or https.</param>
+    /// <param name="certificates">For https.</param>
+    /// <param name="timeout">Of each call.</param>
+    public EtcdSource(Uri endpoint, TlsCertificates certificates, TimeSpan timeout)
+    {
+        SslClientAuthenticationOptions tls = new() { CertificateChainPolicy = certificates.Current.CreatePolicy(), ClientCertificateContext = certificates.Current.Own };
+        _timeout = timeout;
+        _channel = GrpcChannel.ForAddress(endpoint, new GrpcChannelOptions
+        {
+            HttpHandler = new SocketsHttpHandler { UseProxy = false, SslOptions = tls },
+            DisposeHttpClient = true,
+            MaxReceiveMessageSize = 8 * PageBytes,
+        });
+    }
+
+    public async Task LogInAsync(string name, string password, CancellationToken cancellationToken)
+    {
+        AuthenticateRequest request = new() { Name = name, Password = password };
+        _login.Add("token", (await new Auth.AuthClient(_channel).AuthenticateAsync(request, Options(cancellationToken)).ConfigureAwait(false)).Token);
+    }
+
+    /// <summary>The present revision, and how many keys it has.</summary>
+    public async Task<(long Revision, long Keys)> CountAsync(CancellationToken cancellationToken)
+    {
+        RangeResponse all = await RangeAsync(new RangeRequest { Key = Zero, RangeEnd = Zero, CountOnly = true }, cancellationToken).ConfigureAwait(false);
+        return (all.Header?.Revision ?? 0, all.Count);
+    }
+
+    /// <summary>All keys as they were at a revision, in order.</summary>
+    public async IAsyncEnumerable<KeyValueEntry> ReadKeysAsync(long revision, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        RangeRequest request = new() { Key = Zero, RangeEnd = Zero, Revision = revision, Limit = 32 };
+        while (true)
+        {
+            RangeResponse page = await ReadPageAsync(request, cancellationToken).ConfigureAwait(false);
+            foreach (Etcd.Rpc.KeyValue key in page.Kvs)
+                yield return new KeyValueEntry(key.Key.Memory, key.Value.Memory, key.ModRevision) { CreateRevision = key.CreateRevision, Version = key.Version, Lease = key.Lease };
+            if (!page.More || page.Kvs.Count == 0) yield break;
+            request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
+            request.Limit = Math.Clamp((long)PageBytes * page.Kvs.Count / page.CalculateSize(), 1, Math.Min(4 * request.Limit, PageKeysMax));
+        }
+    }
+
+    public async Task<IEnumerable<long>> ListLeasesAsync(CancellationToken cancellationToken) =>
+        (await new Lease.LeaseClient(_channel).LeaseLeasesAsync(new LeaseLeasesRequest(), Options(cancellationToken)).ConfigureAwait(false)).Leases.Select(lease => lease.ID);
+
+    /// <summary>Its granted time is 0 if it has ended.</summary>
+    public async Task<LeaseTimeToLiveResponse> ReadLeaseAsync(long id, CancellationToken cancellationToken) =>
+        await new Lease.LeaseClient(_channel).LeaseTimeToLiveAsync(new LeaseTimeToLiveRequest { ID = id }, Options(cancellationToken)).ConfigureAwait(false);
+
+    public void Dispose() => _channel.Dispose();
+
+    /// <summary>Long values may follow short ones, and make a page too long. The request then asks for fewer keys.</summary>
+    private async Task<RangeResponse> ReadPageAsync(RangeRequest request, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                return await RangeAsync(request, cancellationToken).ConfigureAwait(false);
+            }
+            catch (RpcException tooLong) when (tooLong.StatusCode == StatusCode.ResourceExhausted && request.Limit > 1)
+            {
+                request.Limit = Math.Max(1, request.Limit / 16);
+            }
+        }
+    }
+
+    private async Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellationToken) =>
+        await new KV.KVClient(_channel).RangeAsync(request, Options(cancellationToken)).ConfigureAwait(false);
+
+    private CallOptions Options(CancellationToken cancellationToken) => new(_login, DateTime.UtcNow + _timeout, cancellationToken);
+}

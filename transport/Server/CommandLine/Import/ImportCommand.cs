@@ -1,0 +1,110 @@
+using System.CommandLine;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Server.CommandLine.Snapshots;
+using Grpc.Core;
+
+namespace DEngine.Server.CommandLine.Import;
+
+/// <summary><c>import --from-etcd ENDPOINT FILE</c>: a running etcd's keys and leases, as a backup that <c>snapshot restore</c> takes.</summary>
+internal sealed class ImportCommand(Terminal terminal)
+{
+    private const string PasswordVariable = "ETCDCTL_PASSWORD";
+
+    private readonly Option<string> _endpoint = new("--from-etcd")
+    {
+        Description = "One member of the etcd cluster: HOST:PORT, http://HOST:PORT or https://HOST:PORT",
+        HelpName = "ENDPOINT",
+        Required = true,
+    };
+
+    private readonly Argument<string> _file = new("FILE") { Description = "Where to; its directory has to be there" };
+    private readonly Option<bool> _force = new("--force") { Description = "Replace FILE when it is there" };
+    private readonly Option<string?> _authority = new("--cacert") { Description = "The authority of etcd's certificate (PEM)", HelpName = "FILE" };
+    private readonly Option<string?> _certificate = new("--cert") { Description = "The certificate to show to etcd (PEM)", HelpName = "FILE" };
+    private readonly Option<string?> _key = new("--key") { Description = "Its private key (PEM)", HelpName = "FILE" };
+
+    private readonly Option<string?> _user = new("--user")
+    {
+        Description = $"A user of etcd that may read every key. Without a password here, it comes from {PasswordVariable}",
+        HelpName = "NAME[:PASSWORD]",
+    };
+
+    private readonly Option<double> _timeout = new("--timeout")
+    {
+        Description = "Give up when one request has taken so many seconds",
+        HelpName = "SECONDS",
+        DefaultValueFactory = _ => 30,
+        CustomParser = ClientOptions.ParseSeconds,
+    };
+
+    public Command Build()
+    {
+        Command command = new("import", "Write the keys and leases of a running etcd, with their revisions, as a backup")
+        {
+            _endpoint, _file, _force, _authority, _certificate, _key, _user, _timeout,
+        };
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        string path = parsed.GetValue(_file)!;
+        bool hasCertificates = (parsed.GetValue(_authority) ?? parsed.GetValue(_certificate)) is not null;
+        if (ToUri(parsed.GetValue(_endpoint)!, hasCertificates) is not { } endpoint)
+            return terminal.Fail(ExitCode.WrongUse, "--from-etcd: give one member as HOST:PORT, http://HOST:PORT or https://HOST:PORT, such as 127.0.0.1:2379");
+        string[]? login = parsed.GetValue(_user)?.Split(':', 2);
+        string? password = login is [_, var given] ? given : terminal.Variable(PasswordVariable);
+        if (login is not null && password is null) return terminal.Fail(ExitCode.WrongUse, $"--user: give the password as NAME:PASSWORD, or in {PasswordVariable}");
+
+        string failure = $"nothing was imported from etcd at {endpoint.Authority}";
+        try
+        {
+            TlsCertificates certificates = TlsCertificates.FromPemFiles(parsed.GetValue(_authority), parsed.GetValue(_certificate), parsed.GetValue(_key));
+            using BackupFile file = new(path, parsed.GetValue(_force));
+            using EtcdSource source = new(endpoint, certificates, TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
+            if (login is not null) await source.LogInAsync(login[0], password!, cancellationToken).ConfigureAwait(false);
+            ImportResult result = await new EtcdImport(source, terminal).RunAsync(file, cancellationToken).ConfigureAwait(false);
+            terminal.Out.WriteLine(
+                $"imported {result.Keys} keys and {result.Leases} leases of etcd's revision {result.SourceRevision} to {path}, and verified the file. "
+                + $"Revisions go on from {result.Revision}. For each node of the new cluster: dengine snapshot restore {ScreenText.Quote(path)} --config FILE");
+            return ExitCode.Done;
+        }
+        catch (Exception error) when (error is RpcException or OperationCanceledException && cancellationToken.IsCancellationRequested)
+        {
+            return terminal.Fail(ExitCode.Unreachable, $"{failure}: interrupted");
+        }
+        catch (RpcException refused)
+        {
+            (int exitCode, string reason) = Explain(refused.Status);
+            return terminal.Fail(exitCode, $"{failure}: {reason}");
+        }
+        catch (InvalidDataException unusable)
+        {
+            return terminal.Fail(ExitCode.No, $"{failure}: {unusable.Message}");
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return terminal.Fail(ExitCode.WrongUse, failed.Message);
+        }
+    }
+
+    private static Uri? ToUri(string text, bool hasCertificates)
+    {
+        string url = text.Contains("://", StringComparison.Ordinal) ? text.TrimEnd('/') : $"{(hasCertificates ? "https" : "http")}://{text}";
+        return url.Split("://", 2) is ["http" or "https", var address] && NodeAddress.TryParse(address, out _) && Uri.TryCreate(url, UriKind.Absolute, out Uri? uri)
+            ? uri
+            : null;
+    }
+
+    private static (int ExitCode, string Reason) Explain(Status status) => status.StatusCode switch
+    {
+        StatusCode.OutOfRange => (ExitCode.Unreachable, "it has compacted the revision while it was read. Pause its compaction or its writers, and import again"),
+        StatusCode.DeadlineExceeded => (ExitCode.Unreachable, "it has not answered in time. See that it has a leader, or raise --timeout"),
+        StatusCode.PermissionDenied or StatusCode.Unauthenticated or StatusCode.InvalidArgument =>
+            (ExitCode.WrongUse, $"{status.Detail}. Give a user that may read every key, by --user NAME:PASSWORD"),
+        _ when status.DebugException is { } cause => (ExitCode.Unreachable,
+            $"{cause.GetBaseException().Message.TrimEnd('.')}. Name its port for clients (2379 by default); with TLS give --cacert, and --cert and --key if it asks for them"),
+        _ => (ExitCode.Unreachable, status.Detail),
+    };
+}
