@@ -24,6 +24,7 @@ internal sealed class GrpcServer : IAsyncDisposable
 
         // TLS ends before Kestrel, which then sees the scheme https on a plain connection.
         KestrelServerOptions options = new() { AddServerHeader = false, AllowAlternateSchemes = true };
+        options.RequestHeaderEncodingSelector = AuthorityEncoding.Select;
 
         // With the default of 100, a unary call waits behind as many watches.
         options.Limits.Http2.MaxStreamsPerConnection = StreamsMax;
