@@ -35,6 +35,12 @@ internal sealed class Election(TimeSpan leaderProtection)
     /// </summary>
     public long? GivenUpTerm { get; private set; }
 
+    /// <summary>The node campaigns early, or is about to, because it suspects its leader.</summary>
+    public bool IsSuspecting { get; private set; }
+
+    /// <summary>The node leaves the next term to another one: pre-votes that it has asked for start no election.</summary>
+    public bool HasGivenWay { get; private set; }
+
     /// <summary>Whether a leader was heard from so recently that no other node may be elected (R3).</summary>
     public bool HasRecentLeader(TimeSpan now) => IsBound(now) || (_leaderContact is { } contact && now - contact < leaderProtection);
 
@@ -49,15 +55,15 @@ internal sealed class Election(TimeSpan leaderProtection)
     {
         Invariant.Holds(timeout > TimeSpan.Zero, "an election timeout takes time", timeout, now);
         Deadline = now + timeout;
-        _earlyTriesLeft = 0;
+        (IsSuspecting, _earlyTriesLeft) = (false, 0);
     }
 
     /// <summary>The election timeout has ended. The next one is short while the leader is suspected.</summary>
     public void OnTimeout(TimeSpan now, TimeSpan timeout)
     {
-        int triesLeft = Math.Max(_earlyTriesLeft - 1, 0);
+        (bool isEarly, int triesLeft) = (_earlyTriesLeft > 0, Math.Max(_earlyTriesLeft - 1, 0));
         ResetTimer(now, triesLeft > 0 && _earlyInterval < timeout ? _earlyInterval : timeout);
-        _earlyTriesLeft = triesLeft;
+        (IsSuspecting, _earlyTriesLeft) = (isEarly, triesLeft);
     }
 
     /// <summary>The leader may be gone: the timeout ends sooner, but not while that leader is protected (R3). <see cref="ResetTimer"/> undoes this.</summary>
@@ -69,8 +75,11 @@ internal sealed class Election(TimeSpan leaderProtection)
         TimeSpan free = _boundUntil > now ? _boundUntil : now;
         if (_leaderContact + leaderProtection is { } end && end > free) free = end;
         if (free + delay < Deadline) Deadline = free + delay;
-        (_earlyTriesLeft, _earlyInterval) = (EarlyTries, interval);
+        (IsSuspecting, _earlyTriesLeft, _earlyInterval) = (true, EarlyTries, interval);
     }
+
+    /// <summary>Holds until the node campaigns again.</summary>
+    public void GiveWay() => HasGivenWay = true;
 
     /// <summary>A leader has been heard from.</summary>
     public void OnLeaderContact(TimeSpan now)
@@ -86,6 +95,7 @@ internal sealed class Election(TimeSpan leaderProtection)
     /// <summary>The node campaigns: votes of before do not count.</summary>
     public void Begin(long? givenUpTerm)
     {
+        HasGivenWay = false;
         _votes.Clear();
         GivenUpTerm = givenUpTerm;
     }

@@ -28,7 +28,7 @@ public sealed partial class RaftNode
     {
         AdvanceTo(now);
 
-        // Nothing changes here, whatever the answer: not the term, not the timer (BUGS P5).
+        // Whatever the answer, the term stays, and so does the timer unless a suspicion has shortened it (BUGS P5).
         bool granted = request.Term >= Term && Counts && !ProtectsLeader() && MayVoteFor(from, request.Term, request.Voter) && IsUpToDate(request.LastLog);
         Explain(from, request.Term, request.LastLog, isPreVote: true, granted, isProtecting: ProtectsLeader());
         bool isShorter = request.LastLog < Log.Last && request.LastLog >= MembershipPosition;
@@ -36,6 +36,7 @@ public sealed partial class RaftNode
         Effects.Outbox.Send(from, new PreVoteResponse(granted ? request.Term : Term, granted, request.Candidate));
         if (IsWitness && request.LastLog < Log.Last && !ProtectsLeader()) AnswerShorterCandidate(from, request.LastLog);
         if (!granted) TellIfNoMember(from, request.Candidate);
+        else GiveWayIfSuspecting(from, request.LastLog);
     }
 
     public void OnPreVoteResponse(NodeId from, in PreVoteResponse response, TimeSpan now)
@@ -48,7 +49,7 @@ public sealed partial class RaftNode
         }
 
         if (Role != Role.PreCandidate || response.Term != Term + 1 || !IsAnswerToThis(response.Candidate)) return;
-        if (RefusesOutdated(from)) return;
+        if (RefusesOutdated(from) || _election.HasGivenWay) return;
         if (_election.Count(from, NodeIdentity.None, Membership)) StartElection(leadershipTransfer: false);
     }
 

@@ -27,4 +27,16 @@ public sealed partial class RaftNode
         TimeSpan turn = _options.HeartbeatInterval / 3;
         _election.Suspect(now, (turn / 5) + (turn * before), turn * candidates);
     }
+
+    /// <summary>
+    /// This node has granted a pre-vote. On slow links or busy machines the turns overlap, and two nodes that grant each other's would split the votes. So only
+    /// one of them goes on: the one with the longer log, or else with the lower id.
+    /// </summary>
+    private void GiveWayIfSuspecting(NodeId candidate, LogPosition last)
+    {
+        bool goesFirst = Role == Role.PreCandidate && last == Log.Last && Id.Value < candidate.Value;
+        if (!_election.IsSuspecting || goesFirst) return;
+        _election.GiveWay();
+        ResetElectionTimer();
+    }
 }
