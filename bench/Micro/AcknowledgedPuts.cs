@@ -30,7 +30,7 @@ public enum KeptWhen
 /// </summary>
 [MedianColumn]
 [MemoryDiagnoser]
-public class AcknowledgedPuts
+public class AcknowledgedPuts : IDisposable
 {
     internal const int Puts = 1_000;
 
@@ -47,7 +47,11 @@ public class AcknowledgedPuts
     public void Start() => _engine = new SingleEngine(Persistence());
 
     [GlobalCleanup]
-    public void Stop() => _engine.Dispose();
+    public void Dispose()
+    {
+        _engine.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Benchmark(OperationsPerInvoke = Puts)]
     public Task PutAsync() => Task.WhenAll(Enumerable.Range(0, Writers).Select(writer => Task.Run(() => WriteAsync(writer))));

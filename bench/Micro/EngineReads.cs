@@ -7,7 +7,7 @@ namespace DEngine.Bench.Micro;
 
 /// <summary>One caller reads among 10,000 keys of one engine. A linearizable read needs no other node here: <see cref="RaftNodeStep"/> has the round.</summary>
 [MemoryDiagnoser]
-public class EngineReads
+public class EngineReads : IDisposable
 {
     private const int Reads = 1_000;
 
@@ -25,7 +25,11 @@ public class EngineReads
     }
 
     [GlobalCleanup]
-    public void Stop() => _engine.Dispose();
+    public void Dispose()
+    {
+        _engine.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Benchmark(OperationsPerInvoke = Reads)]
     public async Task GetAsync()

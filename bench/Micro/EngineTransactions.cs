@@ -5,7 +5,7 @@ namespace DEngine.Bench.Micro;
 
 /// <summary>Transactions of one comparison and two puts, at one engine with MemFirst.</summary>
 [MemoryDiagnoser]
-public class EngineTransactions
+public class EngineTransactions : IDisposable
 {
     private const int Transactions = 1_000;
 
@@ -23,7 +23,11 @@ public class EngineTransactions
     }
 
     [GlobalCleanup]
-    public void Stop() => _engine.Dispose();
+    public void Dispose()
+    {
+        _engine.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Benchmark(OperationsPerInvoke = Transactions)]
     public Task CommitAsync() => Task.WhenAll(Enumerable.Range(0, Writers).Select(async writer =>

@@ -5,7 +5,7 @@ namespace DEngine.Bench.Micro;
 
 /// <summary>From a put at one engine with MemFirst until every watch of its key has the event.</summary>
 [MemoryDiagnoser]
-public class WatchFanOut
+public class WatchFanOut : IDisposable
 {
     private SingleEngine _engine = null!;
     private IAsyncEnumerator<WatchBatch>[] _watches = [];
@@ -25,10 +25,11 @@ public class WatchFanOut
     }
 
     [GlobalCleanup]
-    public void Stop()
+    public void Dispose()
     {
         foreach (IAsyncEnumerator<WatchBatch> watch in _watches) watch.DisposeAsync().AsTask().GetAwaiter().GetResult();
         _engine.Dispose();
+        GC.SuppressFinalize(this);
     }
 
     [Benchmark]
