@@ -67,8 +67,8 @@ public sealed partial class DEngineClient
         lock (_gate)
         {
             _failure = failure;
-            foreach (TaskCompletionSource<WriteResult> write in _writes.Values)
-                write.TrySetException(new UnknownOutcomeException("The client has failed: the write may have happened, or may still.", failure));
+            foreach (IRemoteWrite write in _writes.Values)
+                write.Fail(new UnknownOutcomeException("The client has failed: the write may have happened, or may still.", failure));
             foreach (RemoteRead read in _reads.Values) read.Result.TrySetException(Failed(failure));
             _writes.Clear();
             FailStreams(() => Failed(failure));
@@ -215,9 +215,9 @@ public sealed partial class DEngineClient
 
         public void Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
         {
-            if (!client._writes.Remove(operation, out TaskCompletionSource<WriteResult>? result)) return;
+            if (!client._writes.Remove(operation, out IRemoteWrite? write)) return;
             bool isOther = !KeyValueReply.TryRead(reply, out KeyValueReply read) && outcome == OperationOutcome.Applied;
-            result.TrySetResult(new WriteResult(outcome, read) { OtherReply = isOther ? reply.ToArray() : null });
+            write.Complete(new WriteResult(outcome, read) { OtherReply = isOther ? reply.ToArray() : null });
         }
 
         public void FailRead(ulong read, ReadStatus status)

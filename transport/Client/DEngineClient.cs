@@ -1,7 +1,5 @@
-using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using DEngine.Connection;
-using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
@@ -25,7 +23,6 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private readonly MonotonicClock _clock = new();
     private readonly Lock _gate = new();
     private readonly ClientRouter _router;
-    private readonly Dictionary<ulong, TaskCompletionSource<WriteResult>> _writes = [];
     private readonly Dictionary<ulong, RemoteRead> _reads = [];
     private readonly CancellationTokenSource _disposing = new();
     private readonly SemaphoreSlim _work = new(0, 1);
@@ -82,8 +79,17 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     }
 
     /// <inheritdoc/>
-    public async ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        (await WriteAsync(_requests.Put(key.Span, value.Span), cancellationToken).ConfigureAwait(false)).Revision;
+    public ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            return SubmitAsync(_requests.Put(key.Span, value.Span), static (client, written) => client.ReplyOf(written).Revision, cancellationToken);
+        }
+        catch (Exception error) when (error is DEngineException or ObjectDisposedException)
+        {
+            return ValueTask.FromException<long>(error);
+        }
+    }
 
     /// <inheritdoc/>
     public async ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default)
@@ -163,56 +169,6 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private static NodeAddress Parse(string endpoint) => ConnectionString.ParseEndpoint(endpoint ?? "", out NodeAddress address) is { } mistake
         ? throw new ArgumentException($"{nameof(DEngineClientOptions.Endpoints)}: {mistake}", nameof(endpoint))
         : address;
-
-    private async ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellationToken)
-    {
-        WriteResult written = await SubmitOnceAsync(command, cancellationToken).ConfigureAwait(false);
-        if (written.Refusal != AccessVerdict.Allowed) written = await SubmitAgainAsync(written, command, cancellationToken).ConfigureAwait(false);
-        return written switch
-        {
-            { OtherReply: not null } => throw ErrorOf(OperationOutcome.Unknown),
-            { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.Ok } => written.Reply,
-            { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.QuotaExceeded } => throw StoreErrors.QuotaExceeded(),
-            _ => throw ErrorOf(written.Outcome),
-        };
-    }
-
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<WriteResult> SubmitOnceAsync(CommandBuffer command, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        var result = new TaskCompletionSource<WriteResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-        ulong id;
-        lock (_gate)
-        {
-            ThrowIfOver();
-            id = ++_nextId;
-            TimeSpan now = _clock.Now;
-            _writes.Add(id, result);
-            _router.Submit(id, command, now + _options.RequestTimeout, now);
-        }
-
-        Wake();
-        WriteResult written;
-        try
-        {
-            written = await result.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException error)
-        {
-            lock (_gate)
-            {
-                if (_writes.ContainsKey(id)) _router.Cancel(id);
-            }
-
-            written = await result.Task.ConfigureAwait(false);
-            if (written.Outcome == OperationOutcome.NoLeader) throw;
-            if (written.Outcome == OperationOutcome.Unknown)
-                throw new UnknownOutcomeException("The caller stopped waiting: the write may have happened, or may still.", error);
-        }
-
-        return written;
-    }
 
     private Exception ErrorOf(OperationOutcome outcome) => outcome switch
     {

@@ -47,6 +47,8 @@ internal sealed class NativeConnection : IAsyncDisposable
     private readonly AsyncSignal<RealThreads> _work = new();
     private FrameBuffer _pending;
     private FrameBuffer _sending;
+    private int _requestsSinceAnswer;
+    private volatile bool _hasManyCallers;
     private volatile bool _isClosed;
     private volatile bool _isFinishing;
     private Task _receiving = Task.CompletedTask;
@@ -129,9 +131,10 @@ internal sealed class NativeConnection : IAsyncDisposable
         {
             if (!MaySend(attached.Length)) return false;
             MessageEncoder.Write(_pending, message, new(attached));
+            _requestsSinceAnswer++;
         }
 
-        _work.Set();
+        _work.SetAndRun();
         return true;
     }
 
@@ -198,6 +201,9 @@ internal sealed class NativeConnection : IAsyncDisposable
             while (!_isClosed)
             {
                 await _work.WaitAsync().ConfigureAwait(false);
+
+                // A lone caller sends on its own thread. Else the pool's common queue lets the others add their requests first.
+                if (_hasManyCallers || Volatile.Read(ref _requestsSinceAnswer) > 1) await Task.Yield();
                 bool isLast = _isFinishing;
                 while (TakePending() && !_isClosed) await _stream.WriteAsync(_sending.WrittenMemory).ConfigureAwait(false);
                 if (isLast) await TcpSockets.EndSendingAsync(_stream).ConfigureAwait(false);
@@ -248,6 +254,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     private string? Handle(FrameReader reader)
     {
         FrameError error = reader.Scan(out int verified);
+        _hasManyCallers = Interlocked.Exchange(ref _requestsSinceAnswer, 0) > 1 || (verified > 0 && FrameWalk.LengthAt(reader.Buffer, 0) < verified);
         for (int at = 0; at < verified;)
         {
             int whole = FrameWalk.LengthAt(reader.Buffer, at);
