@@ -1,0 +1,91 @@
+using System.Net.Sockets;
+using DEngine.Runtime.Polling;
+using DEngine.Runtime.Tests;
+using DEngine.Runtime.Tests.EventLoop;
+using DEngine.Storage;
+
+namespace DEngine.Network.Tests;
+
+/// <summary>Connections that the loop reads itself.</summary>
+public sealed class PolledStreamTests : IAsyncLifetime
+{
+    private LoopAlone _alone = null!;
+    private SocketPair _pair = null!;
+    private Stream _stream = null!;
+
+    public async Task InitializeAsync()
+    {
+        _alone = new LoopAlone(new MemoryLog());
+        _pair = await SocketPair.CreateAsync();
+        _stream = _alone.Loop.Adopt(new NetworkStream(_pair.Right, ownsSocket: true));
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _stream.DisposeAsync();
+        _pair.Dispose();
+        await _alone.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(7)]
+    [InlineData(4096)]
+    public async Task Bytes_that_come_together_with_the_end_are_all_read(int bufferBytes)
+    {
+        byte[] sent = Bytes(4096);
+        await _pair.Left.SendAsync(sent);
+        _pair.Left.Shutdown(SocketShutdown.Send);
+
+        using var received = new MemoryStream();
+        await _stream.CopyToAsync(received, bufferBytes).WaitAsync(Patience.Long);
+        Assert.Equal(sent, received.ToArray());
+    }
+
+    [Fact]
+    public async Task A_write_that_does_not_fit_arrives_whole_and_the_loop_goes_on_meanwhile()
+    {
+        byte[] sent = Bytes(32 << 20);
+        Task writing = _stream.WriteAsync(sent).AsTask();
+        await _alone.PutAsync("key", "value");
+        Assert.False(writing.IsCompleted);
+
+        byte[] received = new byte[sent.Length];
+        await using var other = new NetworkStream(_pair.Left);
+        await Task.WhenAll(writing, other.ReadExactlyAsync(received).AsTask()).WaitAsync(Patience.Long);
+        Assert.True(sent.AsSpan().SequenceEqual(received));
+    }
+
+    [Fact]
+    public async Task Closing_ends_what_waits_although_the_loop_hangs()
+    {
+        using var release = new ManualResetEventSlim();
+        var hangs = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task hanging = _alone.Loop.CallAsync((_, _) => hangs.TrySetResult() && release.Wait(Patience.Long));
+        await hangs.Task.WaitAsync(Patience.Long);
+        Task reading = _stream.ReadAsync(new byte[1]).AsTask(), writing = _stream.WriteAsync(new byte[32 << 20]).AsTask();
+
+        PolledStream.Close(_pair.Right);
+
+        await Assert.ThrowsAsync<IOException>(() => reading.WaitAsync(Patience.Long));
+        await Assert.ThrowsAsync<IOException>(() => writing.WaitAsync(Patience.Long));
+        release.Set();
+        await hanging;
+    }
+
+    [Fact]
+    public async Task A_connection_outlives_its_loop_for_the_last_answers()
+    {
+        await _alone.DisposeAsync();
+        ValueTask<int> reading = _stream.ReadAsync(new byte[2]);
+        await _pair.Left.SendAsync(new byte[1]);
+        Assert.Equal(1, await reading.AsTask().WaitAsync(Patience.Long));
+    }
+
+    private static byte[] Bytes(int count)
+    {
+        byte[] bytes = new byte[count];
+        new Random(1).NextBytes(bytes);
+        return bytes;
+    }
+}
