@@ -40,7 +40,7 @@ PUBLISH := dotnet publish -c $(CONFIGURATION) -o dist --nologo -v quiet -p:RunAn
 	-p:PublishDocumentationFiles=false -p:PublishReferencesDocumentationFiles=false
 
 # Compiled to code of this machine, so that a program does not begin by compiling itself. The compiler for that is a package.
-NATIVE := --use-current-runtime -p:PublishReadyToRun=true -p:SelfContained=false
+NATIVE := -p:ForThisMachine=true
 
 $(STAMP): $(SOURCES)
 	@echo "Building the server and the simulator into dist/; the first time takes a minute or two ..."
@@ -65,6 +65,7 @@ test-long: build ## the long tests of real processes; then core, storage, simula
 	@FILTER=Size=Long DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
 	@FILTER='Size=Long|Size!=Long' DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation Hosting))
 	@TRIMMED=1 .ci/test-packages.sh
+	@$(MAKE) --no-print-directory mutants MUTANTS="--only C1,C2,D1a,D10,O3,RI1 --seeds 50"
 
 test-store: build ## leases, watches and transactions on real nodes that are killed and frozen; KILL_SECONDS=300
 	@DENGINE_KILL_SECONDS=$(KILL_SECONDS) DENGINE_FULL_SIZE=1 DENGINE_PROGRAM=$(CURDIR)/dist/dengine \

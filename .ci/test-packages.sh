@@ -2,6 +2,7 @@
 # Packs the solution and uses the packages as others do: from outside of this tree, the programs of the packages' READMEs are built against them and run.
 #     .ci/test-packages.sh [VERSION ...]     versions of Microsoft.Extensions.Hosting to be had beside DEngine
 #     TRIMMED=1 .ci/test-packages.sh         also publishes and runs a trimmed application, which is too slow for CI
+#     PACK_BUILT=1 .ci/test-packages.sh      packs what is compiled already, paths of this machine included
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
@@ -22,7 +23,12 @@ port=19081
 is_taken() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 while is_taken "$port" || is_taken $((port + 1)); do port=$((port + 2)); done
 
-make --no-print-directory packages PACKAGES="$work/packages"
+if [ -n "${PACK_BUILT:-}" ]; then
+  dotnet restore DEngine.sln -v quiet
+  dotnet pack DEngine.sln -c Release --no-build -o "$work/packages" --nologo -v quiet
+else
+  make --no-print-directory packages PACKAGES="$work/packages"
+fi
 expected=$(printf '%s\n' "${libraries[@]}" DEngine.Server | LC_ALL=C sort)
 for kind in nupkg snupkg; do
   packed=$(cd "$work/packages" && ls -- *."$kind" | sed -E "s/\.[0-9]+\.[0-9]+\.[0-9]+.*//" | LC_ALL=C sort)

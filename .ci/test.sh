@@ -37,8 +37,7 @@ else
   if [ -z "${COVERAGE:-}" ]; then
     projects+=(tests/Tidy/*.csproj)
     # Always: make does not see a source that was deleted or moved.
-    # It compiles everything again, for this machine; the analyzers have nothing new to see.
-    build make --no-print-directory --always-make build ANALYZERS=false
+    build make --no-print-directory --always-make build
     export DENGINE_PROGRAM=$PWD/dist/dengine
   fi
 fi
