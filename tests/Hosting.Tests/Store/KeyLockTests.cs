@@ -12,6 +12,17 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     private readonly IKeyValueClient _store = node.Store;
 
     [Fact]
+    public async Task An_ordinary_key_under_the_name_is_named_and_not_waited_for()
+    {
+        await _store.PutAsync("users/1", "ada");
+
+        var error = await Assert.ThrowsAsync<InvalidRequestException>(() => LockAsync(_store, "users"));
+
+        Assert.Contains("users/1", error.Message, StringComparison.Ordinal);
+        Assert.Equal(["users/1"], await node.QueueOfAsync("users"));
+    }
+
+    [Fact]
     public async Task Waiters_get_the_lock_in_the_order_in_which_they_asked_and_each_watches_only_its_predecessor()
     {
         ConcurrentQueue<string> watched = [];

@@ -107,6 +107,7 @@ internal sealed class LockContender : IAsyncDisposable
                     return true;
                 }
 
+                if (predecessor.Lease == 0) throw _queue.BlockedBy(predecessor);
                 if (!waits) return false;
                 await UntilDeletedAsync(predecessor.Key, seen.Revision, either.Token).ConfigureAwait(false);
             }

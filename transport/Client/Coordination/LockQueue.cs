@@ -32,6 +32,11 @@ internal readonly struct LockQueue
 
     public static RangeOptions PredecessorOf(long createRevision) => Owner with { Descending = true, MaxCreateRevision = createRevision - 1, KeysOnly = true };
 
+    /// <summary>A key without a lease is no contender's, and would be waited for without end.</summary>
+    public InvalidRequestException BlockedBy(KeyValueEntry ordinary) => new(
+        $"The name \"{Name}\" cannot be locked: the key \"{ordinary.KeyText}\" is in its queue, has no lease, and so would never leave. "
+        + $"Choose a name under which there are no other keys, such as \"locks/{Name}\".");
+
     public string KeyOf(KeyLease lease) => $"{Name}/{Hex(lease.Id)}";
 
     public byte[] KeyOf(long lease) => [.. Keys.Start.Span, .. Encoding.ASCII.GetBytes(Hex(lease))];
