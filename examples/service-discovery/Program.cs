@@ -30,8 +30,13 @@ async Task RegisterAsync(CancellationToken cancellationToken)
 // Reads the list, then watches from the next revision: no change is missed, and none comes twice.
 async Task WatchAsync(CancellationToken cancellationToken)
 {
-    RangeResult list = await store.GetRangeAsync(KeyRange.Prefix(Prefix), cancellationToken: cancellationToken);
-    var instances = new SortedDictionary<string, string>(list.Entries.ToDictionary(entry => entry.KeyText, entry => entry.ValueText));
+    RangeResult list = await store.GetRangeAsync(KeyRange.Prefix(Prefix), new() { Limit = 1 }, cancellationToken);
+    var instances = new SortedDictionary<string, string>();
+    await foreach (KeyValueEntry entry in store.ScanAllAsync(KeyRange.Prefix(Prefix), new() { Revision = list.Revision }, cancellationToken))
+    {
+        instances[entry.KeyText] = entry.ValueText;
+    }
+
     Print(instances);
     await foreach (WatchBatch batch in store.WatchAsync(KeyRange.Prefix(Prefix), new() { FromRevision = list.Revision + 1 }, cancellationToken))
     {

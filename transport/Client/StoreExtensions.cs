@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 
 namespace DEngine;
@@ -36,7 +37,10 @@ public static class StoreExtensions
         this IKeyValueClient client, IEnumerable<StoreBytes> keys, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        TxnResult result = await client.CommitAsync(Txn.Do(keys.Select(static key => Txn.Get(KeyRange.Key(key)))), consistency, cancellationToken).ConfigureAwait(false);
+        TxnOperation[] gets = [.. keys.Select(static key => Txn.Get(KeyRange.Key(key)))];
+        if (gets.Length > StoreLimits.OperationsMax)
+            throw new InvalidRequestException($"GetManyAsync reads at most {StoreLimits.OperationsMax} keys, not {gets.Length}. Ask for fewer, or read a range.", ErrorCodes.TooLarge);
+        TxnResult result = await client.CommitAsync(Txn.Do(gets), consistency, cancellationToken).ConfigureAwait(false);
         return [.. result.Responses.Select(static response => response.Entry)];
     }
 

@@ -58,8 +58,8 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     {
         HaltKind.Command =>
             $"Mend the application's code and restart it, or leave the command out on all nodes: `dengine machine skip {name} {Index}` (SkipCommandAsync).",
-        HaltKind.Differs => $"{WhereToLook} The node takes the state from a member that runs. If none does, roll the code back, or accept the state that "
-            + $"this code comes to: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
+        HaltKind.Differs => $"{WhereToLook} The node takes the state from a member that runs. If it halts again, roll its code back before you stop "
+            + $"another node. Only if no member runs, and this code is right, give its state to all: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.Save => "Its commands are kept. Mend the application's code and restart it.",
         HaltKind.Restore => "Nothing is lost: run a version of the application that can read it. A new member of a JSON state needs a default value.",
         HaltKind.Outdated => "Nothing is lost: run a version of the application that has it.",

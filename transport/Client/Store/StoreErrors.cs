@@ -27,7 +27,7 @@ internal static class StoreErrors
         new("Nothing was written: the store's keys and values would exceed store.max_bytes. Delete keys, or raise that setting on every node.");
 
     public static InvalidRequestException HistoryChanged() => new(
-        "The watch cannot go on: the cluster has accepted a loss or has been restored, so changes that were delivered may be gone, and their revisions used again. "
+        "The watch cannot go on: the cluster is a new one, has been restored or has accepted a loss, so changes that were delivered may be gone, and their revisions used again. "
         + "Read the present state, and watch from its revision.",
         ErrorCodes.HistoryChanged);
 

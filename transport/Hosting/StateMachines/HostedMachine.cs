@@ -107,6 +107,6 @@ internal sealed partial class HostedMachine(string name, Func<IStateMachine> cre
     [LoggerMessage(250, LogLevel.Warning, "The state machine {Name} may differ between nodes: {Warning}")]
     private static partial void Unportable(ILogger logger, string name, string warning);
 
-    [LoggerMessage(87, LogLevel.Warning, "The state machine {Name} has thrown at entry {Index}; that command has changed nothing")]
+    [LoggerMessage(87, LogLevel.Warning, "The state machine {Name} has thrown at entry {Index}; that command has changed nothing. A restart that replays the entry says this again")]
     private static partial void Failed(ILogger logger, Exception failure, string name, long index);
 }

@@ -24,6 +24,8 @@ internal static class ArgumentMistakes
             return [$"options follow the command: {NameOf(parsed)} ... {ScreenText.Quote(arguments[0])}"];
         if ((UnknownOption(parsed) ?? FlagWithValue(command, arguments)) is { } option)
             return [option];
+        if (command.Name == "txn" && parsed.UnmatchedTokens is [var file, ..])
+            return [$"txn reads standard input or a file: write 'dengine txn --file' before {ScreenText.Quote(file)}"];
         return parsed.Action is ParseErrorAction
             ? [.. parsed.Errors.Select(error => error.Message).Distinct(), $"'{NameOf(parsed)} --help' says what there is"]
             : [];

@@ -55,7 +55,8 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         }
         catch (UnreachableException e) when (cluster.LastEventId is { } seen)
         {
-            throw new UnreachableException($"the watch has ended; go on with --from-revision {seen + 1}. {e.Message}", e.Code);
+            throw new UnreachableException(
+                $"no node of --endpoints serves the watch any more; go on with --from-revision {seen + 1}. The last attempt: {e.Message}", e.Code);
         }
     }
 

@@ -39,7 +39,8 @@ internal static class MachineCommand
                 Terminal.Out.WriteLine("this node has no state machine but the store");
             foreach (MachineAnswer machine in machines)
             {
-                Terminal.Out.WriteLine($"{machine.Name}: version {machine.Version}, compared up to entry {machine.ComparedIndex}");
+                string state = machine.Problem is null ? "" : "; serves nothing at the node that was asked";
+                Terminal.Out.WriteLine($"{machine.Name}: version {machine.Version}, compared up to entry {machine.ComparedIndex}{state}");
                 foreach (MachineMemberAnswer member in machine.Members)
                 {
                     string code = member.Version is { } version ? $"has version {version}" : "has not announced it";
