@@ -59,7 +59,7 @@ internal static class PlainHttp
     }
 
     public static byte[] BadCertificate(string reason) =>
-        Answer("401 Unauthorized", "unauthenticated", JsonEncodedText.Encode($"The node refuses the connection: {reason}.", JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value);
+        Answer("401 Unauthorized", ErrorCodes.Unauthenticated, JsonEncodedText.Encode($"The node refuses the connection: {reason}.", JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value);
 
     /// <summary>The least that an HTTP/2 client takes for a refusal: empty SETTINGS, then GOAWAY with the reason (RFC 9113, section 6.8).</summary>
     public static byte[] GoAway(string reason)

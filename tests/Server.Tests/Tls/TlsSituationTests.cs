@@ -38,6 +38,7 @@ public sealed class TlsSituationTests
     }
 
     [Fact]
+    [Trait("Size", "Long")]
     public async Task A_running_cluster_moves_to_TLS_node_by_node()
     {
         await using TlsCluster cluster = new() { Configure = (_, tls) => tls.EnableTls = tls.EnableMtls = false };

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Security;
-using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using DEngine.Connection;
 using DEngine.Network;
@@ -109,9 +108,9 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
             }
 
             // Without TLS's own end, clients take the last answer for cut off.
-            if (_connection.Stream is SslStream tls) await tls.ShutdownAsync().WaitAsync(CloseTime).ConfigureAwait(false);
+            await TcpSockets.EndSendingAsync(_connection.Stream).WaitAsync(CloseTime).ConfigureAwait(false);
         }
-        catch (Exception error) when (TcpSockets.IsConnectionGone(error) || error is TimeoutException or AuthenticationException)
+        catch (Exception error) when (TcpSockets.IsConnectionGone(error) || error is TimeoutException)
         {
             // The receiving side sees the end too.
         }

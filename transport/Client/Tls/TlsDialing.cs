@@ -30,7 +30,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
         CertificateSet set = Certificates.Current;
         string? problem = null;
         bool isAnswered = false;
-        SslStream stream = new(new NetworkStream(socket, ownsSocket: true));
+        TlsStream stream = new(new NetworkStream(socket, ownsSocket: true));
         try
         {
             await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions

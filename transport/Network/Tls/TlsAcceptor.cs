@@ -36,7 +36,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
     public async Task<TlsConnection> AcceptAsync(Socket socket, Memory<byte> first, CancellationToken deadline)
     {
         MeteredStream wire = new(socket) { BytesLeft = HandshakeBytesMax };
-        SslStream stream = new(wire);
+        TlsStream stream = new(wire);
         try
         {
             TlsConnection connection = await ShakeHandsAsync(socket, stream, deadline).ConfigureAwait(false);

@@ -160,8 +160,9 @@ internal sealed class ClusterClient : IDisposable
         }
     }
 
+    /// <summary>A process's first TLS handshake also loads the cryptography, which takes longer than the round trips.</summary>
     private ClusterSurvey BeginSurvey(TimeSpan patience, CancellationToken cancellationToken) =>
-        new(_endpoints, (endpoint, path) => TryAsync(endpoint, HttpMethod.Get, path, null, patience, null, cancellationToken));
+        new(_endpoints, (endpoint, path) => TryAsync(endpoint, HttpMethod.Get, path, null, Dialing.Tls is null ? patience : patience * 1.75, null, cancellationToken));
 
     /// <summary>
     /// How long an endpoint gets for the request; 0: it is not asked, so the outcome stays certain. Without a leader a node can still say what it knows, accept
