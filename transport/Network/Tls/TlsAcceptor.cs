@@ -50,8 +50,9 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
         {
             await stream.DisposeAsync().ConfigureAwait(false);
             if (error is TlsException or not (AuthenticationException or IOException or CryptographicException)) throw;
-            string cause = error.GetBaseException() is EndOfStreamException or SocketException ? "it hung up" : error.GetBaseException().Message.TrimEnd('.');
-            throw new TlsException($"TLS failed ({cause}); it may not accept this node's certificate: compare its authority and the address that it dials", error);
+            string cause = error.GetBaseException() is IOException or SocketException ? "it hung up" : error.GetBaseException().Message.TrimEnd('.');
+            throw new TlsException(
+                $"TLS failed ({cause}); it may have given up waiting, or it may not accept this node's certificate: compare its authority and the address that it dials", error);
         }
     }
 
