@@ -161,7 +161,8 @@ public sealed partial class Node
 
         if (!_snapshotPolicy.IsEnabled) return;
         long since = AppliedIndex - _raft.Snapshot.Last.Index;
-        if (since >= _snapshotPolicy.EntriesMax || (since > 0 && _raft.Log.Bytes > _raft.LogBytesMax && IsWorthwhile)) SaveSnapshot();
+        if (_snapshotPolicy.IsDueAfter(since, _appliedBytes - _bytesInSnapshot, _raft.Snapshot.Bytes)) SaveSnapshot();
+        else if (since > 0 && _raft.Log.Bytes > _raft.LogBytesMax && IsWorthwhile) SaveSnapshot();
         else if (since > 0 && Machines is { WantsSnapshot: true }) SaveSnapshot();
         else if (since >= WitnessEntriesMax && _applier.LacksData) SaveSnapshot();
         else if (since > 0 && _raft.IsRoomShort && IsWorthItsRoom) SaveSnapshot();

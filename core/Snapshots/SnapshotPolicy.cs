@@ -7,11 +7,20 @@ namespace DEngine.Core.Snapshots;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotPolicy
 {
+    /// <summary>With <see cref="ScalesWithState"/>, a snapshot waits for entries of so many times the last one's bytes.</summary>
+    private const int WrittenPerSnapshot = 2;
+
+    /// <summary>It waits for at most so many times <see cref="EntriesMax"/>, because a restart applies them all.</summary>
+    private const int EntriesFactorMax = 10;
+
     /// <summary>Whether the node writes any. One that does not keeps its whole log in memory and on disk.</summary>
     public bool IsEnabled { get; init; } = true;
 
     /// <summary>So many entries applied since the last snapshot call for the next; 1 and up.</summary>
     public long EntriesMax { get; init; } = 100_000;
+
+    /// <summary>A large state is saved less often than <see cref="EntriesMax"/> says, so that snapshots cost in proportion to what was written.</summary>
+    internal bool ScalesWithState { get; init; }
 
     /// <summary>So many bytes of entries in memory (<see cref="Entry.Size"/>) call for the next too; 1 and up.</summary>
     public long LogBytesMax { get; init; } = 256L << 20;
@@ -42,6 +51,10 @@ public sealed record SnapshotPolicy
 
     /// <summary>How long after a snapshot that found no room the next one is tried.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Whether the entries that were applied since the last snapshot are enough for the next.</summary>
+    internal bool IsDueAfter(long entries, long entryBytes, long snapshotBytes) =>
+        entries >= EntriesMax && (!ScalesWithState || entryBytes >= WrittenPerSnapshot * snapshotBytes || entries / EntriesFactorMax >= EntriesMax);
 
     /// <summary>Throws <see cref="ArgumentOutOfRangeException"/> naming the first option that is out of range.</summary>
     public void Validate()

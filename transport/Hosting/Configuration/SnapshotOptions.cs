@@ -3,11 +3,20 @@ namespace DEngine.Configuration;
 /// <summary>When the log is replaced by a snapshot, and how one travels (<c>[raft.snapshot]</c>).</summary>
 public sealed class SnapshotOptions
 {
+    private int? _maxLogEntriesBeforeSnapshot;
+
     /// <summary>Default true.</summary>
     public bool Enable { get; set; } = true;
 
-    /// <summary>Entries since the last snapshot that call for the next. Default 100000, range 1 to 100000000.</summary>
-    public int MaxLogEntriesBeforeSnapshot { get; set; } = 100_000;
+    /// <summary>
+    /// Entries since the last snapshot that call for the next. Default 100000, range 1 to 100000000. Unless this is set, a snapshot also waits until the
+    /// entries are twice the size of the last one, or ten times as many.
+    /// </summary>
+    public int MaxLogEntriesBeforeSnapshot
+    {
+        get => _maxLogEntriesBeforeSnapshot ?? 100_000;
+        set => _maxLogEntriesBeforeSnapshot = value;
+    }
 
     /// <summary>
     /// The log size that triggers a snapshot, in bytes. If the last snapshot is smaller, its size is the limit, but at least a quarter of this.
@@ -26,4 +35,6 @@ public sealed class SnapshotOptions
 
     /// <summary>The most that sending a snapshot may take of the network, in megabits a second; 0 is no limit. Default 0, range 0 to 1000000.</summary>
     public int MaxBandwidthMbps { get; set; }
+
+    internal bool ScalesWithState => _maxLogEntriesBeforeSnapshot is null;
 }

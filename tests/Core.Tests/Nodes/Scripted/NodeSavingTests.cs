@@ -59,6 +59,20 @@ public sealed class NodeSavingTests
         AssertSaves(node, 6);
     }
 
+    [Theory]
+    [InlineData(false, 3, 100)]
+    [InlineData(true, 3, 4_000)]
+    [InlineData(true, 8, 1_000)]
+    [InlineData(true, 30, 100)]
+    public void By_default_a_large_state_waits_for_twice_its_bytes_or_ten_times_the_entries(bool scalesWithState, int entries, int size)
+    {
+        ScriptedNode node = BehindLargeSnapshot(Policy with { EntriesMax = 3, ScalesWithState = scalesWithState });
+        for (int i = 1; i < entries; i++) node.Apply(size: size);
+        AssertSaves(node);
+        node.Apply(size: size);
+        AssertSaves(node, 1 + entries);
+    }
+
     /// <summary>Beside a small snapshot the log may hold 1,000 bytes, and a snapshot has to cover as many.</summary>
     [Theory]
     [InlineData(1_000, 0, false)]
