@@ -20,6 +20,12 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     /// <summary>Leases that end within so long share an entry.</summary>
     private const long ExpiryIntervalMs = 10;
 
+    /// <summary>Between the entries that end a burst of leases, so that it leaves most of the processor to other writes.</summary>
+    private const long BurstIntervalMs = 3;
+
+    /// <summary>A burst that is so late gets no pauses.</summary>
+    private const long BurstLatenessMsMax = 5000;
+
     /// <summary>A compaction frees at least this share of a bound, so that not every write causes one.</summary>
     private const int SlackShare = 32;
 
@@ -95,7 +101,8 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         long leftMs = engine.Leases.Earliest!.DeadlineMs + 1 - clock.NowMs;
         long dueMs = Math.Min(leftMs, Math.Clamp(leftMs / ClockIntervalShare, ClockIntervalMsMin, ClockIntervalMsMax));
         TimeSpan dueAt = now + TimeSpan.FromMilliseconds(clock.StampMs + dueMs) - raft.ClusterTimeAt(now);
-        TimeSpan pausedUntil = engine.HasLeftExpiredLeases ? now : _proposedAt + TimeSpan.FromMilliseconds(ExpiryIntervalMs);
+        long pauseMs = !engine.HasLeftExpiredLeases ? ExpiryIntervalMs : -leftMs < BurstLatenessMsMax ? BurstIntervalMs : 0;
+        TimeSpan pausedUntil = _proposedAt + TimeSpan.FromMilliseconds(pauseMs);
         return dueAt > pausedUntil ? dueAt : pausedUntil;
     }
 

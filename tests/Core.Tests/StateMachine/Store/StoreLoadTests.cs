@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Tests.Nodes;
@@ -12,17 +13,11 @@ namespace DEngine.Core.Tests.StateMachine.Store;
 /// <summary>A leader under more work for the store than one entry, or one pass, does.</summary>
 public sealed class StoreLoadTests
 {
-    private readonly LoneNode _world = new();
-    private readonly Node _node;
+    private LoneNode _world;
+    private Node _node;
     private TimeSpan _now = TimeSpan.FromSeconds(10);
 
-    public StoreLoadTests()
-    {
-        var members = new Membership([new Member(new NodeId(1), MembershipRole.Voter)], level: FeatureLevel.Second);
-        var options = new NodeOptions { Store = new StoreBounds { HistoryRevisionsMax = 1, HistoryAgeMin = TimeSpan.Zero } };
-        _node = _world.Start(1, start => start with { Membership = members, Options = options });
-        for (int i = 0; i < 4; i++) RoundTrip();
-    }
+    public StoreLoadTests() => Start(new StoreBounds { HistoryRevisionsMax = 1, HistoryAgeMin = TimeSpan.Zero });
 
     [Fact]
     public void Expiry_keeps_up_with_writers_that_add_more_in_a_round_trip_than_one_entry_ends()
@@ -37,6 +32,20 @@ public sealed class StoreLoadTests
 
         // A round trip takes a quarter of a second here.
         Assert.InRange(_node.Store!.Leases.Count, 1, 12 * PerRound);
+    }
+
+    [Fact]
+    public void A_burst_of_leases_ends_with_pauses_for_other_writes()
+    {
+        Start(new StoreBounds());
+        var brief = new PutOptions { TimeToLive = TimeSpan.FromMilliseconds(100) };
+        foreach (int[] keys in Enumerable.Range(0, 1_000).Chunk(100)) Submit(Do(keys.Select(key => Put($"{key}", "", brief))));
+        while (_node.Store!.Leases.Count is 0 or 1_000) RoundTrip();
+        int left = _node.Store.Leases.Count;
+        for (int i = 0; i < 20; i++) RoundTrip(milliseconds: 0);
+        Assert.InRange(_node.Store.Leases.Count, left - 100, left);
+        for (int i = 0; i < 20; i++) RoundTrip(milliseconds: 3);
+        Assert.Equal(0, _node.Store.Leases.Count);
     }
 
     [Fact]
@@ -66,11 +75,20 @@ public sealed class StoreLoadTests
         Assert.InRange(_node.AppliedIndex - before, 1, 5);
     }
 
+    [MemberNotNull(nameof(_world), nameof(_node))]
+    private void Start(StoreBounds bounds)
+    {
+        var members = new Membership([new Member(new NodeId(1), MembershipRole.Voter)], level: FeatureLevel.Second);
+        _world = new LoneNode();
+        _node = _world.Start(1, start => start with { Membership = members, Options = new NodeOptions { Store = bounds } });
+        for (int i = 0; i < 4; i++) RoundTrip();
+    }
+
     private void Submit(Txn transaction) => _node.SubmitCommand(0, EntryKind.Command, new StoreCommand.Transact(transaction).Encode().Fill(0, 0, 0), _now);
 
-    private void RoundTrip()
+    private void RoundTrip(int milliseconds = 250)
     {
-        _node.Tick(_now += TimeSpan.FromMilliseconds(250));
+        _node.Tick(_now += TimeSpan.FromMilliseconds(milliseconds));
         _node.Pump(_now);
         _world.Persist(_node, _now);
         do _node.Pump(_now);
