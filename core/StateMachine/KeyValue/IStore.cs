@@ -15,6 +15,9 @@ internal interface IStore
     /// <exception cref="ObjectDisposedException">The store has been closed.</exception>
     /// <exception cref="IOException">A value is on a disk and cannot be read.</exception>
     TResult Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read);
+
+    /// <summary><see cref="Read"/> for a caller that never looks at the trees, which spares the writer its copies.</summary>
+    TResult ReadChanges<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read) => Read(argument, read);
 }
 
 /// <summary>A state machine that is a key-value store, or wraps one.</summary>

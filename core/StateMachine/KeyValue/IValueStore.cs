@@ -3,10 +3,11 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// <summary>Where values lie: all that the store in memory and the one on FASTER differ in. It never sees a tombstone.</summary>
 internal interface IValueStore
 {
-    /// <summary>Keeps a value, and gives what its record holds in its place. The writer's thread.</summary>
+    /// <summary>Keeps a value, and gives the bytes of its record: the key, then the value or what stands for it. The writer's thread.</summary>
+    /// <param name="key">Copied.</param>
     /// <param name="value">Copied.</param>
     /// <param name="digest">Of the record with its value.</param>
-    byte[] Keep(ReadOnlySpan<byte> value, ulong digest);
+    byte[] Keep(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong digest);
 
     /// <summary>The record with its value. Any thread.</summary>
     /// <exception cref="IOException">The value is on a disk and cannot be read.</exception>
@@ -25,7 +26,7 @@ internal sealed class MemoryValues : IValueStore
 {
     public static MemoryValues Instance { get; } = new();
 
-    public byte[] Keep(ReadOnlySpan<byte> value, ulong digest) => value.ToArray();
+    public byte[] Keep(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong digest) => [.. key, .. value];
 
     public KeyValueRecord Load(KeyValueRecord record) => record;
 

@@ -10,16 +10,18 @@ namespace DEngine.Core.StateMachine.KeyValue;
 public sealed class KeyValueRecord
 {
     /// <summary>Stands in <see cref="Previous"/> for versions that a compaction has dropped.</summary>
-    internal static readonly KeyValueRecord Compacted = new([], [], default);
+    internal static readonly KeyValueRecord Compacted = new([], 0, default);
 
-    private readonly byte[] _value;
+    /// <summary>Key and value in one array, because the garbage collector pays for each object. As memory, its length is known without a cache miss.</summary>
+    private readonly ReadOnlyMemory<byte> _bytes;
+    private readonly int _keyLength;
 
-    /// <summary>Takes both arrays over.</summary>
-    internal KeyValueRecord(byte[] key, byte[] value, in RecordFacts facts) => (KeyBytes, _value, Facts) = (key, value, facts);
+    /// <summary>Takes the array over, which has the key and then the value.</summary>
+    internal KeyValueRecord(byte[] bytes, int keyLength, in RecordFacts facts) => (_bytes, _keyLength, Facts) = (bytes, keyLength, facts);
 
-    public ReadOnlyMemory<byte> Key => KeyBytes;
+    public ReadOnlyMemory<byte> Key => _bytes[.._keyLength];
 
-    public ReadOnlyMemory<byte> Value => _value;
+    public ReadOnlyMemory<byte> Value => _bytes[_keyLength..];
 
     /// <summary>Index of the entry that created the key (again, if it had been deleted); 1 and up.</summary>
     public long CreateRevision => Facts.CreateRevision;
@@ -33,8 +35,7 @@ public sealed class KeyValueRecord
     /// <summary>The lease whose end deletes the key; 0: none.</summary>
     public long Lease => Facts.Lease;
 
-    /// <summary>The key without a copy. Shared by all versions of the record and by the tree's separators: never written.</summary>
-    internal byte[] KeyBytes { get; }
+    internal ReadOnlySpan<byte> KeyBytes => Key.Span;
 
     internal RecordFacts Facts { get; }
 
@@ -53,21 +54,26 @@ public sealed class KeyValueRecord
     public override string ToString() => $"{KeyBytes.Length}-byte key, version {Version}, revisions {CreateRevision}..{ModifyRevision}";
 
     /// <summary>Digest of everything about it; equal records have equal ones on every machine.</summary>
-    internal ulong Digest() => Facts.Digest(KeyBytes, _value);
+    internal ulong Digest() => Facts.Digest(KeyBytes, Value.Span);
 
     internal static KeyValueRecord Create(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long revision) => Restore(key, value, revision, revision, 1);
 
     /// <summary>A record as it was, from a snapshot.</summary>
     internal static KeyValueRecord Restore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long createRevision, long modifyRevision, long version) =>
-        new(key.ToArray(), value.ToArray(), new RecordFacts(createRevision, modifyRevision, version, Lease: 0));
+        new([.. key, .. value], key.Length, new RecordFacts(createRevision, modifyRevision, version, Lease: 0));
 
-    /// <summary>This record with its value, for a store that keeps values elsewhere. Takes the array over.</summary>
-    internal KeyValueRecord WithStoredValue(byte[] value) => new(KeyBytes, value, Facts);
+    /// <summary>This record with its value, for a store that keeps values elsewhere.</summary>
+    /// <param name="bytes">Taken over. The value is behind room for the key.</param>
+    internal KeyValueRecord WithStoredValue(byte[] bytes)
+    {
+        KeyBytes.CopyTo(bytes);
+        return new KeyValueRecord(bytes, _keyLength, Facts);
+    }
 
-    internal void AddTo(ref StateHash hash) => Facts.AddTo(ref hash, KeyBytes, _value);
+    internal void AddTo(ref StateHash hash) => Facts.AddTo(ref hash, KeyBytes, Value.Span);
 
     internal KeyValueEntry ToEntry(bool withValue = true) =>
-        new(KeyBytes, withValue ? _value : default, ModifyRevision) { CreateRevision = CreateRevision, Version = Version, Lease = Lease };
+        new(Key, withValue ? Value : default, ModifyRevision) { CreateRevision = CreateRevision, Version = Version, Lease = Lease };
 }
 
 /// <summary>What a record has beside key and value. A tombstone has only its <paramref name="ModifyRevision"/>.</summary>

@@ -45,16 +45,18 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     IStore IStoreHolder.Store => this;
 
     /// <summary>The newest published state. Any thread; allocates nothing.</summary>
-    public KeyValueView View() => new(_published.Read());
+    public KeyValueView View() => new(_published.Hold());
 
     /// <inheritdoc/>
-    public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record) => View().TryGet(key, out record);
+    public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record) => (record = _published.Find(key)) is not null;
 
     /// <inheritdoc/>
     public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output) =>
-        _published.Read().Scan(prefix, after, limit, bytesMax, output);
+        _published.Hold().Scan(prefix, after, limit, bytesMax, output);
 
-    TResult IStore.Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read) => read(_published.Read(), argument);
+    TResult IStore.Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read) => read(_published.Hold(), argument);
+
+    TResult IStore.ReadChanges<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read) => read(_published.Peek(), argument);
 
     /// <inheritdoc/>
     /// <remarks>
@@ -66,8 +68,11 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     /// <inheritdoc/>
     public void Publish(long appliedIndex)
     {
-        long before = _published.Read().Header.Revision;
-        _published.Publish(_engine.Freeze(appliedIndex));
+        long before = _published.Peek().Header.Revision;
+        PublishedRoot root = _engine.Freeze(appliedIndex);
+        bool isPreviousHeld = _published.Publish(root);
+        _engine.Keys.Live.OnPublished(root.Tree, isPreviousHeld);
+        _engine.Keys.Deleted.OnPublished(root.Deleted, isPreviousHeld);
         if (_engine.Header.Revision != before) _onChanged?.Invoke();
     }
 
@@ -75,7 +80,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     public ulong ComputeDigest() => _engine.ComputeDigest();
 
     /// <inheritdoc/>
-    public IStateCapture Capture() => new StoreCapture(_published.Read(), _pieceBytes);
+    public IStateCapture Capture() => new StoreCapture(_published.Hold(), _pieceBytes);
 
     /// <inheritdoc/>
     public IStateRestore BeginRestore() => new StoreRestore(new StoreEngine(_fill, MemoryValues.Instance));

@@ -7,7 +7,7 @@ internal sealed partial class StoreEngine
 {
     private StoreReply Transact(Txn transaction, in ApplyContext context)
     {
-        var steps = new TxnSteps(transaction, Keys.Live.Root, values);
+        var steps = new TxnSteps(transaction, Keys.Live.Present, values);
 
         // No step deletes what another one puts, so what is to be deleted can be listed beforehand.
         KeyValueRecord[]?[] deletions = [.. steps.Operations.Select(operation => operation is DeleteOperation delete ? steps.Visit(delete.Keys).ToArray() : null)];

@@ -78,9 +78,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     {
         Invariant.Holds(appliedIndex >= _lastApplied, "what is published covers what was applied", appliedIndex, _lastApplied);
         _lastApplied = appliedIndex;
-        return new PublishedRoot(Keys.Live.Freeze(), appliedIndex, Keys.Live.Count, values)
+        return new PublishedRoot(Keys.Live.Freeze(appliedIndex), appliedIndex, Keys.Live.Count, values)
         {
-            Deleted = Keys.Deleted.Freeze(),
+            Deleted = Keys.Deleted.Freeze(appliedIndex),
             Changes = Keys.Changes,
             Leases = Leases.Freeze(),
             Header = _header,

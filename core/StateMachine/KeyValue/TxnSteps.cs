@@ -8,12 +8,12 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// </summary>
 internal sealed class TxnSteps
 {
-    private readonly TreeNode _live;
+    private readonly TreeView _live;
     private readonly IValueStore _values;
     private int _keys;
     private long _bytes;
 
-    public TxnSteps(Txn transaction, TreeNode live, IValueStore values)
+    public TxnSteps(Txn transaction, TreeView live, IValueStore values)
     {
         (_live, _values) = (live, values);
         Succeeded = Choose(transaction);

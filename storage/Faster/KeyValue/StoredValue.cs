@@ -11,5 +11,5 @@ internal readonly record struct StoredValue(long Number, ulong Digest, int Lengt
 {
     public static StoredValue Of(KeyValueRecord record) => MemoryMarshal.Read<StoredValue>(record.Value.Span);
 
-    public byte[] ToBytes() => MemoryMarshal.AsBytes(new ReadOnlySpan<StoredValue>(in this)).ToArray();
+    public byte[] ToBytesAfter(ReadOnlySpan<byte> key) => [.. key, .. MemoryMarshal.AsBytes(new ReadOnlySpan<StoredValue>(in this))];
 }

@@ -75,9 +75,9 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     /// <summary>Bytes that the values' records take, in memory and files, removed ones that have not been tidied away included.</summary>
     public long LogBytes => _store.Log.TailAddress - _store.Log.BeginAddress;
 
-    public byte[] Keep(ReadOnlySpan<byte> value, ulong digest) => Put(value, digest).ToBytes();
+    public byte[] Keep(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong digest) => Put(value, digest).ToBytesAfter(key);
 
-    public KeyValueRecord Load(KeyValueRecord record) => record.WithStoredValue(Read(StoredValue.Of(record)));
+    public KeyValueRecord Load(KeyValueRecord record) => record.WithStoredValue(Read(StoredValue.Of(record), record.Key.Length));
 
     public int LengthOf(KeyValueRecord record) => StoredValue.Of(record).Length;
 
@@ -125,17 +125,17 @@ internal sealed class ValueVolume : IValueStore, IDisposable
         return stored;
     }
 
-    /// <summary>Reads a value; a new array. Any thread.</summary>
+    /// <summary>Reads a value into a new array, from an offset on. Any thread.</summary>
     /// <exception cref="StorageDamagedException">The file holds something else than what was written.</exception>
     /// <exception cref="IOException">The device failed.</exception>
-    public byte[] Read(StoredValue stored)
+    public byte[] Read(StoredValue stored, int offset)
     {
         if (!_readers.TryTake(out ValueSession? session)) session = NewSession();
         try
         {
-            byte[] value = GC.AllocateUninitializedArray<byte>(stored.Length);
+            byte[] value = GC.AllocateUninitializedArray<byte>(offset + stored.Length);
             for (int part = 0; part < PartsOf(stored); part++)
-                Read(session, new ValueKey(stored.Number, part)).AsSpan(HeaderBytes).CopyTo(value.AsSpan(part * _partBytesMax));
+                Read(session, new ValueKey(stored.Number, part)).AsSpan(HeaderBytes).CopyTo(value.AsSpan(offset + (part * _partBytesMax)));
             return value;
         }
         finally

@@ -16,11 +16,17 @@ public sealed class AllocationTests
     private const int Keys = 10_000;
     private const int Rounds = 2_000;
 
-    /// <summary>A record (80) and its 8-byte value (32).</summary>
-    private const int KeptByAPut = 112;
+    /// <summary>A record (80), and its key and value (40).</summary>
+    private const int KeptByAPut = 120;
+
+    /// <summary>The note of what a put has replaced in a published leaf.</summary>
+    private const int Noted = 48;
+
+    /// <summary>A published root and its views of the two trees.</summary>
+    private const int Published = 160 + (2 * 48);
 
     /// <summary>One leaf and two branches copied, and a published root.</summary>
-    private const int CopiedByARunOfOne = 288 + 2 * 544 + 152;
+    private const int CopiedByARunOfOne = 424 + (2 * 680) + Published;
 
     private readonly Applier _applier = new(new KeyValueStore(), new SessionOptions());
     private readonly KeyValueStore _store = new();
@@ -52,14 +58,14 @@ public sealed class AllocationTests
     {
         Fill();
         PutAll(publish: false);
-        Assert.InRange(AllocatedBy(() => PutAll(publish: false)), KeptByAPut * Rounds, KeptByAPut * Rounds);
+        Assert.InRange(AllocatedBy(() => PutAll(publish: false)), KeptByAPut * Rounds, (KeptByAPut + Noted) * Rounds);
     }
 
     [Fact]
-    public void A_run_of_one_put_copies_one_path()
+    public void A_put_to_a_key_that_exists_copies_no_node()
     {
         Fill();
-        Assert.InRange(AllocatedBy(() => PutAll(publish: true)), 0, (KeptByAPut + CopiedByARunOfOne) * Rounds);
+        Assert.InRange(AllocatedBy(() => PutAll(publish: true)), 0, (KeptByAPut + Noted + Published) * Rounds);
     }
 
     [Fact]
@@ -76,7 +82,7 @@ public sealed class AllocationTests
             least = Math.Min(least, AllocatedOnce(() => ApplyAll(entries.AsSpan((Rounds * run) + 64, Rounds))));
         }
 
-        Assert.InRange(least, 0, KeptByAPut * Rounds + 2 * CopiedByARunOfOne);
+        Assert.InRange(least, 0, (KeptByAPut + Noted) * Rounds + 2 * CopiedByARunOfOne);
     }
 
     [Fact]
@@ -121,6 +127,7 @@ public sealed class AllocationTests
         {
             Put(i * 5);
             if (publish) _store.Publish(_index);
+            Assert.True(_store.TryGet([0, 0, 0, 0], out _));
         }
     }
 

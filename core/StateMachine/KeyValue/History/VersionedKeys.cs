@@ -36,9 +36,9 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     /// <summary>Different revisions among <see cref="Changes"/>.</summary>
     public long HistoryRevisions { get; private set; }
 
-    public long BytesOf(KeyValueRecord record) => record.KeyBytes.Length + values.LengthOf(record);
+    public long BytesOf(KeyValueRecord record) => record.Key.Length + values.LengthOf(record);
 
-    public long BytesOf(in Change change) => ChangeOverheadBytes + (change.Replaced is { } replaced ? BytesOf(replaced) : change.Record.KeyBytes.Length);
+    public long BytesOf(in Change change) => ChangeOverheadBytes + (change.Replaced is { } replaced ? BytesOf(replaced) : change.Record.Key.Length);
 
     public Change Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, long revision, int step)
     {
@@ -57,7 +57,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
             return removed;
         }
 
-        var tombstone = new KeyValueRecord(removed.KeyBytes, [], RecordFacts.OfTombstone(revision)) { Step = step, Previous = removed };
+        var tombstone = new KeyValueRecord(key.ToArray(), key.Length, RecordFacts.OfTombstone(revision)) { Step = step, Previous = removed };
         Deleted.Add(tombstone);
         Digest += tombstone.Digest();
         Remember(new Change(tombstone, removed));
@@ -72,7 +72,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     {
         TreeSlot slot = Live.Seek(key);
         if (slot.Record is { } twice) LiveBytes -= BytesOf(twice);
-        Live.Set(slot, NewRecord(key.ToArray(), value, facts, step: 0));
+        Live.Set(slot, NewRecord(key, value, facts, step: 0));
     }
 
     /// <summary>Drops the oldest changes below a revision, and what they replaced. It stops at the end of a revision once it has dropped so many.</summary>
@@ -116,7 +116,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     {
         KeyValueRecord? replaced = slot.Record;
         KeyValueRecord? previous = replaced ?? (Deleted.Count > 0 ? Deleted.Remove(key) : null);
-        var change = new Change(NewRecord(previous?.KeyBytes ?? key.ToArray(), value, facts, step), replaced);
+        var change = new Change(NewRecord(key, value, facts, step), replaced);
         Live.Set(slot, change.Record);
         if (replaced is not null) LiveBytes -= BytesOf(replaced);
         if (KeepsHistory)
@@ -132,12 +132,12 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         return change;
     }
 
-    private KeyValueRecord NewRecord(byte[] key, ReadOnlySpan<byte> value, in RecordFacts facts, int step)
+    private KeyValueRecord NewRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step)
     {
         ulong digest = facts.Digest(key, value);
         Digest += digest;
         LiveBytes += key.Length + value.Length;
-        return new KeyValueRecord(key, values.Keep(value, digest), facts) { Step = step };
+        return new KeyValueRecord(values.Keep(key, value, digest), key.Length, facts) { Step = step };
     }
 
     private void Remember(in Change change)

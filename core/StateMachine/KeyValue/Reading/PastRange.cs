@@ -25,7 +25,7 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
         }
     }
 
-    private static int Compare(KeyValueRecord left, KeyValueRecord right) => left.KeyBytes.AsSpan().SequenceCompareTo(right.KeyBytes);
+    private static int Compare(KeyValueRecord left, KeyValueRecord right) => left.KeyBytes.SequenceCompareTo(right.KeyBytes);
 
     private bool IsLater(KeyValueRecord record) => record.ModifyRevision > revision || (record.ModifyRevision == revision && record.Step >= beforeStep);
 

@@ -57,9 +57,7 @@ internal static class QueryReader
 
     private static StoreAnswer ReadLease(PublishedRoot root, StoreQuery.Lease query)
     {
-        int position = LeaseTable.PositionOf(root.Leases, query.Id);
-        if (position < 0) return Begin(root);
-        LeaseRecord lease = root.Leases[position];
+        if (root.Leases.Find(query.Id) is not { } lease) return Begin(root);
         List<ReadOnlyMemory<byte>> keys = [];
         int next = query.KeysAfter is { } after ? Behind(lease.Keys, after.ToArray()) : lease.Keys.Count;
         for (long bytes = 0; next < lease.Keys.Count && keys.Count < StoreLimits.PageEntriesMax && bytes < StoreLimits.PageBytesMax; next++)
@@ -75,13 +73,11 @@ internal static class QueryReader
 
     private static StoreAnswer ListLeases(PublishedRoot root, long fromId)
     {
-        int found = LeaseTable.PositionOf(root.Leases, fromId);
-        int first = found < 0 ? ~found : found;
-        int count = Math.Min(StoreLimits.PageEntriesMax, root.Leases.Count - first);
+        List<LeaseRecord> leases = [.. root.Leases.From(fromId).Take(StoreLimits.PageEntriesMax + 1)];
         return Begin(root) with
         {
-            Leases = [.. Enumerable.Range(first, count).Select(position => root.Leases[position].ToInfo(root.Header.Clock))],
-            More = first + count < root.Leases.Count,
+            Leases = [.. leases.Take(StoreLimits.PageEntriesMax).Select(lease => lease.ToInfo(root.Header.Clock))],
+            More = leases.Count > StoreLimits.PageEntriesMax,
         };
     }
 }

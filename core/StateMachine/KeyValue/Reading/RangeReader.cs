@@ -64,6 +64,6 @@ internal static class RangeReader
             RangeOrder.Revision => left.ModifyRevision.CompareTo(right.ModifyRevision),
             _ => values.Load(left).Value.Span.SequenceCompareTo(values.Load(right).Value.Span),
         };
-        return order == 0 ? left.KeyBytes.AsSpan().SequenceCompareTo(right.KeyBytes) : options.Descending ? -order : order;
+        return order == 0 ? left.KeyBytes.SequenceCompareTo(right.KeyBytes) : options.Descending ? -order : order;
     }
 }

@@ -25,15 +25,8 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
     /// <summary>Which child holds the key, if any does: the last one whose separator is not above it.</summary>
     internal int ChildFor(ReadOnlySpan<byte> key)
     {
-        int low = 0, high = Count - 1;
-        while (low < high)
-        {
-            int middle = (low + high + 1) >>> 1;
-            if (key.SequenceCompareTo(_separators[middle]) >= 0) low = middle;
-            else high = middle - 1;
-        }
-
-        return low;
+        int found = Search(key, Count - 1);
+        return found >= 0 ? found + 1 : ~found;
     }
 
     /// <summary>Makes a child the writer's own. This node must be the writer's own already.</summary>
@@ -45,7 +38,13 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         return owned;
     }
 
-    internal void SetSeparator(int position, byte[] separator) => _separators[position] = separator;
+    internal void Replace(int position, TreeNode child) => Volatile.Write(ref _children[position], child);
+
+    internal void SetSeparator(int position, byte[] separator)
+    {
+        _separators[position] = separator;
+        Reindex(Count - 1);
+    }
 
     internal void Insert(int position, byte[] separator, TreeNode child)
     {
@@ -54,6 +53,7 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         _children[position] = child;
         _separators[position] = separator;
         Count++;
+        Reindex(Count - 1);
     }
 
     internal void RemoveAt(int position)
@@ -71,6 +71,7 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         source.ChildSpan[..count].CopyTo(ChildSpan[Count..]);
         source.SeparatorSpan[..count].CopyTo(SeparatorSpan[Count..]);
         Count += count;
+        Reindex(Count - 1);
     }
 
     internal override void PrependFrom(TreeNode left, int count)
@@ -81,6 +82,7 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         source.ChildSpan[(source.Count - count)..source.Count].CopyTo(ChildSpan);
         source.SeparatorSpan[(source.Count - count)..source.Count].CopyTo(SeparatorSpan);
         Count += count;
+        Reindex(Count - 1);
     }
 
     internal override void DropFirst(int count)
@@ -95,7 +97,10 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         ChildSpan[(Count - count)..Count].Clear();
         SeparatorSpan[(Count - count)..Count].Clear();
         Count -= count;
+        Reindex(Count - 1);
     }
+
+    private protected override ReadOnlySpan<byte> KeyAt(int position) => _separators[position + 1];
 
     [InlineArray(Capacity)]
     private struct ChildSlots

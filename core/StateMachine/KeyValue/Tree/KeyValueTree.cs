@@ -2,8 +2,9 @@ namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
 /// The writer's side of the store: a persistent (copy-on-write) B+tree over records, ordered by the unsigned bytes of the key. One thread only; what it hands
-/// out in <see cref="Freeze"/> may be read by any. A write goes down from the root once, splitting full nodes and refilling poor ones on its way, so that
-/// it never has to come back up; it copies the nodes on its path that have been published, and no others.
+/// out in <see cref="Freeze()"/> may be read by any. A write goes down from the root once, splitting full nodes and refilling poor ones on its way, so that
+/// it never has to come back up; it copies the nodes on its path that have been published, and no others. Most changes copy one leaf or nothing: see
+/// <see cref="TreeView"/>.
 /// </summary>
 internal sealed class KeyValueTree(NodeFill fill)
 {
@@ -12,15 +13,40 @@ internal sealed class KeyValueTree(NodeFill fill)
 
     private long _stamp = 1;
 
+    /// <summary>Nodes up to this stamp may be in a view that a reader holds.</summary>
+    private long _heldStamp;
+
+    /// <summary>Null: no published node is written.</summary>
+    private TreeView? _published;
+
     internal TreeNode Root { get; private set; } = Empty;
 
     internal long Count { get; private set; }
 
-    /// <summary>Ends the writer's ownership of every node made so far: the returned root and all below it never change again.</summary>
+    /// <summary>For the writer's own reads, until the tree next changes.</summary>
+    internal TreeView Present => new(Root);
+
+    /// <summary>Ends the writer's ownership of every node made so far.</summary>
     internal TreeNode Freeze()
     {
         _stamp++;
         return Root;
+    }
+
+    /// <summary><see cref="Freeze()"/>, for a tree whose published nodes may be written.</summary>
+    internal TreeView Freeze(long revision)
+    {
+        long stamp = _stamp;
+        return new TreeView(Freeze(), revision, stamp);
+    }
+
+    /// <summary>Allows pointers in published nodes to be replaced.</summary>
+    /// <param name="view">From the last <see cref="Freeze(long)"/>. No reader can come to hold the view before it any more.</param>
+    /// <param name="isPreviousHeld">A reader has held the view before it.</param>
+    internal void OnPublished(TreeView view, bool isPreviousHeld)
+    {
+        if (isPreviousHeld && _published is not null) _heldStamp = _published.Stamp;
+        _published = view;
     }
 
     internal KeyValueRecord? Find(ReadOnlySpan<byte> key) => TreeReader.Find(Root, key);
@@ -28,7 +54,11 @@ internal sealed class KeyValueTree(NodeFill fill)
     /// <summary>Makes room for the key's record. The slot is valid until the tree next changes.</summary>
     internal TreeSlot Seek(ReadOnlySpan<byte> key)
     {
-        LeafNode leaf = OwnLeafFor(key);
+        LeafNode leaf = TreeReader.LeafFor(Root, key, out BranchNode? parent);
+        int found = leaf.Find(key);
+        if (found >= 0 && MayOverwrite(leaf)) return new TreeSlot(leaf, found);
+        if ((found >= 0 || leaf.Count < fill.CountMax) && OwnAlone(leaf, parent, key) is { } owned) return new TreeSlot(owned, found);
+        leaf = OwnLeafFor(key);
         return new TreeSlot(leaf, leaf.Find(key));
     }
 
@@ -37,6 +67,7 @@ internal sealed class KeyValueTree(NodeFill fill)
     {
         if (slot.Found >= 0)
         {
+            if (slot.Leaf.Stamp != _stamp) _published!.Note(record, slot.Record!);
             slot.Leaf.Replace(slot.Found, record);
             return;
         }
@@ -47,6 +78,19 @@ internal sealed class KeyValueTree(NodeFill fill)
 
     /// <summary>Adds a record as it is; one with the same key gives way to it.</summary>
     internal void Add(KeyValueRecord record) => Set(Seek(record.KeyBytes), record);
+
+    private bool MayOverwrite(TreeNode node) => node.Stamp > _heldStamp && _published is { TakesOverwrites: true };
+
+    /// <summary>Makes the key's leaf the writer's own without the path to it; null: that cannot be done.</summary>
+    private LeafNode? OwnAlone(LeafNode leaf, BranchNode? parent, ReadOnlySpan<byte> key)
+    {
+        if (leaf.Stamp == _stamp) return leaf;
+        if (parent is null || (parent.Stamp != _stamp && !MayOverwrite(parent))) return null;
+        var copy = (LeafNode)leaf.Own(_stamp);
+        if (parent.Stamp != _stamp) _published!.Note(copy, leaf);
+        parent.Replace(parent.ChildFor(key), copy);
+        return copy;
+    }
 
     /// <summary>The leaf that has, or is to have, the key: the writer's own, and not full.</summary>
     private LeafNode OwnLeafFor(ReadOnlySpan<byte> key)
@@ -74,9 +118,19 @@ internal sealed class KeyValueTree(NodeFill fill)
     /// <returns>The record that was removed, or null.</returns>
     internal KeyValueRecord? Remove(ReadOnlySpan<byte> key)
     {
-        KeyValueRecord? removed = Find(key);
-        if (removed is null) return null;
+        LeafNode leaf = TreeReader.LeafFor(Root, key, out BranchNode? parent);
+        int found = leaf.Find(key);
+        if (found < 0) return null;
+        KeyValueRecord removed = leaf.Records[found];
+        leaf = (leaf.Count > fill.CountMin ? OwnAlone(leaf, parent, key) : null) ?? OwnLeafToShrink(key);
+        leaf.RemoveAt(leaf.Find(key));
+        Count--;
+        return removed;
+    }
 
+    /// <summary>The leaf that has the key: the writer's own, and with a record to spare.</summary>
+    private LeafNode OwnLeafToShrink(ReadOnlySpan<byte> key)
+    {
         TreeNode node = Root = Root.Own(_stamp);
         while (node is BranchNode branch)
         {
@@ -85,11 +139,8 @@ internal sealed class KeyValueTree(NodeFill fill)
             node = branch.OwnChild(position, _stamp);
         }
 
-        var leaf = (LeafNode)node;
-        leaf.RemoveAt(leaf.Find(key));
-        Count--;
         while (Root is BranchNode { Count: 1 } only) Root = only.Children[0];
-        return removed;
+        return (LeafNode)node;
     }
 
     private void GrowRoot()
@@ -150,7 +201,7 @@ internal sealed class KeyValueTree(NodeFill fill)
 }
 
 /// <summary>Where a key's record is, or belongs.</summary>
-/// <param name="Leaf">The writer's own, and not full.</param>
+/// <param name="Leaf">The writer's own and not full, unless it has the key.</param>
 /// <param name="Found">See <see cref="LeafNode.Find"/>.</param>
 internal readonly record struct TreeSlot(LeafNode Leaf, int Found)
 {

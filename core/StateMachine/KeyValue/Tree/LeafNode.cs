@@ -9,39 +9,30 @@ internal sealed class LeafNode(long stamp) : TreeNode(stamp)
 
     internal ReadOnlySpan<KeyValueRecord> Records => Slots[..Count];
 
-    internal override byte[] LowerBound => _slots[0].KeyBytes;
+    internal override byte[] LowerBound => _slots[0].KeyBytes.ToArray();
 
     private Span<KeyValueRecord> Slots => _slots;
 
     /// <summary>Where the key is, or the complement of where it would go.</summary>
-    internal int Find(ReadOnlySpan<byte> key)
-    {
-        int low = 0, high = Count - 1;
-        while (low <= high)
-        {
-            int middle = (low + high) >>> 1;
-            int order = key.SequenceCompareTo(_slots[middle].KeyBytes);
-            if (order == 0) return middle;
-            if (order > 0) low = middle + 1;
-            else high = middle - 1;
-        }
+    internal int Find(ReadOnlySpan<byte> key) => Search(key, Count);
 
-        return ~low;
-    }
+    internal KeyValueRecord? RecordOf(ReadOnlySpan<byte> key) => Find(key) is >= 0 and int found ? _slots[found] : null;
 
-    internal void Replace(int position, KeyValueRecord record) => Slots[..Count][position] = record;
+    internal void Replace(int position, KeyValueRecord record) => Volatile.Write(ref Slots[..Count][position], record);
 
     internal void Insert(int position, KeyValueRecord record)
     {
         Slots[position..Count].CopyTo(Slots[(position + 1)..]);
         Slots[position] = record;
         Count++;
+        if (Count == 1 || !_heads.TryInsert(position, record.KeyBytes)) Reindex(Count);
     }
 
     internal void RemoveAt(int position)
     {
         Slots[(position + 1)..Count].CopyTo(Slots[position..]);
         Slots[--Count] = null!;
+        _heads.RemoveAt(position);
     }
 
     internal override TreeNode NewSibling(long stamp) => new LeafNode(stamp);
@@ -50,6 +41,7 @@ internal sealed class LeafNode(long stamp) : TreeNode(stamp)
     {
         ((LeafNode)right).Slots[..count].CopyTo(Slots[Count..]);
         Count += count;
+        Reindex(Count);
     }
 
     internal override void PrependFrom(TreeNode left, int count)
@@ -57,6 +49,7 @@ internal sealed class LeafNode(long stamp) : TreeNode(stamp)
         Slots[..Count].CopyTo(Slots[count..]);
         ((LeafNode)left).Slots[(left.Count - count)..left.Count].CopyTo(Slots);
         Count += count;
+        Reindex(Count);
     }
 
     internal override void DropFirst(int count)
@@ -69,7 +62,10 @@ internal sealed class LeafNode(long stamp) : TreeNode(stamp)
     {
         Slots[(Count - count)..Count].Clear();
         Count -= count;
+        Reindex(Count);
     }
+
+    private protected override ReadOnlySpan<byte> KeyAt(int position) => _slots[position].KeyBytes;
 
     [InlineArray(Capacity)]
     private struct RecordSlots

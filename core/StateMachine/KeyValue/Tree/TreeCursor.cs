@@ -6,17 +6,18 @@ namespace DEngine.Core.StateMachine.KeyValue;
 internal sealed class TreeCursor
 {
     private readonly Stack<(BranchNode Branch, int Child)> _path = new();
+    private readonly TreeView _view;
     private readonly int _direction;
     private LeafNode _leaf;
     private int _position;
 
-    /// <param name="root">Must not change meanwhile.</param>
+    /// <param name="view">Must not change meanwhile.</param>
     /// <param name="bound">The walk begins at this key, or just below it if it descends. Empty: at the tree's edge.</param>
     /// <param name="descending">From higher keys to lower ones.</param>
-    internal TreeCursor(TreeNode root, ReadOnlySpan<byte> bound, bool descending)
+    internal TreeCursor(TreeView view, ReadOnlySpan<byte> bound, bool descending)
     {
-        _direction = descending ? -1 : 1;
-        Descend(root, bound);
+        (_view, _direction) = (view, descending ? -1 : 1);
+        Descend(view.Root, bound);
     }
 
     internal bool TryNext([NotNullWhen(true)] out KeyValueRecord? record)
@@ -35,7 +36,7 @@ internal sealed class TreeCursor
             Descend(above.Branch.Children[next], bound: default);
         }
 
-        record = _leaf.Records[_position];
+        record = _view.Resolve(_leaf.Records[_position]);
         _position += _direction;
         return true;
     }
@@ -50,7 +51,7 @@ internal sealed class TreeCursor
             node = branch.Children[child];
         }
 
-        _leaf = (LeafNode)node;
+        _leaf = _view.Resolve((LeafNode)node);
         int found = !bound.IsEmpty ? _leaf.Find(bound) : _direction > 0 ? 0 : _leaf.Count;
         _position = (found < 0 ? ~found : found) - (_direction > 0 ? 0 : 1);
     }

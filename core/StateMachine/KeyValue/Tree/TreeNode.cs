@@ -2,7 +2,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
 /// A node of the copy-on-write B+tree. A node whose <see cref="Stamp"/> is the tree's current one was made since the last publish, is reachable by the writer
-/// only, and is changed in place; every other node may be under a reader's eyes and is never written again.
+/// only, and is changed in place; every other node may be under a reader's eyes, and keeps its keys (see <see cref="TreeView"/>).
 /// </summary>
 /// <remarks>
 /// Fill: <c>CountMin &lt;= Count &lt;= CountMax</c> for every node but the root. A split leaves 16 + 16 (at the right edge 24 + 8). A node that would fall
@@ -12,6 +12,8 @@ namespace DEngine.Core.StateMachine.KeyValue;
 internal abstract class TreeNode
 {
     internal const int Capacity = 32;
+
+    private protected KeyHeads _heads = new();
 
     protected TreeNode(long stamp) => Stamp = stamp;
 
@@ -43,5 +45,33 @@ internal abstract class TreeNode
         var copy = (TreeNode)MemberwiseClone();
         copy.Stamp = stamp;
         return copy;
+    }
+
+    /// <summary>One of the keys that a search compares with.</summary>
+    private protected abstract ReadOnlySpan<byte> KeyAt(int position);
+
+    /// <summary>Where the key is among so many, or the complement of where it would go.</summary>
+    private protected int Search(ReadOnlySpan<byte> key, int count)
+    {
+        (int low, int high, bool isExact) = _heads.Locate(key, count);
+        if (isExact) return low;
+        while (low < high)
+        {
+            int middle = (low + high) >>> 1;
+            int order = key.SequenceCompareTo(KeyAt(middle));
+            if (order == 0) return middle;
+            if (order > 0) low = middle + 1;
+            else high = middle;
+        }
+
+        return ~low;
+    }
+
+    /// <summary>Computes the heads of so many keys anew.</summary>
+    private protected void Reindex(int count)
+    {
+        if (count > 0) _heads.Reset(KeyAt(0), KeyAt(count - 1));
+        else _heads.Reset([], []);
+        for (int i = 0; i < count; i++) _heads.Set(i, KeyAt(i));
     }
 }

@@ -1,56 +1,72 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Reads a tree from a root. Writes nothing; on a frozen root it may run on any thread.</summary>
+/// <summary>Reads a tree from a root. Writes nothing; on a published view it may run on any thread.</summary>
 internal static class TreeReader
 {
-    internal static KeyValueRecord? Find(TreeNode root, ReadOnlySpan<byte> key)
+    internal static LeafNode LeafFor(TreeNode root, ReadOnlySpan<byte> key, out BranchNode? parent)
     {
         TreeNode node = root;
-        while (node is BranchNode branch) node = branch.Children[branch.ChildFor(key)];
-        var leaf = (LeafNode)node;
-        int found = leaf.Find(key);
-        return found >= 0 ? leaf.Records[found] : null;
+        for (parent = null; node is BranchNode branch; parent = branch) node = branch.Children[branch.ChildFor(key)];
+        return (LeafNode)node;
+    }
+
+    /// <summary>For the writer.</summary>
+    internal static KeyValueRecord? Find(TreeNode root, ReadOnlySpan<byte> key) => LeafFor(root, key, out _).RecordOf(key);
+
+    internal static KeyValueRecord? Find(TreeView view, ReadOnlySpan<byte> key) =>
+        view.Resolve(LeafFor(view.Root, key, out _)).RecordOf(key) is { } record ? view.Resolve(record) : null;
+
+    /// <summary>For a view that is not held. False: the writer has gone on by more than one run, and has overwritten what the view had.</summary>
+    internal static bool TryFind(TreeView view, ReadOnlySpan<byte> key, out KeyValueRecord? record)
+    {
+        LeafNode leaf = view.Resolve(LeafFor(view.Root, key, out _));
+        record = !view.IsLater(leaf) && leaf.RecordOf(key) is { } present ? view.Resolve(present) : null;
+        return record is null ? !view.IsLater(leaf) : !view.IsLater(record);
     }
 
     /// <summary>Adds the records that begin with the prefix and lie above <paramref name="after"/> (empty: all), in order, up to the limit.</summary>
     /// <returns>True when the limit cut it short: there is at least one more.</returns>
     internal static bool Scan(
-        TreeNode root, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, IList<KeyValueRecord> output)
+        TreeView view, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, IList<KeyValueRecord> output)
     {
         bool startsAbove = !after.IsEmpty && after.SequenceCompareTo(prefix) >= 0;
-        return Walk(root, startsAbove ? after : prefix, startsAbove, prefix, ref limit, output) == WalkState.LimitReached;
+        return Walk(view, view.Root, startsAbove ? after : prefix, startsAbove, prefix, ref limit, output) == WalkState.LimitReached;
     }
 
-    /// <summary>The records of a range in order of key, at whatever pace. The tree must not change meanwhile.</summary>
-    internal static IEnumerable<KeyValueRecord> Range(TreeNode root, KeyRange keys, bool descending = false) =>
-        !keys.IsSingleKey ? Interval(root, keys, descending) : Find(root, keys.Start.Span) is { } record ? [record] : [];
+    /// <summary>For the writer.</summary>
+    internal static IEnumerable<KeyValueRecord> Range(TreeNode root, KeyRange keys) => Range(new TreeView(root), keys);
 
-    private static IEnumerable<KeyValueRecord> Interval(TreeNode root, KeyRange keys, bool descending)
+    /// <summary>The records of a range in order of key, at whatever pace. The tree must not change meanwhile.</summary>
+    internal static IEnumerable<KeyValueRecord> Range(TreeView view, KeyRange keys, bool descending = false) =>
+        !keys.IsSingleKey ? Interval(view, keys, descending) : Find(view, keys.Start.Span) is { } record ? [record] : [];
+
+    private static IEnumerable<KeyValueRecord> Interval(TreeView view, KeyRange keys, bool descending)
     {
-        var cursor = new TreeCursor(root, descending ? keys.End.Span : keys.Start.Span, descending);
+        var cursor = new TreeCursor(view, descending ? keys.End.Span : keys.Start.Span, descending);
         while (cursor.TryNext(out KeyValueRecord? record) && keys.Contains(record.KeyBytes)) yield return record;
     }
 
     private static WalkState Walk(
-        TreeNode node, ReadOnlySpan<byte> start, bool startIsExclusive, ReadOnlySpan<byte> prefix, ref int limit, IList<KeyValueRecord> output)
+        TreeView view, TreeNode node, ReadOnlySpan<byte> start, bool startIsExclusive, ReadOnlySpan<byte> prefix, ref int limit, IList<KeyValueRecord> output)
     {
         if (node is BranchNode branch)
         {
             for (int i = branch.ChildFor(start); i < branch.Count; i++)
             {
-                WalkState state = Walk(branch.Children[i], start, startIsExclusive, prefix, ref limit, output);
+                WalkState state = Walk(view, branch.Children[i], start, startIsExclusive, prefix, ref limit, output);
                 if (state != WalkState.Continues) return state;
             }
 
             return WalkState.Continues;
         }
 
-        var leaf = (LeafNode)node;
+        LeafNode leaf = view.Resolve((LeafNode)node);
         int found = leaf.Find(start);
         int position = found < 0 ? ~found : startIsExclusive ? found + 1 : found;
-        foreach (KeyValueRecord record in leaf.Records[position..])
+        foreach (KeyValueRecord present in leaf.Records[position..])
         {
-            if (!record.KeyBytes.AsSpan().StartsWith(prefix)) return WalkState.PastPrefix;
+            KeyValueRecord record = view.Resolve(present);
+            if (!record.KeyBytes.StartsWith(prefix)) return WalkState.PastPrefix;
             if (limit == 0) return WalkState.LimitReached;
             output.Add(record);
             limit--;

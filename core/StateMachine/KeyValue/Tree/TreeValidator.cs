@@ -14,6 +14,8 @@ internal static class TreeValidator
         int leafDepth = -1;
         long seen = Check(root, fill, 0, null, null, ref leafDepth, ref previous);
         Invariant.Holds(seen == count, "the tree's count is the number of its records", seen, count);
+        foreach (KeyValueRecord record in TreeReader.Range(root, KeyRange.All))
+            Invariant.Holds(TreeReader.Find(root, record.KeyBytes) == record, "a search finds every key");
         return leafDepth + 1;
     }
 
@@ -28,7 +30,7 @@ internal static class TreeValidator
         Invariant.Holds(leafDepth == depth, "all leaves are at one depth", leafDepth, depth);
         foreach (KeyValueRecord record in ((LeafNode)node).Records)
         {
-            byte[] key = record.KeyBytes;
+            byte[] key = record.KeyBytes.ToArray();
             Invariant.Holds(previous is null || Compare(previous, key) < 0, "keys ascend");
             Invariant.Holds(lowest is null || Compare(lowest, key) <= 0, "no key is below its separator");
             Invariant.Holds(limit is null || Compare(key, limit) < 0, "every key is below the next separator");

@@ -1,0 +1,83 @@
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>
+/// Lets a node be searched without reading its keys, each of which would be a cache miss. It has the prefix that all keys share, and a head for each key: the
+/// next three bytes, and how many bytes follow the prefix (4: more than three). Heads sort as their keys do. Behind the prefix <c>key-00</c>, the head of
+/// <c>key-0017</c> is 0x31_37_00_02.
+/// </summary>
+internal struct KeyHeads
+{
+    private const int HeadBytes = 3;
+
+    /// <summary>Above every head, so that a search needs no count.</summary>
+    private const uint Unused = uint.MaxValue;
+
+    private byte[] _prefix = [];
+    private Heads _heads;
+
+    public KeyHeads() => ((Span<uint>)_heads).Fill(Unused);
+
+    /// <summary>Narrows a search among so many keys: those before <c>Low</c> are below the key, those from <c>High</c> on are above it.</summary>
+    /// <returns>With <c>IsExact</c>, the key is the one at <c>Low</c>.</returns>
+    public readonly (int Low, int High, bool IsExact) Locate(ReadOnlySpan<byte> key, int count)
+    {
+        if (!key.StartsWith(_prefix)) return key.SequenceCompareTo(_prefix) < 0 ? (0, 0, false) : (count, count, false);
+        uint head = HeadOf(key);
+        ReadOnlySpan<uint> heads = _heads;
+        var sought = Vector256.Create(head);
+        int low = 0;
+        for (int i = 0; i < TreeNode.Capacity; i += Vector256<uint>.Count)
+            low += BitOperations.PopCount(Vector256.LessThan(Vector256.Create(heads[i..]), sought).ExtractMostSignificantBits());
+        int high = low;
+        while (high < count && heads[high] == head) high++;
+        return (low, high, high > low && (byte)head <= HeadBytes);
+    }
+
+    /// <summary>Begins anew, for keys from <paramref name="first"/> to <paramref name="last"/>.</summary>
+    public void Reset(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
+    {
+        ReadOnlySpan<byte> prefix = first[..first.CommonPrefixLength(last)];
+        if (!prefix.SequenceEqual(_prefix)) _prefix = prefix.ToArray();
+        ((Span<uint>)_heads).Fill(Unused);
+    }
+
+    /// <summary>The key has the prefix.</summary>
+    public void Set(int position, ReadOnlySpan<byte> key) => _heads[position] = HeadOf(key);
+
+    /// <returns>False: the key does not have the prefix, and nothing has changed.</returns>
+    public bool TryInsert(int position, ReadOnlySpan<byte> key)
+    {
+        if (!key.StartsWith(_prefix)) return false;
+        Span<uint> heads = _heads;
+        heads[position..^1].CopyTo(heads[(position + 1)..]);
+        Set(position, key);
+        return true;
+    }
+
+    public void RemoveAt(int position)
+    {
+        Span<uint> heads = _heads;
+        heads[(position + 1)..].CopyTo(heads[position..]);
+        heads[^1] = Unused;
+    }
+
+    private readonly uint HeadOf(ReadOnlySpan<byte> key)
+    {
+        ReadOnlySpan<byte> rest = key[_prefix.Length..];
+        uint head = (uint)Math.Min(rest.Length, HeadBytes + 1);
+        if (rest.Length > 0) head |= (uint)rest[0] << 24;
+        if (rest.Length > 1) head |= (uint)rest[1] << 16;
+        if (rest.Length > 2) head |= (uint)rest[2] << 8;
+        return head;
+    }
+
+    [InlineArray(TreeNode.Capacity)]
+    private struct Heads
+    {
+        private uint _first;
+    }
+}
