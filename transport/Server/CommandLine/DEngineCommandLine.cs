@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Directories;
+using DEngine.Server.CommandLine.Import;
 using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Server.CommandLine.Leases;
 using DEngine.Server.CommandLine.Locks;
@@ -97,6 +98,7 @@ internal static class DEngineCommandLine
             new WalCommand(terminal).Build(),
             SnapshotCommand.Build(terminal),
             new CertsCommand(terminal).Build(),
+            new ImportCommand(terminal).Build(),
         };
         return root;
     }
