@@ -21,6 +21,7 @@ internal static class SnapshotDraw
             BytesPerSecondMax = random.Chance(0.2) ? random.Between(5_000, 200_000) : 0,
             Patience = electionTimeoutMin * (0.3 + random.NextDouble()),
             RetryInterval = electionTimeoutMin,
+            ScalesWithState = random.Chance(0.2),
         };
     }
 }

@@ -90,6 +90,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("apply", p => p.Node.ApplyEntriesMax, (p, n) => WithNode(p, p.Node with { ApplyEntriesMax = n })),
         new("snapshots", p => p.Node.Snapshots.IsEnabled ? "yes" : "no", (p, w) => WithSnapshots(p, p.Node.Snapshots with { IsEnabled = YesNo(w) })),
         Count("snapshot-entries", p => (int)p.Node.Snapshots.EntriesMax, (p, n) => WithSnapshots(p, p.Node.Snapshots with { EntriesMax = n })),
+        new("snapshot-scaling", p => p.Node.Snapshots.ScalesWithState ? "yes" : "no", (p, w) => WithSnapshots(p, p.Node.Snapshots with { ScalesWithState = YesNo(w) })),
         Count("log-bytes", p => (int)p.Node.Snapshots.LogBytesMax, (p, n) => WithSnapshots(p, p.Node.Snapshots with { LogBytesMax = n }), 1, int.MaxValue),
         Count("retained-entries", p => (int)p.Node.Snapshots.RetainedEntries, (p, n) => WithSnapshots(p, p.Node.Snapshots with { RetainedEntries = n }), 0),
         Count("snapshot-chunk", p => p.Node.Snapshots.ChunkBytes, (p, n) => WithSnapshots(p, p.Node.Snapshots with { ChunkBytes = n })),

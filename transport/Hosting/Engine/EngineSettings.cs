@@ -49,6 +49,7 @@ internal static class EngineSettings
         {
             IsEnabled = options.Snapshot.Enable,
             EntriesMax = options.Snapshot.MaxLogEntriesBeforeSnapshot,
+            ScalesWithState = options.Snapshot.ScalesWithState,
             LogBytesMax = options.Snapshot.MaxLogBytesBeforeSnapshot,
             RetainedEntries = options.Snapshot.RetainedLogEntries,
             ChunkBytes = options.Snapshot.ChunkSizeBytes,

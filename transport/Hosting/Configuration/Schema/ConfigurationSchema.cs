@@ -130,7 +130,7 @@ internal static class ConfigurationSchema
             o => o.Snapshot.Enable, (o, v) => o.Snapshot.Enable = v, "Whether snapshots replace old log entries."),
         Integer("raft.snapshot.max_log_entries_before_snapshot", 1, 100_000_000, "entries",
             o => o.Snapshot.MaxLogEntriesBeforeSnapshot, (o, v) => o.Snapshot.MaxLogEntriesBeforeSnapshot = v,
-            "Entries after which the next snapshot is written."),
+            "Entries after which the next snapshot is written. Unless this is set, a snapshot also waits until the entries are twice the size of the last one, or ten times as many."),
         new ConfigurationField<DEngineOptions, long>("raft.snapshot.max_log_bytes_before_snapshot", new IntegerType<long>(1 << 20, 1L << 40, "bytes"),
             o => o.Snapshot.MaxLogBytesBeforeSnapshot, (o, v) => o.Snapshot.MaxLogBytesBeforeSnapshot = v,
             "Log size that triggers a snapshot and drops the retained entries. If the last snapshot is smaller, its size is the limit, but at least a quarter of this. "
