@@ -65,7 +65,7 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         }
 
         // The hours of a watch would drown the time of all other requests.
-        HttpMetrics.Count(context.Response.StatusCode, context.Response.ContentType == WatchStream.ContentType ? TimeSpan.Zero : Stopwatch.GetElapsedTime(start));
+        HttpMetrics.Count(context.Response.StatusCode, HeldConnections.IsHolding(context) ? TimeSpan.Zero : Stopwatch.GetElapsedTime(start));
         await unread.AfterAnswerAsync(context).ConfigureAwait(false);
     }
 
