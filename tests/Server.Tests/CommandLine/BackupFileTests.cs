@@ -44,7 +44,7 @@ public sealed class BackupFileTests : IDisposable
         using var file = new BackupFile(path, replaces: false);
         file.Write("mine"u8);
         File.WriteAllText(path, "theirs");
-        Assert.Throws<IOException>(file.Complete);
+        Assert.Throws<IOException>(() => file.Complete());
         Assert.Equal("theirs", File.ReadAllText(path));
         Assert.Single(_directory.GetFiles());
     }
