@@ -136,4 +136,7 @@ internal enum Quantity : byte
 
     /// <summary>Times that a client has got the lock.</summary>
     HeldLocks,
+
+    /// <summary>Committed commands whose caller lacked the login or the right when their turn came.</summary>
+    AccessRefusals,
 }

@@ -1,6 +1,7 @@
 using DEngine.Core.Members;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
@@ -89,7 +90,8 @@ internal sealed class LevelChecker(SafetyChecker checker)
         if (level < before || level != (members?.Level ?? (before == FeatureLevel.None ? level : before)))
             throw new ViolationException($"LVL {leader} appends {entry} of level {level} behind an entry of level {before}");
         if (level < FeatureLevel.Second && entry.Kind == EntryKind.Command
-            && SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope) && StoreCommand.IsIn(envelope.Command))
+            && SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)
+            && (StoreCommand.IsIn(envelope.Command) || AccessCommand.IsIn(envelope.Command) || CallerMark.IsIn(envelope.Command)))
         {
             throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no such command of the store");
         }

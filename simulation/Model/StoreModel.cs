@@ -13,6 +13,8 @@ internal sealed partial class StoreModel
 
     public ModelState State { get; private set; } = new();
 
+    public AccessModel Access { get; } = new();
+
     public ImmutableSortedDictionary<string, ModelRecord> Records => State.Records;
 
     public static string Text(ReadOnlySpan<byte> bytes) => Encoding.Latin1.GetString(bytes);
@@ -21,6 +23,7 @@ internal sealed partial class StoreModel
     public byte[] Apply(long index, ReadOnlySpan<byte> command)
     {
         if (State.Index != index) State = State with { Index = index, Events = [] };
+        if (State.HasHistory && Access.Apply(State, ref command) is { } answer) return answer;
         if (State.HasHistory && command is [(>= Put and <= LastOfStore) or Append or Add, ..]) CountTime();
         byte[] reply = State.HasHistory && StoreCommand.TryRead(command) is { } read ? Apply(read) : ApplySimple(index, command);
         if (!State.Leases.IsEmpty) EndUnusedLeases();

@@ -8,6 +8,7 @@ using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Workload;
@@ -22,15 +23,25 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     private string Client => $"client {client}";
 
     /// <summary>It begins; gives its command, which is empty for one that only asks.</summary>
-    public byte[] Begin(ClientOperation operation, TimeSpan now) =>
-        operation.Command = operation.Step.Store == StoreAction.None ? Note(operation, now) : _store.Begin(operation.Step);
+    public byte[] Begin(ClientOperation operation, TimeSpan now)
+    {
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.StoreRequest, -1 - client, operation.Step.Number);
+        byte[] command = operation.Step.Store switch
+        {
+            StoreAction.None => Note(operation, now),
+            StoreAction.Access => AccessDraw.Change(world.States.Access, ref random).Encode().Span.ToArray(),
+            _ => _store.Begin(operation.Step),
+        };
+        return operation.Command = AccessDraw.WithCaller(command, operation.Step.Store == StoreAction.Access, world.States.Access, ref random);
+    }
 
     /// <summary>A command has been applied. Gives the word for what came of it.</summary>
     public string Applied(ClientOperation operation, ReadOnlySpan<byte> reply, TimeSpan now)
     {
         if (operation.Step.Store != StoreAction.None && StoreReply.TryRead(reply.ToArray()) is { } ofStore)
         {
-            _store.OnApplied(operation, JudgeReply(operation, reply, ofStore.Index), ofStore);
+            CommittedStates states = JudgeReply(operation, reply, ofStore.Index);
+            if (operation.Step.Store != StoreAction.Access) _store.OnApplied(operation, states, ofStore);
             return nameof(HistoryEventType.Ok);
         }
 
@@ -38,7 +49,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
             throw new ViolationException($"ANS {Client} got a reply that cannot be read for {operation.Function} {operation.Key}");
         CommittedStates branch = JudgeReply(operation, reply, parsed.Revision);
         LogPosition source = branch.PositionAt(parsed.Revision);
-        if (parsed.Status == KeyValueStatus.QuotaExceeded) return Failed(operation, now);
+        if (parsed.Status != KeyValueStatus.Ok) return Failed(operation, now);
         if (operation.Judge == Judge.History) world.Histories.BeforeAnswer(client, source);
         if (operation.Judge == Judge.History && (operation.Function == ClientFunction.Delete || !parsed.Succeeded))
         {

@@ -18,6 +18,9 @@ internal sealed class OperationDraw(RunPlan plan, int client)
 
     private readonly Draws _draws = new(plan.Seed);
 
+    /// <summary>In a quarter of the runs. A refused command would hide what a state machine of the application is owed.</summary>
+    private readonly bool _changesRights = plan.Machine is null && new Draws(plan.Seed).Of(Concern.StorePlan, 1).Chance(0.25);
+
     private WorkloadPlan Load => plan.Workload;
 
     /// <summary>Null: the operation of this number is none of feature level 0.2.</summary>
@@ -25,7 +28,8 @@ internal sealed class OperationDraw(RunPlan plan, int client)
     {
         DeterministicRandom random = _draws.Of(Concern.StoreAction, client, number);
         if (!random.Chance(Load.StoreShare)) return null;
-        OperationStep step = OperationStep.OfStore(client, number, StoreMix[random.Next(StoreMix.Length)]);
+        StoreAction action = StoreMix[random.Next(StoreMix.Length)];
+        OperationStep step = OperationStep.OfStore(client, number, _changesRights && random.Chance(0.4) ? StoreAction.Access : action);
         return step.Function == ClientFunction.Scan ? step with { FromFollower = random.Chance(0.5) } : step with { ThroughNode = random.Chance(0.3) };
     }
 

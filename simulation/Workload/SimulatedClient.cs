@@ -1,3 +1,4 @@
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -380,7 +381,7 @@ internal sealed class SimulatedClient : ISessionPort
             case OperationOutcome.Overloaded:
             case OperationOutcome.StorageFull:
             case OperationOutcome.Malformed when _plan.Machine?.CreateOld is not null:
-            case OperationOutcome.Malformed when operation.Step.Store != StoreAction.None:
+            case OperationOutcome.Malformed when operation.Step.Store != StoreAction.None || CallerMark.IsIn(operation.Command):
                 MoveOn();
                 Finish(_book.Refused(operation, now), succeeded: false);
                 break;

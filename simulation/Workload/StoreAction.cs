@@ -21,4 +21,7 @@ internal enum StoreAction : byte
     Lock,
 
     Compact,
+
+    /// <summary>Changes users or roles, or turns authentication on or off.</summary>
+    Access,
 }

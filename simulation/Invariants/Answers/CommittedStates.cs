@@ -3,6 +3,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -71,6 +72,9 @@ internal sealed class CommittedStates
     /// <summary>The last entry that is known to be committed.</summary>
     public long LastIndex => _entries.Count;
 
+    /// <summary>Users and roles behind the last entry.</summary>
+    public AccessModel Access => _records.Access;
+
     /// <summary>Of its entries, from index 1 on.</summary>
     public List<LogPosition> Positions { get; } = [];
 
@@ -109,6 +113,7 @@ internal sealed class CommittedStates
         JudgeHeader();
         _digests.Add(_applier.Digest);
         CountSessions(entry, status);
+        if (AccessRefusal.In(outcome.Reply) != AccessVerdict.Allowed) _contents.Add(Quantity.AccessRefusals);
         if (_states[^2].Store is { HasHistory: true } before && _records.State.CompactRevision > before.CompactRevision) _contents.Add(Quantity.Compactions);
         int keys = _records.Records.Count;
         if (keys <= SmallTreeKeysMax && keys != _states[^2].Records.Count) JudgeTree();

@@ -1,0 +1,141 @@
+using System.Buffers;
+using System.Text;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Simulation.Model;
+
+/// <summary>
+/// Users and roles as flat lists, and what they allow when an entry's turn comes: a right that an earlier entry has withdrawn is never used. Of the engine it uses
+/// only the encoding of commands and replies.
+/// </summary>
+internal sealed class AccessModel
+{
+    private const string Root = "root";
+
+    /// <summary>Above every key, whose characters are bytes.</summary>
+    private const string NoEnd = "\uFFFF";
+
+    private readonly HashSet<string> _roles = [];
+    private readonly HashSet<(string User, string Role)> _granted = [];
+    private readonly Dictionary<(string Role, string Start, string End, bool IsKey), KeyAccess> _permissions = [];
+
+    /// <summary>By user: the index of the entry that made it or last set its password.</summary>
+    public Dictionary<string, long> Logins { get; } = [];
+
+    public bool IsEnabled { get; private set; }
+
+    public bool Has(string user, string role) => _granted.Contains((user, role));
+
+    public bool HasRole(string role) => _roles.Contains(role);
+
+    /// <summary>The reply to a command that is refused or changes users and roles; null: it is the store's. Takes the caller off the command.</summary>
+    public byte[]? Apply(ModelState store, ref ReadOnlySpan<byte> command)
+    {
+        CallerMark caller = CallerMark.Take(ref command);
+        bool isOfNode = caller == default && command is [9, ..] or [0xFF, 0xFF, 0xFF, 0xFF, ..];
+        if (IsEnabled && !isOfNode && caller.Kind != CallerKind.Trusted)
+        {
+            string? user = Logins.FirstOrDefault(login => login.Value == caller.Login).Key;
+            if (user is null || !(Has(user, Root) || Allows(user, store, command))) return [user is null ? (byte)4 : (byte)5, 0, .. BitConverter.GetBytes(store.Index)];
+        }
+
+        if (AccessCommand.TryRead(command) is not { } change) return null;
+        AccessStatus status = Change(change, store.Index);
+        var bytes = new ArrayBufferWriter<byte>();
+        new StoreReply(StoreStatus.Ok, status == AccessStatus.Ok, store.Index, 0, [(long)status]).Write(new FieldWriter(bytes));
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    private static (string Start, string End) BoundsOf(KeyRange keys) => (
+        StoreModel.Text(keys.Start.Span), keys.IsSingleKey ? $"{StoreModel.Text(keys.Start.Span)}\0" : keys.End.IsEmpty ? NoEnd : StoreModel.Text(keys.End.Span));
+
+    /// <summary>Every use of keys that a transaction names, whichever branches run.</summary>
+    private static IEnumerable<(KeyRange Keys, KeyAccess Access)> UsesOf(TxnOperation operation, ModelState store) => operation switch
+    {
+        PutOperation put => UsesOf(put.Options.Lease, store).Append((put.Key, put.Options.WithPrevious ? KeyAccess.ReadWrite : KeyAccess.Write)),
+        DeleteOperation delete => [(delete.Keys, delete.WithPrevious ? KeyAccess.ReadWrite : KeyAccess.Write)],
+        GetOperation get => [(get.Keys, KeyAccess.Read)],
+        _ => ((Txn)operation).Conditions.Select(condition => (condition.Keys, KeyAccess.Read))
+            .Concat(((Txn)operation).Success.Concat(((Txn)operation).Failure).SelectMany(step => UsesOf(step, store))),
+    };
+
+    private static IEnumerable<(KeyRange Keys, KeyAccess Access)> UsesOf(long lease, ModelState store) =>
+        store.Records.Values.Where(record => lease != 0 && record.Lease == lease).Select(record => (KeyRange.Key(Encoding.Latin1.GetBytes(record.Key)), KeyAccess.Write));
+
+    private bool Allows(string user, ModelState store, ReadOnlySpan<byte> command)
+    {
+        IEnumerable<(KeyRange Keys, KeyAccess Access)>? uses = KeyValueCommand.TryRead(command, out KeyValueCommand simple)
+            ? [(simple.Key.ToArray(), simple.Operation == KeyValueOperation.CompareAndSwap ? KeyAccess.ReadWrite : KeyAccess.Write)]
+            : StoreCommand.TryRead(command) switch
+            {
+                StoreCommand.Transact transact => UsesOf(transact.Transaction, store),
+                StoreCommand.Renew renew => renew.Ids.SelectMany(lease => UsesOf(lease, store)),
+                StoreCommand.Revoke revoke => UsesOf(revoke.Id, store),
+                StoreCommand.Grant => [],
+                _ => null,
+            };
+        return uses is not null && uses.All(use => Covers(user, use.Keys, use.Access & KeyAccess.Read) && Covers(user, use.Keys, use.Access & KeyAccess.Write));
+    }
+
+    /// <summary>Steps from the range's start to the end of any permission that has it, until it is past the range.</summary>
+    private bool Covers(string user, KeyRange keys, KeyAccess access)
+    {
+        if (access == KeyAccess.None) return true;
+        (string at, string end) = BoundsOf(keys);
+        do
+        {
+            string? next = _permissions.FirstOrDefault(given => Has(user, given.Key.Role) && given.Value.HasFlag(access)
+                && string.CompareOrdinal(given.Key.Start, at) <= 0 && string.CompareOrdinal(at, given.Key.End) < 0).Key.End;
+            if (next is null) return false;
+            at = next;
+        }
+        while (string.CompareOrdinal(at, end) < 0);
+        return true;
+    }
+
+    private AccessStatus Change(AccessCommand command, long index)
+    {
+        (string user, string role) = (command.User, command.Role);
+        (string start, string end) = BoundsOf(command.Keys);
+        switch (command.Action)
+        {
+            case AccessAction.Enable when !Has(Root, Root):
+                return Logins.ContainsKey(Root) ? AccessStatus.RootRoleMissing : AccessStatus.RootUserMissing;
+            case AccessAction.Enable or AccessAction.Disable:
+                IsEnabled = command.Action == AccessAction.Enable;
+                return AccessStatus.Ok;
+            case AccessAction.AddUser:
+                return Logins.TryAdd(user, index) ? AccessStatus.Ok : AccessStatus.UserExists;
+            case AccessAction.AddRole:
+                return _roles.Add(role) ? AccessStatus.Ok : AccessStatus.RoleExists;
+            case AccessAction.DeleteUser or AccessAction.DeleteRole or AccessAction.RevokeRole when IsEnabled && user is Root or "" && role is Root or "":
+                return AccessStatus.RootRequired;
+            case var _ when user.Length > 0 && !Logins.ContainsKey(user):
+                return AccessStatus.UserNotFound;
+            case AccessAction.DeleteUser:
+                Logins.Remove(user);
+                _granted.RemoveWhere(grant => grant.User == user);
+                return AccessStatus.Ok;
+            case AccessAction.ChangePassword:
+                Logins[user] = index;
+                return AccessStatus.Ok;
+            case AccessAction.RevokeRole:
+                return _granted.Remove((user, role)) ? AccessStatus.Ok : AccessStatus.RoleNotGranted;
+            case AccessAction.GrantRole when role == Root || _roles.Contains(role):
+                _granted.Add((user, role));
+                return AccessStatus.Ok;
+            case AccessAction.DeleteRole when _roles.Remove(role):
+                _granted.RemoveWhere(grant => grant.Role == role);
+                foreach ((string, string, string, bool) key in _permissions.Keys.Where(key => key.Role == role).ToArray()) _permissions.Remove(key);
+                return AccessStatus.Ok;
+            case AccessAction.GrantPermission when _roles.Contains(role):
+                _permissions[(role, start, end, command.Keys.IsSingleKey)] = command.Access;
+                return AccessStatus.Ok;
+            case AccessAction.RevokePermission when _roles.Contains(role):
+                return _permissions.Remove((role, start, end, command.Keys.IsSingleKey)) ? AccessStatus.Ok : AccessStatus.PermissionNotGranted;
+            default:
+                return AccessStatus.RoleNotFound;
+        }
+    }
+}

@@ -1,0 +1,49 @@
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Model;
+
+namespace DEngine.Simulation.Workload;
+
+/// <summary>Draws changes of users and roles, and the callers of commands. It goes by what is committed now, which may be outdated when the command's turn comes.</summary>
+internal static class AccessDraw
+{
+    private const string Root = "root", User = "user", Role = "role";
+
+    private static readonly KeyRange[] Ranges =
+        [KeyRange.All, KeyRange.Prefix("k"), "k0", KeyRange.Between("k1", "s/1"), KeyRange.From("s/1"), KeyRange.Prefix(StoreDraw.Prefix), KeyRange.From("l")];
+
+    /// <summary>First what is missing for a user with rights and a switch that is on, mostly; then anything.</summary>
+    public static AccessCommand Change(AccessModel state, ref DeterministicRandom random)
+    {
+        AccessCommand[] missing =
+        [
+            .. new AccessCommand?[]
+            {
+                !state.Logins.ContainsKey(Root) ? new(AccessAction.AddUser, Root) : !state.Has(Root, Root) ? new(AccessAction.GrantRole, Root, Root)
+                    : !state.IsEnabled ? new(AccessAction.Enable) : null,
+                !state.Logins.ContainsKey(User) ? new(AccessAction.AddUser, User) : !state.HasRole(Role) ? new(AccessAction.AddRole, Role: Role)
+                    : !state.Has(User, Role) ? new(AccessAction.GrantRole, User, Role) : null,
+            }.OfType<AccessCommand>(),
+        ];
+        if (missing.Length > 0 && random.Chance(0.85)) return missing[random.Next(missing.Length)];
+        AccessAction action = random.Chance(0.4) ? AccessAction.GrantPermission : random.Chance(0.4) ? AccessAction.RevokePermission
+            : (AccessAction)random.Next((int)AccessAction.GrantPermission);
+        var command = new AccessCommand(action);
+        return command with
+        {
+            User = !command.NamesUser ? "" : random.Chance(0.8) ? User : Root,
+            Role = !command.NamesRole ? "" : random.Chance(0.9) ? Role : Root,
+            Keys = command.NamesKeys ? Ranges[random.Next(Ranges.Length)] : default,
+            Access = action != AccessAction.GrantPermission ? KeyAccess.None : random.Chance(0.6) ? KeyAccess.ReadWrite : (KeyAccess)random.Between(1, 2),
+        };
+    }
+
+    /// <summary>The command with a caller in front, as the node that serves it would put it there. Some have none, as from a node that lags.</summary>
+    public static byte[] WithCaller(byte[] command, bool isChange, AccessModel state, ref DeterministicRandom random)
+    {
+        if (!state.IsEnabled || command.Length == 0 || random.Chance(0.1)) return command;
+        string name = random.Chance(isChange ? 0.1 : 0.7) ? User : Root;
+        CallerMark caller = random.Chance(0.8) && state.Logins.TryGetValue(name, out long login) ? new(CallerKind.User, login) : CallerMark.Trusted;
+        return caller.Before(command).Span.ToArray();
+    }
+}
