@@ -1,7 +1,5 @@
 using System.Buffers;
 using System.Text.Json;
-using DEngine.Etcd.Rpc;
-using DEngine.Network.Limits;
 using DEngine.Server.Http;
 using Google.Protobuf;
 using Grpc.Core;
@@ -12,20 +10,8 @@ namespace DEngine.Etcd.Gateway;
 /// <summary>The gateway's answers and errors, in the forms that the clients of etcd 3.4 and of later versions read.</summary>
 internal static class GatewayAnswers
 {
-    /// <summary>A long answer counts against the node's memory until the client has it. Only a range is refused for that: other calls may have changed something.</summary>
-    public static async Task WriteAsync(HttpContext context, IMessage answer, ByteBudget memory)
-    {
-        long held = 0;
-        try
-        {
-            if (!memory.TryHold(ref held, 2L * answer.CalculateSize()) && answer is RangeResponse) throw EtcdErrors.TooManyRequests();
-            await SendAsync(context, StatusCodes.Status200OK, json => ProtoJsonWriter.WriteFields(json, answer)).ConfigureAwait(false);
-        }
-        finally
-        {
-            memory.Release(ref held);
-        }
-    }
+    public static Task WriteAsync(HttpContext context, IMessage answer) =>
+        SendAsync(context, StatusCodes.Status200OK, json => ProtoJsonWriter.WriteFields(json, answer));
 
     public static Task WriteErrorAsync(HttpContext context, Status error, int? httpStatus = null) =>
         SendAsync(context, httpStatus ?? HttpStatusOf(error.StatusCode), json =>

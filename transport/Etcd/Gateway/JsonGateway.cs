@@ -76,18 +76,18 @@ internal sealed class JsonGateway
                 TRequest request = await ReadAsync<TRequest>(context).ConfigureAwait(false);
                 using HeldConnections.Place? place = TakePlace(context, method);
                 TResponse response = await handler!(request, new GatewayCallContext(context, method, context.RequestAborted)).ConfigureAwait(false);
-                await GatewayAnswers.WriteAsync(context, (IMessage)response, node.Limits.Memory).ConfigureAwait(false);
+                await GatewayAnswers.WriteAsync(context, (IMessage)response).ConfigureAwait(false);
             });
 
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
             Handlers.Add(method.FullName, context => StreamAsync(context, method, async call =>
-                await handler!(await ReadAsync<TRequest>(context).ConfigureAwait(false), new ResponseLines<TResponse>(context), call).ConfigureAwait(false)));
+                await handler!(await ReadAsync<TRequest>(context).ConfigureAwait(false), new ResponseLines<TResponse>(call), call).ConfigureAwait(false)));
 
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
             Handlers.Add(method.FullName, context => StreamAsync(context, method, async call =>
             {
                 await using RequestValues<TRequest> requests = new(context, node.Limits, call.CancellationToken);
-                await handler!(requests, new ResponseLines<TResponse>(context), call).ConfigureAwait(false);
+                await handler!(requests, new ResponseLines<TResponse>(call), call).ConfigureAwait(false);
             }));
 
         /// <summary>An empty body is an empty request.</summary>

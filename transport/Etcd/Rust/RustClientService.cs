@@ -1,4 +1,5 @@
 using DEngine.Etcd.Rpc.Rust;
+using DEngine.Etcd.Serving;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using Google.Protobuf;
@@ -29,13 +30,13 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         ReadConsistency? consistency = ConsistencyOf(request);
         ClientResponse response = new() { ReadData = new() };
         RangeOptions options = new();
-        long bytes = 0;
+        AnswerMemory memory = new(node, context);
         foreach (ByteString[] keys in request.Keys.Chunk(StoreLimits.OperationsMax))
         {
             Txn reads = Txn.Do(keys.Select(key => Txn.Get(key.Memory, options)));
             TxnResult result = await client.CommitAsync(reads, consistency, context.CancellationToken).ConfigureAwait(false);
-            if (result.AreValuesUnavailable) throw TooLong();
-            foreach (KeyValueEntry entry in result.Responses.SelectMany(read => read.Entries)) response.ReadData.Results.Add(ToPair(entry, ref bytes));
+            if (result.AreValuesUnavailable) throw EtcdErrors.Own(StatusCode.ResourceExhausted, "the values are too long for one answer; ask for fewer keys");
+            foreach (KeyValueEntry entry in result.Responses.SelectMany(read => read.Entries)) response.ReadData.Results.Add(ToPair(entry, memory));
             options = options with { Revision = options.Revision > 0 ? options.Revision : result.Revision };
         }
 
@@ -48,11 +49,12 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         ScanResponse response = new();
         KeyRange keys = KeyRange.Prefix(request.Prefix.Memory);
         RangeOptions options = new() { Limit = StoreLimits.PageEntriesMax };
-        for (long bytes = 0; ;)
+        AnswerMemory memory = new(node, context);
+        while (true)
         {
             RangeResult page = await client.GetRangeAsync(keys, options, context.CancellationToken).ConfigureAwait(false);
             response.Revision = (ulong)page.Revision;
-            foreach (KeyValueEntry entry in page.Entries) response.Entries.Add(ToPair(entry, ref bytes));
+            foreach (KeyValueEntry entry in page.Entries) response.Entries.Add(ToPair(entry, memory));
             if (!page.More) return response;
             (keys, options) = (keys.Behind(page.Entries[^1].Key, descending: false), options with { Revision = page.Revision, Consistency = Consistency.Eventual });
         }
@@ -63,6 +65,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         IKeyValueClient client = node.Enter(context).Client;
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
         KeyRange keys = request.Prefix ? KeyRange.Prefix(request.Key.Memory) : KeyRange.Key(request.Key.Memory);
+        using MemoryShare memory = new(node.Limits.WatchMemory, context.GetHttpContext());
         long? revision = null;
         try
         {
@@ -73,7 +76,9 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
                     await context.WriteResponseHeadersAsync([]).ConfigureAwait(false);
                 else if (batch.Events.Count == 0)
                     await responseStream.WriteAsync(new() { EventType = EventKind.Progress, Revision = (ulong)batch.Revision }, ending.Token).ConfigureAwait(false);
+                await memory.HoldAsync(batch.Events.Sum(change => AnswerMemory.BytesOf(change.Entry) + (change.Previous?.Value.Length ?? 0)), ending.Token).ConfigureAwait(false);
                 foreach (KeyEvent change in batch.Events) await responseStream.WriteAsync(ToResponse(change), ending.Token).ConfigureAwait(false);
+                _ = memory.TryHold(0);
                 revision = batch.Revision;
             }
         }
@@ -154,12 +159,11 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         _ => throw new InvalidRequestException($"There is no consistency policy {request.ConsistencyPolicy}; there are 0, 1 and 2."),
     };
 
-    private static Pair ToPair(in KeyValueEntry entry, ref long bytes) => (bytes += entry.Key.Length + entry.Value.Length) > StoreLimits.ResultBytesMax
-        ? throw TooLong()
-        : new Pair { Key = UnsafeByteOperations.UnsafeWrap(entry.Key), Value = UnsafeByteOperations.UnsafeWrap(entry.Value) };
-
-    private static RpcException TooLong() =>
-        EtcdErrors.Own(StatusCode.ResourceExhausted, $"the answer would have more than {StoreLimits.ResultBytesMax >> 20} MiB; ask for fewer keys");
+    private static Pair ToPair(in KeyValueEntry entry, AnswerMemory memory)
+    {
+        memory.Add(AnswerMemory.BytesOf(entry));
+        return new Pair { Key = UnsafeByteOperations.UnsafeWrap(entry.Key), Value = UnsafeByteOperations.UnsafeWrap(entry.Value) };
+    }
 
     private static WatchResponse ToResponse(in KeyEvent change) => new()
     {

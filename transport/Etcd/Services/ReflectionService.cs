@@ -13,7 +13,7 @@ internal static class ReflectionService
     private static ServiceDescriptor[] Services =>
     [
         KV.Descriptor, Watch.Descriptor, Lease.Descriptor, Cluster.Descriptor, Maintenance.Descriptor, Auth.Descriptor, Rpc.Locks.Lock.Descriptor,
-        Rpc.Elections.Election.Descriptor, Grpc.Health.V1.Health.Descriptor,
+        Rpc.Elections.Election.Descriptor, Grpc.Health.V1.Health.Descriptor, Rpc.Rust.RaftClientService.Descriptor, Rpc.Rust.ClusterManagementService.Descriptor,
     ];
 
     public static void Bind(ServiceBinderBase binder)

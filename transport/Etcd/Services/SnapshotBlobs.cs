@@ -11,6 +11,9 @@ internal sealed class SnapshotBlobs(IServerStreamWriter<SnapshotResponse> respon
 {
     private const int BlobBytesMax = 32 << 10;
 
+    /// <summary>A node writes only two backups at a time, and HTTP/2 does not cut off a client that has stopped reading.</summary>
+    private static readonly TimeSpan BlobPatience = TimeSpan.FromMinutes(1);
+
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private long _length;
 
@@ -34,7 +37,7 @@ internal sealed class SnapshotBlobs(IServerStreamWriter<SnapshotResponse> respon
         _hash.AppendData(buffer.Span);
         _length += buffer.Length;
         for (int at = 0; at < buffer.Length; at += BlobBytesMax)
-            await SendAsync(buffer.Span.Slice(at, Math.Min(BlobBytesMax, buffer.Length - at)), EtcdTrailer.HashBytes, cancellationToken).ConfigureAwait(false);
+            await SendAsync(buffer.Slice(at, Math.Min(BlobBytesMax, buffer.Length - at)), EtcdTrailer.HashBytes, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task WriteTrailerAsync(CancellationToken cancellationToken)
@@ -61,6 +64,11 @@ internal sealed class SnapshotBlobs(IServerStreamWriter<SnapshotResponse> respon
         base.Dispose(disposing);
     }
 
-    private Task SendAsync(ReadOnlySpan<byte> blob, ulong remainingBytes, CancellationToken cancellationToken) =>
-        responses.WriteAsync(new SnapshotResponse { Header = call.Header(), RemainingBytes = remainingBytes, Blob = ByteString.CopyFrom(blob) }, cancellationToken);
+    private async Task SendAsync(ReadOnlyMemory<byte> blob, ulong remainingBytes, CancellationToken cancellationToken)
+    {
+        using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(BlobPatience);
+        SnapshotResponse response = new() { Header = call.Header(), RemainingBytes = remainingBytes, Blob = ByteString.CopyFrom(blob.Span) };
+        await responses.WriteAsync(response, patience.Token).ConfigureAwait(false);
+    }
 }
