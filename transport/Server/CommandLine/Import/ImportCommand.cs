@@ -103,8 +103,9 @@ internal sealed class ImportCommand(Terminal terminal)
         StatusCode.DeadlineExceeded => (ExitCode.Unreachable, "it has not answered in time. See that it has a leader, or raise --timeout"),
         StatusCode.PermissionDenied or StatusCode.Unauthenticated or StatusCode.InvalidArgument =>
             (ExitCode.WrongUse, $"{status.Detail}. Give a user that may read every key, by --user NAME:PASSWORD"),
-        _ when status.DebugException is { } cause => (ExitCode.Unreachable,
-            $"{cause.GetBaseException().Message.TrimEnd('.')}. Name its port for clients (2379 by default); with TLS give --cacert, and --cert and --key if it asks for them"),
+        _ when status.DebugException?.GetBaseException() is { } cause => (ExitCode.Unreachable,
+            $"{(cause is ObjectDisposedException ? "it has closed the connection" : cause.Message.TrimEnd('.'))}. "
+            + "Name its port for clients (2379 by default); with TLS give --cacert, and --cert and --key if it asks for them"),
         _ => (ExitCode.Unreachable, status.Detail),
     };
 }
