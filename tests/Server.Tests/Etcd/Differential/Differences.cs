@@ -1,0 +1,74 @@
+using System.Text.Json.Nodes;
+using Etcdserverpb;
+using Google.Protobuf;
+using static Etcdserverpb.RangeRequest.Types;
+
+namespace DEngine.Server.Tests.Etcd.Differential;
+
+/// <summary>Where DEngine differs from etcd on purpose, beside its revisions. docs/etcd.md lists the same.</summary>
+internal static class Differences
+{
+    /// <summary>The request to which etcd gives the answer that DEngine should give to this one.</summary>
+    public static IMessage ForEtcd(IMessage request)
+    {
+        IMessage copy = request.Descriptor.Parser.ParseFrom(request.ToByteString());
+        RequestOp[] operations = copy is TxnRequest transaction ? [.. OperationsOf(transaction)] : [];
+
+        // Without an order, etcd cuts to the limit before it sorts. DEngine sorts first.
+        foreach (RangeRequest range in operations.Select(operation => operation.RequestRange).Append(copy).OfType<RangeRequest>())
+        {
+            if (range is { SortOrder: SortOrder.None, SortTarget: not SortTarget.Key }) range.SortOrder = SortOrder.Ascend;
+
+            // A negative revision means the current one. Within a transaction etcd calls it compacted instead.
+            if (copy is TxnRequest && range.Revision < 0) range.Revision = 0;
+        }
+
+        // A new DEngine store counts as compacted to revision 1, and a new etcd to -1.
+        if (copy is CompactionRequest { Revision: 0 or 1 } compaction) compaction.Revision = -1;
+
+        // etcd overlooks that a deletion without an end covers a put of the same branch. DEngine refuses that like any other overlap.
+        foreach (DeleteRangeRequest delete in operations.Select(operation => operation.RequestDeleteRange).OfType<DeleteRangeRequest>())
+            delete.RangeEnd = EndOf(delete);
+        return copy;
+    }
+
+    /// <summary>
+    /// etcd overlooks a nested put that a later nested transaction deletes, and DEngine refuses it. No request makes etcd do the same, so none is sent.
+    /// </summary>
+    public static bool HasOverlookedOverlap(TxnRequest transaction) => new[] { transaction.Success, transaction.Failure }.Any(branch =>
+    {
+        TxnRequest[] nested = [.. branch.Select(operation => operation.RequestTxn).OfType<TxnRequest>()];
+        return nested.Any(HasOverlookedOverlap) || nested.Index().Any(earlier =>
+            OperationsOf(earlier.Item).Any(put => nested.Skip(earlier.Index + 1).SelectMany(OperationsOf).Any(delete => Covers(delete, put))));
+    });
+
+    /// <summary>Changes etcd's answer into the one that DEngine should give.</summary>
+    public static void Adjust(JsonObject answer)
+    {
+        // FailedPrecondition is 412 as in etcd 3.4. Later ones say 400.
+        if ((int?)answer["code"] == 9 && (int?)answer["http_status"] == 400) answer["http_status"] = 412;
+    }
+
+    /// <summary>
+    /// The operations of a transaction before its first change have the revision before it in their headers. DEngine gives its own revision less 1, as etcd
+    /// does. That number may belong to no change, and shows the same state.
+    /// </summary>
+    public static void AdjustInnerHeaders(JsonNode? transaction, long revision, long previous)
+    {
+        foreach (JsonNode response in transaction?["responses"]?.AsArray().Select(operation => operation!.AsObject().Single().Value!) ?? [])
+        {
+            if (response["header"] is { } header && WatchStream.Number(header["revision"]) == revision - 1) header["revision"] = $"{previous}";
+            AdjustInnerHeaders(response, revision, previous);
+        }
+    }
+
+    private static ByteString EndOf(DeleteRangeRequest delete) => delete.RangeEnd.Span is [0] ? RandomRequests.BeyondAllKeys : delete.RangeEnd;
+
+    private static bool Covers(RequestOp deletion, RequestOp write) => deletion.RequestDeleteRange is { } delete && write.RequestPut is { } put
+        && (delete.RangeEnd.IsEmpty
+            ? delete.Key == put.Key
+            : delete.Key.Span.SequenceCompareTo(put.Key.Span) <= 0 && put.Key.Span.SequenceCompareTo(EndOf(delete).Span) < 0);
+
+    private static IEnumerable<RequestOp> OperationsOf(TxnRequest transaction) => transaction.Success.Concat(transaction.Failure)
+        .SelectMany(operation => operation.RequestTxn is { } nested ? OperationsOf(nested) : [operation]);
+}
