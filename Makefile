@@ -17,6 +17,7 @@ PROFILE_SECONDS ?= 10
 MINUTES ?= 30
 FLAT_SECONDS ?= 600
 KILL_SECONDS ?= 300
+ETCD_SEEDS ?= 20
 
 # Everything that an executable is made of; a change of any of it builds anew.
 SOURCES := $(shell find core storage transport simulation \
@@ -27,7 +28,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test test-long test-store test-update coverage tidy api format bench bench-etcd bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak clean help
+.PHONY: build packages test test-long test-store test-etcd test-update coverage tidy api format bench bench-etcd bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
@@ -62,7 +63,7 @@ test: ## the tests; the last line is the total
 	@.ci/test.sh
 
 test-long: build ## the long tests of real processes; then core, storage, simulator and engine at full size; PROPERTY_SEEDS=360
-	@FILTER=Size=Long DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
+	@FILTER='Size=Long&FullyQualifiedName!~Tests.Etcd.Clients&FullyQualifiedName!~Tests.Etcd.Differential' DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
 	@FILTER='Size=Long|Size!=Long' DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation Hosting))
 	@TRIMMED=1 .ci/test-packages.sh
 	@$(MAKE) --no-print-directory mutants MUTANTS="--only C1,C2,D1a,D10,O3,RI1 --seeds 50"
@@ -70,6 +71,12 @@ test-long: build ## the long tests of real processes; then core, storage, simula
 test-store: build ## leases, watches and transactions on real nodes that are killed and frozen; KILL_SECONDS=300
 	@DENGINE_KILL_SECONDS=$(KILL_SECONDS) DENGINE_FULL_SIZE=1 DENGINE_PROGRAM=$(CURDIR)/dist/dengine \
 		dotnet test tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false --filter Tests.Situations --logger "console;verbosity=detailed"
+
+test-etcd: build ## random requests beside a real etcd; etcdctl, client libraries and Patroni across kills; ETCD_SEEDS=20
+	@[ -d artifacts/npm/node_modules/etcd3 ] || npm install --prefix artifacts/npm --ignore-scripts --silent etcd3@1.1.2 \
+		|| echo "npm cannot install etcd3: its test is skipped."
+	@DENGINE_ETCD_SEEDS=$(ETCD_SEEDS) NODE_PATH=$(CURDIR)/artifacts/npm/node_modules DENGINE_PROGRAM=$(CURDIR)/dist/dengine \
+		dotnet test tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false --filter Tests.Etcd --logger "console;verbosity=detailed"
 
 test-update: build ## updates a real cluster of release dd92420, which it builds from the history
 	@released=$$(.ci/build-released.sh) && FILTER=RollingUpdateTests DENGINE_RELEASED_PROGRAM=$$released DENGINE_PROGRAM=$(CURDIR)/dist/dengine \

@@ -1,0 +1,54 @@
+using System.Text.Json;
+using DEngine.Server.Tests.Etcd.Support;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Etcd.Clients;
+
+/// <summary>etcdctl with these endpoints. A command is its words, divided by spaces.</summary>
+internal sealed class Etcdctl(params IEnumerable<string> endpoints)
+{
+    public Tool Start(string command) =>
+        new(Programs.Find("etcdctl")!, [$"--endpoints={string.Join(',', endpoints)}", "--dial-timeout=60s", "--command-timeout=60s", .. command.Split(' ')]);
+
+    /// <returns>What it has printed, with a space for each run of line ends.</returns>
+    public async Task<string> RunAsync(string command, string input = "")
+    {
+        using Tool tool = Start(command);
+        await tool.In.WriteAsync(input);
+        Assert.True(await tool.EndAsync() == 0, $"{tool}");
+        return OneLine(tool.Out);
+    }
+
+    /// <summary>The same for a command that is refused until a node has started or caught up.</summary>
+    public async Task<string> RepeatAsync(string command)
+    {
+        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; ; await Task.Delay(200))
+        {
+            using Tool tool = Start(command);
+            if (await tool.EndAsync() == 0) return OneLine(tool.Out);
+            Assert.True(DateTime.UtcNow < deadline, $"{tool}");
+        }
+    }
+
+    public async Task<JsonElement> JsonAsync(string command) => JsonDocument.Parse(await RunAsync($"{command} -w json")).RootElement;
+
+    /// <returns>The error that it has printed.</returns>
+    public async Task<string> FailAsync(string command)
+    {
+        using Tool tool = Start(command);
+        Assert.True(await tool.EndAsync() != 0, $"{tool}");
+        return tool.Error;
+    }
+
+    /// <returns>The revision.</returns>
+    public async Task<long> PutAsync(string key, string value) =>
+        (await JsonAsync($"put {key} {value}")).GetProperty("header").GetProperty("revision").GetInt64();
+
+    /// <returns>The lease's id, in hexadecimal.</returns>
+    public async Task<string> GrantAsync(int seconds) => (await RunAsync($"lease grant {seconds}")).Split(' ')[1];
+
+    /// <summary>Of the one endpoint, in hexadecimal.</summary>
+    public async Task<string> MemberIdAsync() => (await RunAsync("endpoint status")).Split(", ")[1];
+
+    public static string OneLine(string text) => string.Join(' ', text.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+}
