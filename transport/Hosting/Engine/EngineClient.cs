@@ -95,26 +95,32 @@ internal sealed partial class EngineClient : IKeyValueClient
         return new ConditionalResult(reply.Succeeded, reply.Revision);
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<KeyValueEntry?> GetAsync(
-        ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
+    public ValueTask<KeyValueEntry?> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
     {
-        ThrowUnlessStore();
-        _requests.CheckKey(key.Span);
-        ReadConsistency asked = _consistencyOf(consistency);
+        try
+        {
+            ThrowUnlessStore();
+            _requests.CheckKey(key.Span);
+            ReadConsistency asked = _consistencyOf(consistency);
+            if (!_loop.TryGet(_store, asked, key.Span, out KeyValueRecord? record) || Access.Judge(_caller, KeyRange.Key(key), MayRead) != AccessVerdict.Allowed)
+                return GetConfirmedAsync(key, asked, cancellationToken);
+            _metrics.CountRead(asked);
+            return new(record?.ToEntry());
+        }
+        catch (Exception failure) when (failure is DEngineException or IOException or ObjectDisposedException)
+        {
+            return ValueTask.FromException<KeyValueEntry?>(failure is ObjectDisposedException ? NotReady() : failure);
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<KeyValueEntry?> GetConfirmedAsync(ReadOnlyMemory<byte> key, ReadConsistency asked, CancellationToken cancellationToken)
+    {
         if (Access.IsEnabled) await Access.DemandAsync(_caller, "get", KeyRange.Key(key), MayRead, cancellationToken).ConfigureAwait(false);
         try
         {
-            if (_loop.TryGet(_store, asked, key.Span, out KeyValueRecord? record))
-            {
-                _metrics.CountRead(asked);
-            }
-            else
-            {
-                await ConfirmAsync(asked, cancellationToken).ConfigureAwait(false);
-                _ = _store.TryGet(key.Span, out record);
-            }
-
+            await ConfirmAsync(asked, cancellationToken).ConfigureAwait(false);
+            _ = _store.TryGet(key.Span, out KeyValueRecord? record);
             if (Access.IsEnabled) Access.Demand(_caller, "get", KeyRange.Key(key), MayRead);
             return record?.ToEntry();
         }
