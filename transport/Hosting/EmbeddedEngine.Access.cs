@@ -1,7 +1,9 @@
 using DEngine.Engine;
 using DEngine.Network.Access;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Threads;
+using Microsoft.Extensions.Logging;
 
 namespace DEngine;
 
@@ -25,9 +27,19 @@ public sealed partial class EmbeddedEngine
     private void StartAccess()
     {
         var audit = new AuditLog(NodeId);
-        _loop.Access.OnChange = audit.OnChange;
+        _loop.Access.OnChange = change =>
+        {
+            audit.OnChange(change);
+            if (change is { Command.Action: AccessAction.Enable, Status: AccessStatus.Ok }) WarnOfClearText();
+        };
+        if (_loop.Access.Published.IsEnabled) WarnOfClearText();
         _client.Access = new AccessGate(_loop.Access, CatchUpForCheckAsync, audit, TimeSpan.FromSeconds(_options.Auth.TokenTtlSecs));
         _auditing = VitalTask.RunAsync(() => AuditWriter.RunAsync(audit.Lines, _options.Auth.AuditLogPath, _services.LoggerFactory, NodeId), OnFatal);
+    }
+
+    private void WarnOfClearText()
+    {
+        if (_options.Tls is not { EnableTls: true, AllowClearText: false }) LoginsInClearText(_log, NodeId);
     }
 
     private Task CloseAuditAsync()
@@ -52,4 +64,7 @@ public sealed partial class EmbeddedEngine
             cancellationToken.ThrowIfCancellationRequested();
         }
     }
+
+    [LoggerMessage(462, LogLevel.Warning, "Node {Node} requires logins but accepts clear text: passwords can be read on the network, and any process can pose as a member. See docs/security.md for [tls].")]
+    private static partial void LoginsInClearText(ILogger logger, uint node);
 }
