@@ -29,6 +29,15 @@ public sealed class WitnessTests
     }
 
     [Fact]
+    public async Task A_witness_knows_no_users_so_its_orders_are_refused_while_logins_are_required()
+    {
+        await using EngineCluster cluster = await StartAsync();
+        await Access.SecuredCluster.SecureAsync(await cluster.LeaderAsync());
+        InvalidRequestException refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => cluster.Engines[2]!.RemoveMemberAsync(3));
+        Assert.Contains("cannot check a login", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_server_that_is_behind_the_witness_says_so_and_waits_for_the_full_copy()
     {
         await using EngineCluster cluster = await StartAsync();

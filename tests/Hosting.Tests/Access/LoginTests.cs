@@ -1,0 +1,154 @@
+using System.Text.Json;
+using DEngine.Hosting.Tests.Engine;
+using DEngine.Hosting.Tests.Store;
+using DEngine.Network.Access;
+
+namespace DEngine.Hosting.Tests.Access;
+
+/// <summary>How logins begin and end, and what the audit log says of them.</summary>
+public sealed class LoginTests
+{
+    [Fact]
+    public async Task A_login_serves_at_every_node_until_its_right_or_password_goes()
+    {
+        await using EngineCluster cluster = await SecuredCluster.StartAsync(3);
+        StoreAuth auth = cluster.Any.Client.Auth;
+        string token = await cluster.Any.TokenOfAsync("app");
+        foreach (EmbeddedEngine engine in cluster.Running)
+        {
+            await using DEngineClient native = cluster.Connect("app", (int)engine.NodeId);
+            foreach (IKeyValueClient client in new[] { native, engine.ClientWith(token) })
+            {
+                await auth.GrantRoleAsync("app", "narrow");
+                await using Watcher watcher = await Watcher.BeginAsync(client, "own/k");
+                await client.PutAsync("own/k", "before");
+                await watcher.ExpectAsync("Put own/k=before");
+
+                await auth.RevokeRoleAsync("app", "narrow");
+                await Assert.ThrowsAsync<PermissionDeniedException>(() => client.PutAsync("own/k", "after").AsTask());
+                await cluster.Any.Client.PutAsync("own/k", "hidden");
+                await Assert.ThrowsAsync<PermissionDeniedException>(() => client.GetAsync("own/k").AsTask());
+                await Assert.ThrowsAsync<PermissionDeniedException>(watcher.NextChangeAsync);
+            }
+        }
+
+        await auth.GrantRoleAsync("app", "narrow");
+        await using DEngineClient last = cluster.Connect("app", node: 2);
+        await using Watcher idle = await Watcher.BeginAsync(last, "own/k");
+        await auth.ChangePasswordAsync("app", "another");
+        Assert.Contains("password is wrong", (await Assert.ThrowsAsync<UnauthenticatedException>(idle.NextChangeAsync)).Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => last.PutAsync("own/k", "after").AsTask());
+        foreach (EmbeddedEngine engine in cluster.Running) await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(token).GetAsync("own/k").AsTask());
+        Assert.Empty(cluster.Fatal);
+    }
+
+    [Fact]
+    public async Task Clients_with_a_login_and_the_application_go_on_while_authentication_is_turned_on()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        await using DEngineClient native = cluster.Connect("app", node: 2), none = cluster.Connect(null, node: 3);
+        await using Watcher watcher = await Watcher.BeginAsync(native, "own/watched");
+        using var done = new CancellationTokenSource();
+        async Task WriteAsync(IKeyValueClient client)
+        {
+            while (!done.IsCancellationRequested) await client.PutAsync("own/k", "v");
+        }
+
+        Task writing = Task.WhenAll(cluster.Running.Select(engine => WriteAsync(engine.Client)).Append(WriteAsync(native)));
+        Task anonymous = Task.Run(async () =>
+        {
+            while (true) await none.PutAsync("anonymous", "v");
+        });
+        await SecuredCluster.SecureAsync(cluster.Any);
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => anonymous);
+        await native.PutAsync("own/watched", "v");
+        await done.CancelAsync();
+        await writing;
+
+        await watcher.ExpectAsync("Put own/watched=v");
+        Assert.InRange((await cluster.Any.Client.GetAsync("anonymous"))?.Revision ?? 0, 0, (await none.Auth.GetStatusAsync()).Revision);
+    }
+
+    [Fact]
+    public async Task A_token_expires_and_cannot_be_altered_or_outlive_its_user()
+    {
+        await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
+        EmbeddedEngine engine = cluster.Any;
+        Task<string> TryAsync(string token) => SecuredCluster.OutcomeOfAsync(() => engine.ClientWith(token).GetAsync("own/k").AsTask());
+        string token = await engine.TokenOfAsync("app");
+        Assert.Equal("ok", await TryAsync(token));
+        for (int i = 0; i < token.Length; i++)
+        {
+            Assert.Equal(ErrorCodes.Unauthenticated, await TryAsync($"{token[..i]}{(token[i] == 'A' ? 'Q' : 'A')}{token[(i + 1)..]}"));
+            Assert.Equal(ErrorCodes.Unauthenticated, await TryAsync(token[..i]));
+        }
+
+        await engine.Client.Auth.DeleteUserAsync("app");
+        await engine.Client.Auth.AddUserAsync("app", SecuredCluster.PasswordOf("app"));
+        await engine.Client.Auth.GrantRoleAsync("app", "narrow");
+        Assert.Equal(ErrorCodes.Unauthenticated, await TryAsync(token));
+
+        await cluster.StopNodeAsync(1);
+        engine = await cluster.StartNodeAsync(1, options => options.Auth.TokenTtlSecs = 1);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        token = await engine.TokenOfAsync("app");
+        await EngineCluster.UntilAsync(async () => await TryAsync(token) == ErrorCodes.Unauthenticated);
+    }
+
+    [Fact]
+    public async Task A_certificate_logs_in_the_user_of_its_name()
+    {
+        await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
+        EmbeddedEngine engine = cluster.Any;
+        await engine.Client.Auth.AddUserAsync("service", password: null);
+        await engine.Client.Auth.GrantRoleAsync("service", "narrow");
+        Caller service = Caller.From(SecuredCluster.Origin, certificateName: "service");
+        await engine.ClientFor(service).PutAsync("own/k", "v");
+        await Assert.ThrowsAsync<PermissionDeniedException>(() => engine.Access.DemandRootAsync(service, "backup", CancellationToken.None));
+        await engine.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "backup", CancellationToken.None);
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientFor(Caller.From(SecuredCluster.Origin, certificateName: "other")).GetAsync("own/k").AsTask());
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.TokenOfAsync("service", password: ""));
+    }
+
+    [Fact]
+    public async Task Guesses_are_limited_and_do_not_lock_out_other_addresses()
+    {
+        await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
+        string[] outcomes = await Task.WhenAll(Enumerable.Range(0, 100).Select(i => SecuredCluster.OutcomeOfAsync(() => cluster.Any.TokenOfAsync("root", $"guess {i}"))));
+        Assert.InRange(outcomes.Count(outcome => outcome == ErrorCodes.Unauthenticated), LoginThrottle.FailuresOfUserMax, 20);
+        Assert.Contains(ErrorCodes.Overloaded, outcomes);
+        await cluster.Any.TokenOfAsync("root", origin: "192.0.2.2");
+    }
+
+    [Fact]
+    public async Task The_audit_log_names_callers_and_no_secret_and_is_bounded()
+    {
+        await using var cluster = new EngineCluster(1);
+        string path = Path.Combine(cluster.DirectoryOf(1), "..", "audit.log");
+        EmbeddedEngine engine = await cluster.StartNodeAsync(1, options => options.Auth.AuditLogPath = path);
+        await SecuredCluster.SecureAsync(engine);
+        string token = await engine.TokenOfAsync("root");
+        await engine.ClientWith(token).Auth.AddRoleAsync("a \"quoted\" role");
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.TokenOfAsync(user: "secret in the wrong field"));
+        await using (DEngineClient app = cluster.Connect("app")) await Assert.ThrowsAsync<PermissionDeniedException>(() => app.PutAsync("other/k", "secret value").AsTask());
+        for (int i = 0; i < 100_000; i++) engine.Access.Audit.OnRefusal(SecuredCluster.Origin, user: null, "flood", ErrorCodes.Unauthenticated);
+        await engine.ClientWith(token).Auth.DisableAsync();
+        await cluster.StopNodeAsync(1);
+
+        string text = await File.ReadAllTextAsync(path);
+        JsonElement[] lines = [.. text.TrimEnd().Split('\n').Select(line => JsonSerializer.Deserialize<JsonElement>(line))];
+        string[] fields = ["event", "user", "from", "operation", "role", "outcome"];
+        string[] told = [.. lines.Select(line => string.Join(' ', fields.Select(name => line.TryGetProperty(name, out JsonElement value) ? value.GetString() : null).OfType<string>()))];
+        Assert.Contains("change enable ok", told);
+        Assert.Contains("login root 192.0.2.1 ok", told);
+        Assert.Contains("change root add_role a \"quoted\" role ok", told);
+        Assert.Contains("login 192.0.2.1 unauthenticated", told);
+        Assert.Contains("refusal app 127.0.0.1 put permission_denied", told);
+        Assert.Contains("change root disable ok", told);
+        Assert.DoesNotContain("secret", text, StringComparison.Ordinal);
+        Assert.DoesNotContain(token, text, StringComparison.Ordinal);
+        int flood = told.Count(line => line.Contains("flood", StringComparison.Ordinal));
+        Assert.InRange(flood, 1, 10_000);
+        Assert.Equal(100_000 - flood, lines.Sum(line => line.TryGetProperty("dropped", out JsonElement dropped) ? dropped.GetInt32() : 0));
+    }
+}
