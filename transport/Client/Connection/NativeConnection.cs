@@ -203,7 +203,7 @@ internal sealed class NativeConnection : IAsyncDisposable
                 await _work.WaitAsync().ConfigureAwait(false);
 
                 // A lone caller sends on its own thread. Else the pool's common queue lets the others add their requests first.
-                if (_hasManyCallers || Volatile.Read(ref _requestsSinceAnswer) > 1) await Task.Yield();
+                if (_hasManyCallers || Volatile.Read(ref _requestsSinceAnswer) > 1) await default(CommonQueue);
                 bool isLast = _isFinishing;
                 while (TakePending() && !_isClosed) await _stream.WriteAsync(_sending.WrittenMemory).ConfigureAwait(false);
                 if (isLast) await TcpSockets.EndSendingAsync(_stream).ConfigureAwait(false);
