@@ -29,8 +29,9 @@ internal static class Worker
         start.ArgumentList.Add(Command);
         if (configPath is not null) start.ArgumentList.Add(configPath);
 
-        // The runtime settings of the server's project: no profile-guided compilation, and 16 MiB for the youngest generation.
+        // The runtime settings of the server's project: no profile-guided compilation, no spinning in the pool, and 16 MiB for the youngest generation.
         start.Environment.TryAdd("DOTNET_TieredPGO", "0");
+        start.Environment.TryAdd("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0");
         start.Environment.TryAdd("DOTNET_GCgen0MaxBudget", "1000000");
 
         // A killed runtime would leave its diagnostic socket and pipes in the temporary directory.

@@ -34,9 +34,12 @@ internal sealed class HandedOverConnections(ILogger logger) : IConnectionListene
 
     private sealed class Listener(EndPoint endpoint, Channel<Offered> waiting, ILogger logger) : IConnectionListener
     {
-        /// <summary>By default each connection reads a megabyte ahead of its handler, which no limit would know of.</summary>
+        /// <summary>
+        /// By default each connection reads a megabyte ahead of its handler, which no limit would know of. A handler goes on where its bytes were read, on the pool.
+        /// </summary>
         private readonly SocketConnectionContextFactory _contexts = new(
-            new SocketConnectionFactoryOptions { MaxReadBufferSize = ByteBudget.FreeBytes, MaxWriteBufferSize = ByteBudget.FreeBytes }, logger);
+            new SocketConnectionFactoryOptions { MaxReadBufferSize = ByteBudget.FreeBytes, MaxWriteBufferSize = ByteBudget.FreeBytes, UnsafePreferInlineScheduling = true },
+            logger);
 
         public EndPoint EndPoint => endpoint;
 
