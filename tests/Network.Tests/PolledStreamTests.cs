@@ -17,7 +17,7 @@ public sealed class PolledStreamTests : IAsyncLifetime
     {
         _alone = new LoopAlone(new MemoryLog());
         _pair = await SocketPair.CreateAsync();
-        _stream = _alone.Loop.Adopt(new NetworkStream(_pair.Right, ownsSocket: true));
+        _stream = _alone.Loop.Adopt(new NetworkStream(_pair.Right, ownsSocket: true), isPeer: false);
     }
 
     public async Task DisposeAsync()

@@ -49,7 +49,10 @@ public sealed partial class EmbeddedEngine
             IsMemFirst = options.Persistence.Strategy == PersistenceStrategy.MemFirst,
         };
         var observer = _observer = new EngineObserver(NodeId, loggers, _board, Metrics, _membersLog, DataDirectory);
-        _network = new PeerNetwork(identity, transport, observer, OnFatal, (peer, said) => _loop!.PostGreeting(peer, said)) { Adopt = stream => _loop!.Adopt(stream) };
+        _network = new PeerNetwork(identity, transport, observer, OnFatal, (peer, said) => _loop!.PostGreeting(peer, said))
+        {
+            Adopt = stream => _loop!.Adopt(stream, isPeer: true),
+        };
         NodeOptions node = EngineSettings.ToNode(options);
         node = node with { Raft = node.Raft with { KnownLevel = services.KnownLevel } };
         NodeStart start = storage.Recovery.Begin(identity.Node, listed, node, storage.StateMachine, storage.Life.Stamp);

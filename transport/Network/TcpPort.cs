@@ -300,7 +300,7 @@ public sealed partial class TcpPort : IAsyncDisposable
 
         deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         await Task.Yield();
-        using Stream stream = tls?.Stream ?? _services.Clients.Loop.Adopt(new NetworkStream(socket, ownsSocket: true));
+        using Stream stream = _services.Clients.Loop.Adopt(tls?.Stream ?? new NetworkStream(socket, ownsSocket: true), isPeer: hello!.Role != ConnectionRole.Client);
         string? name = tls?.Certificate is { } certificate ? CertificateChecks.CommonNameOf(certificate) : null;
         string? fault = await RunAcceptedAsync(socket, stream, source, name, hello!, buffer.AsMemory(length..received)).ConfigureAwait(false);
         if (fault is not null) Refuse(source, fault);

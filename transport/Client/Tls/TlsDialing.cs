@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using DEngine.Connection;
 
 namespace DEngine.Tls;
 
@@ -30,7 +31,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
         CertificateSet set = Certificates.Current;
         string? problem = null;
         bool isAnswered = false;
-        TlsStream stream = new(new NetworkStream(socket, ownsSocket: true));
+        TlsStream stream = new(new MovableStream(socket));
         try
         {
             await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions

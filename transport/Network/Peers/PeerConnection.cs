@@ -25,7 +25,7 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
     {
         // Both the pool and the loop look after receipts, because either may be held up while the connection is sound.
         using Timer? timer = _sendsReceipts ? new Timer(_ => SendReceiptIfDue(), null, options.ReceiptInterval, options.ReceiptInterval) : null;
-        if (_sendsReceipts && stream is PolledStream polled) polled.Poller.AddTicks(polled, SendReceiptIfDue);
+        if (_sendsReceipts && PolledStream.Under(stream) is { } polled) polled.Poller.AddTicks(polled, SendReceiptIfDue);
         try
         {
             return await ReceiveAsync(received).ConfigureAwait(false);
@@ -78,7 +78,7 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
     {
         try
         {
-            bool isHeldUp = _isHeldUp || (stream is PolledStream polled && polled.Poller.Absence > options.ReceiptInterval);
+            bool isHeldUp = _isHeldUp || PolledStream.Under(stream)?.Poller.Absence > options.ReceiptInterval;
             new Receipt(Volatile.Read(ref _receivedBytes), isHeldUp).Write(_receipt);
             await stream.WriteAsync(_receipt).ConfigureAwait(false);
             Volatile.Write(ref _isSendingReceipt, 0);

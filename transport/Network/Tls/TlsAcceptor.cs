@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using DEngine.Connection;
 using DEngine.Network.Limits;
 using DEngine.Protocol.Primitives;
 using DEngine.Tls;
@@ -105,7 +106,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
     }
 
     /// <summary>Ends a handshake that never stops sending.</summary>
-    private sealed class MeteredStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
+    private sealed class MeteredStream(Socket socket) : MovableStream(socket)
     {
         /// <summary><see cref="long.MaxValue"/>: not counted any more.</summary>
         public long BytesLeft { get; set; }

@@ -156,7 +156,7 @@ public sealed partial class NodeLoop : ILoopHost
     public void PostGreeting(NodeId from, DirectoryStamp sender) => _body.PostGreeting(from, sender);
 
     /// <inheritdoc cref="Poller.Adopt"/>
-    internal Stream Adopt(Stream stream) => _poller?.Adopt(stream) ?? stream;
+    internal Stream Adopt(Stream stream, bool isPeer) => _poller?.Adopt(stream, isPeer) ?? stream;
 
     /// <summary>Completes when the inbox has room again.</summary>
     internal Task WaitForRoomAsync() => _inbox.WaitForRoomAsync();

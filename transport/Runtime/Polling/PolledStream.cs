@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
+using DEngine.Tls;
 
 namespace DEngine.Runtime.Polling;
 
@@ -24,11 +25,15 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
 
     /// <summary>The end may come with the last bytes, in one event.</summary>
     private bool _hasEnded;
+    private bool _isQueued;
     private bool _isClosed;
 
     public long Id => id;
 
     public Poller Poller => poller;
+
+    /// <summary>Peers are read before clients, and without a limit of time.</summary>
+    public bool IsPeer { get; init; }
 
     public override bool CanRead => true;
 
@@ -43,6 +48,9 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
         get => throw new NotSupportedException();
         set => throw new NotSupportedException();
     }
+
+    /// <summary>The polled stream that this one is, or is laid over; null: the pool reads it.</summary>
+    public static PolledStream? Under(Stream stream) => (stream is TlsStream tls ? tls.Wire.Driver : stream) as PolledStream;
 
     /// <summary>Closes any socket. The poll says nothing of one that is closed behind its back, and its reader would wait for ever.</summary>
     public static void Close(Socket socket)
@@ -70,7 +78,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
         return false;
     }
 
-    /// <summary>With an empty buffer, completes when bytes or the end have come.</summary>
+    /// <summary>With an empty buffer, completes when bytes or the end may have come.</summary>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         short version = _read.Begin(this, cancellationToken);
@@ -80,7 +88,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
             if (_isClosed) _read.Fail(Closed());
             _space = buffer;
             _read.IsWaiting = !_isClosed;
-            isReady = _mayRead;
+            isReady = BecomesReady();
         }
 
         if (isReady) poller.OnReady(this);
@@ -118,11 +126,11 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
             _hasEnded |= (events & Epoll.Ended) != 0;
             _mayRead |= (events & (Epoll.Readable | Epoll.Ended)) != 0;
             _mayWrite |= (events & (Epoll.Writable | Epoll.Ended)) != 0;
-            (reads, writes) = (_mayRead && _read.IsWaiting, _mayWrite && _write.IsWaiting);
+            (reads, writes) = (BecomesReady(), _mayWrite && _write.IsWaiting);
         }
 
         if (writes) Write();
-        if (reads) Read();
+        if (reads) poller.OnReady(this);
     }
 
     /// <summary>Completes the read that waits, if something has come. Loop thread.</summary>
@@ -132,7 +140,8 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
         Exception? error;
         lock (_gate)
         {
-            if (!_read.IsWaiting || !_mayRead) return;
+            _isQueued = false;
+            if (!_read.IsWaiting) return;
             count = Receive(out error);
             if (count < 0 && error is null) return;
             _read.IsWaiting = false;
@@ -181,6 +190,9 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
 
     private static IOException Closed() => new("the connection has been closed");
 
+    /// <summary>Under the gate. Whether the stream is to join the poll's queue, which holds it once.</summary>
+    private bool BecomesReady() => !_isQueued && (_isQueued = _mayRead && _read.IsWaiting);
+
     private void Write()
     {
         Exception? error;
@@ -199,14 +211,14 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
     /// <summary>Under the gate. Negative without an error: nothing has come.</summary>
     private int Receive(out Exception? error)
     {
+        error = null;
+        if (_space.IsEmpty) return 0;
         try
         {
-            int count = _space.IsEmpty
-                ? socket.Receive(stackalloc byte[1], SocketFlags.Peek, out SocketError status)
-                : socket.Receive(_space.Span, SocketFlags.None, out status);
-            _mayRead = _hasEnded || count >= Math.Max(_space.Length, 1);
+            int count = socket.Receive(_space.Span, SocketFlags.None, out SocketError status);
+            _mayRead = _hasEnded || count == _space.Length;
             error = status is SocketError.Success or SocketError.WouldBlock ? null : new SocketException((int)status);
-            return status == SocketError.Success ? Math.Min(count, _space.Length) : -1;
+            return status == SocketError.Success ? count : -1;
         }
         catch (ObjectDisposedException)
         {

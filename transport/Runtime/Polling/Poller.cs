@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net.Sockets;
 using DEngine.Runtime.Threads;
+using DEngine.Tls;
 
 namespace DEngine.Runtime.Polling;
 
@@ -14,6 +15,9 @@ internal sealed class Poller : IAlarm
     /// <summary>Reads of one connection before a pass: a busy one fills a batch, and cannot keep the pass from beginning.</summary>
     private const int RoundsMax = 16;
 
+    /// <summary>For reading clients before a pass. Those that are left have the next turn, so many clients cannot hold up heartbeats.</summary>
+    private static readonly TimeSpan ClientsTime = TimeSpan.FromMilliseconds(2);
+
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 
     [ThreadStatic]
@@ -24,9 +28,8 @@ internal sealed class Poller : IAlarm
     private readonly ConcurrentDictionary<long, PolledStream> _streams = new();
     private readonly ConcurrentDictionary<long, Action> _ticking = new();
 
-    /// <summary>Streams whose reader waits although bytes may be there: no event will name them.</summary>
-    private readonly ConcurrentQueue<PolledStream> _ready = new();
-    private readonly List<PolledStream> _round = [];
+    /// <summary>Streams whose reader waits while bytes may be there.</summary>
+    private readonly ConcurrentQueue<PolledStream> _readyPeers = new(), _readyClients = new();
     private long _lastId;
     private long _tickedAt;
     private long _polledAt = Stopwatch.GetTimestamp();
@@ -50,18 +53,10 @@ internal sealed class Poller : IAlarm
     public static Poller? TryCreate() => Epoll.TryCreate() is { } epoll ? new Poller(epoll) : null;
 
     /// <summary>The same connection, read by the loop from now on; the stream itself if that cannot be. No read or write may be under way. Any thread.</summary>
-    public Stream Adopt(Stream stream)
+    public Stream Adopt(Stream stream, bool isPeer)
     {
-        if (stream is not NetworkStream { Socket: var socket }) return stream;
-        lock (_gate)
-        {
-            if (_isDraining) return stream;
-            var polled = new PolledStream(socket, this, ++_lastId);
-            _streams[polled.Id] = polled;
-            if (polled.TryBegin(_epoll)) return polled;
-            _streams.TryRemove(polled.Id, out _);
-            return stream;
-        }
+        if (stream is TlsStream { Wire: var wire }) wire.Driver = TryAdd(wire.Socket, isPeer);
+        return (stream is NetworkStream plain ? TryAdd(plain.Socket, isPeer) : null) ?? stream;
     }
 
     /// <summary>Calls back on the loop about ten times a second while the stream is open, as far as the loop wakes. Any thread.</summary>
@@ -87,7 +82,7 @@ internal sealed class Poller : IAlarm
     /// <summary>Has the stream read in the next turn. Any thread.</summary>
     public void OnReady(PolledStream stream)
     {
-        _ready.Enqueue(stream);
+        (stream.IsPeer ? _readyPeers : _readyClients).Enqueue(stream);
         if (!IsOnLoop) Set();
     }
 
@@ -98,7 +93,7 @@ internal sealed class Poller : IAlarm
     public void Wait(TimeSpan time)
     {
         _isWaiting = true;
-        _events = _epoll.Wait(_ready.IsEmpty ? time : TimeSpan.Zero);
+        _events = _epoll.Wait(_readyPeers.IsEmpty && _readyClients.IsEmpty ? time : TimeSpan.Zero);
         Volatile.Write(ref _polledAt, Stopwatch.GetTimestamp());
         _isWaiting = false;
     }
@@ -113,13 +108,8 @@ internal sealed class Poller : IAlarm
             if (id != 0 && _streams.TryGetValue(id, out PolledStream? stream)) stream.OnEvents(events);
         }
 
-        for (int rounds = 0; rounds < RoundsMax && !_ready.IsEmpty; rounds++)
-        {
-            while (_ready.TryDequeue(out PolledStream? stream)) _round.Add(stream);
-            foreach (PolledStream stream in _round) stream.Read();
-            _round.Clear();
-        }
-
+        Read(_readyPeers, TimeSpan.MaxValue);
+        Read(_readyClients, ClientsTime);
         _events = -1;
         if (Stopwatch.GetElapsedTime(_tickedAt, _polledAt) < TickInterval) return;
         _tickedAt = _polledAt;
@@ -137,5 +127,30 @@ internal sealed class Poller : IAlarm
         }
 
         _epoll.Dispose();
+    }
+
+    private void Read(ConcurrentQueue<PolledStream> ready, TimeSpan time)
+    {
+        for (int rounds = 0; rounds < RoundsMax && !ready.IsEmpty; rounds++)
+        {
+            for (int left = ready.Count; left > 0 && ready.TryDequeue(out PolledStream? stream); left--)
+            {
+                stream.Read();
+                if (Stopwatch.GetElapsedTime(_polledAt) > time) return;
+            }
+        }
+    }
+
+    private PolledStream? TryAdd(Socket socket, bool isPeer)
+    {
+        lock (_gate)
+        {
+            if (_isDraining) return null;
+            var polled = new PolledStream(socket, this, ++_lastId) { IsPeer = isPeer };
+            _streams[polled.Id] = polled;
+            if (polled.TryBegin(_epoll)) return polled;
+            _streams.TryRemove(polled.Id, out _);
+            return null;
+        }
     }
 }
