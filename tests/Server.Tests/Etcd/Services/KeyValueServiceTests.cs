@@ -1,0 +1,91 @@
+using DEngine.Etcd.Rpc;
+using Grpc.Core;
+using static DEngine.Server.Tests.Etcd.Services.GrpcNode;
+
+namespace DEngine.Server.Tests.Etcd.Services;
+
+public sealed class KeyValueServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
+{
+    [Fact]
+    public async Task A_key_has_the_same_revision_through_every_API()
+    {
+        long revision = await node.PutAsync("same", "1");
+        await node.GrantAsync();
+        RangeResponse read = await node.Keys.RangeAsync(new RangeRequest { Key = Utf8("same") });
+        Assert.Equal((revision, revision, 1L), (read.Header.Revision, Assert.Single(read.Kvs).ModRevision, read.Count));
+        Assert.Equal(revision, (await node.Engine.Client.GetAsync("same"u8.ToArray()))?.Revision);
+    }
+
+    [Fact]
+    public async Task A_revision_above_the_last_change_is_in_the_future()
+    {
+        const string Future = "etcdserver: mvcc: required revision is a future revision";
+        long revision = await node.PutAsync("future", "1");
+        await node.GrantAsync();
+        RangeRequest range = new() { Key = Utf8("future"), Revision = revision + 1 };
+        TxnRequest write = new() { Success = { new RequestOp { RequestPut = new() { Key = Utf8("never") } }, new RequestOp { RequestRange = range } } };
+        await RefusedAsync(StatusCode.OutOfRange, Future, () => node.Keys.RangeAsync(range).ResponseAsync);
+        await RefusedAsync(StatusCode.OutOfRange, Future, () => node.Keys.TxnAsync(write).ResponseAsync);
+        await RefusedAsync(StatusCode.OutOfRange, Future, () => node.Keys.CompactAsync(new CompactionRequest { Revision = revision + 1 }).ResponseAsync);
+        Assert.Empty((await node.Keys.RangeAsync(Prefix("never"))).Kvs);
+    }
+
+    [Fact]
+    public async Task An_answer_has_the_whole_range_however_many_pages_it_takes()
+    {
+        string[] keys = ["long/f", "long/b", "long/e", "long/a", "long/d", "long/c"];
+        foreach (string key in keys) await node.PutAsync(key, new string('v', 1 << 20));
+        RangeRequest newest = Prefix("long/");
+        (newest.SortTarget, newest.SortOrder, newest.Limit) = (RangeRequest.Types.SortTarget.Mod, RangeRequest.Types.SortOrder.Descend, 5);
+
+        RangeResponse all = await node.Keys.RangeAsync(Prefix("long/"));
+        RangeResponse sorted = await node.Keys.RangeAsync(newest);
+        DEngine.Etcd.Rpc.TxnResponse done = await node.Keys.TxnAsync(new TxnRequest
+        {
+            Success =
+            {
+                new RequestOp { RequestRange = Prefix("long/") },
+                new RequestOp { RequestDeleteRange = new() { Key = newest.Key, RangeEnd = newest.RangeEnd, PrevKv = true } },
+            },
+        });
+
+        Assert.Equal(keys.Order(StringComparer.Ordinal), all.Kvs.Select(entry => entry.Key.ToStringUtf8()));
+        Assert.Equal(Enumerable.Reverse(keys).Take(5), sorted.Kvs.Select(entry => entry.Key.ToStringUtf8()));
+        Assert.Equal((false, 6L, true, 6L), (all.More, all.Count, sorted.More, sorted.Count));
+        Assert.Equal(all.Kvs, done.Responses[0].ResponseRange.Kvs);
+        Assert.Equal(all.Kvs, done.Responses[1].ResponseDeleteRange.PrevKvs);
+    }
+
+    [Fact]
+    public async Task Mistakes_have_the_texts_that_clients_compare()
+    {
+        RequestOp put = new() { RequestPut = new() { Key = Utf8("twice") } };
+        await RefusedAsync(StatusCode.InvalidArgument, "etcdserver: key is not provided", () => node.PutAsync("", "1"));
+        await RefusedAsync(StatusCode.InvalidArgument, "etcdserver: request is too large", () => node.PutAsync("large", new string('v', 1_700_000)));
+        await RefusedAsync(StatusCode.NotFound, "etcdserver: requested lease not found", () => node.PutAsync("leased", "1", lease: -7));
+        await RefusedAsync(
+            StatusCode.InvalidArgument, "etcdserver: duplicate key given in txn request", () => node.Keys.TxnAsync(new TxnRequest { Failure = { put, put } }).ResponseAsync);
+    }
+
+    [Fact]
+    public async Task A_put_without_a_lease_takes_the_key_from_its_lease()
+    {
+        long lease = await node.GrantAsync();
+        await node.PutAsync("stays", "1", lease);
+        await node.PutAsync("goes", "1", lease);
+        await node.PutAsync("stays", "2");
+        await node.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = lease });
+        Assert.Equal((1L, 0L), ((await node.Keys.RangeAsync(Prefix("stays"))).Count, (await node.Keys.RangeAsync(Prefix("goes"))).Count));
+    }
+
+    [Fact]
+    public async Task Renewals_on_one_stream_are_answered_in_order_and_the_stream_ends_with_them()
+    {
+        long lease = await node.GrantAsync();
+        (long Id, long Seconds)[] expected = [.. Enumerable.Range(1, 1000).Select(i => i % 2 == 0 ? (lease, 600L) : (-i, 0L))];
+        using AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream = node.Leases.LeaseKeepAlive(deadline: Deadline);
+        foreach ((long id, _) in expected) await stream.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = id });
+        await stream.RequestStream.CompleteAsync();
+        Assert.Equal(expected, await stream.ResponseStream.ReadAllAsync().Select(answer => (answer.ID, answer.TTL)).ToArrayAsync());
+    }
+}

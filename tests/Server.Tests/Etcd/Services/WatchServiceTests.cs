@@ -1,0 +1,126 @@
+using DEngine.Etcd.Rpc;
+using Grpc.Core;
+using static DEngine.Server.Tests.Etcd.Services.GrpcNode;
+using WatchCall = Grpc.Core.AsyncDuplexStreamingCall<DEngine.Etcd.Rpc.WatchRequest, DEngine.Etcd.Rpc.WatchResponse>;
+
+namespace DEngine.Server.Tests.Etcd.Services;
+
+public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
+{
+    [Fact]
+    public async Task A_progress_answer_follows_every_event_up_to_it_and_precedes_every_later_one()
+    {
+        const int Puts = 150;
+        using WatchCall stream = node.OpenStream();
+        foreach (string key in new[] { "busy", "busy", "busy", "idle" }) await CreateAsync(stream, new() { Key = Utf8(key) });
+        Task<long[]> writing = Task.WhenAll(Enumerable.Range(0, Puts).Select(_ => node.PutAsync("busy", "1")));
+        List<WatchResponse> seen = [];
+        while (seen.Count(answer => answer.Events.Count > 0) < 3 * Puts)
+        {
+            await stream.RequestStream.WriteAsync(new WatchRequest { ProgressRequest = new() });
+            do seen.Add(await NextAsync(stream.ResponseStream));
+            while (seen[^1].WatchId != -1);
+        }
+
+        long[] revisions = await writing;
+        foreach ((int at, WatchResponse progress) in seen.Index().Where(answer => answer.Item.WatchId == -1))
+        {
+            long[] before = [.. seen.Take(at).SelectMany(answer => answer.Events).Select(change => change.Kv.ModRevision).Order()];
+            Assert.Equal(revisions.Where(revision => revision <= progress.Header.Revision).Order().SelectMany(revision => Enumerable.Repeat(revision, 3)), before);
+        }
+    }
+
+    [Fact]
+    public async Task A_refused_cancelled_or_compacted_watch_leaves_its_stream_open()
+    {
+        long old = await node.PutAsync("ends", "1");
+        long kept = await node.PutAsync("ends", "2");
+        await node.Keys.CompactAsync(new CompactionRequest { Revision = kept });
+        using WatchCall stream = node.OpenStream();
+
+        Assert.Equal("mvcc: watcher range is empty", (await CreateAsync(stream, new() { Key = Utf8("b"), RangeEnd = Utf8("a") })).CancelReason);
+        Assert.False((await CreateAsync(stream, new() { Key = Utf8("ends"), StartRevision = old })).Canceled);
+        Assert.Equal(kept, (await NextAsync(stream.ResponseStream)).CompactRevision);
+        await CreateAsync(stream, new() { Key = Utf8("ends"), WatchId = 7 });
+        Assert.Contains("duplicate watch ID", (await CreateAsync(stream, new() { Key = Utf8("ends"), WatchId = 7 })).CancelReason, StringComparison.Ordinal);
+        await stream.RequestStream.WriteAsync(new WatchRequest { CancelRequest = new() { WatchId = 7 } });
+        Assert.True(await NextAsync(stream.ResponseStream) is { WatchId: 7, Canceled: true });
+
+        await CreateAsync(stream, new() { Key = Utf8("ends") });
+        await stream.RequestStream.CompleteAsync();
+        long last = await node.PutAsync("ends", "3");
+        Assert.Equal(last, Assert.Single((await NextAsync(stream.ResponseStream)).Events).Kv.ModRevision);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 5)]
+    public async Task A_large_revision_is_one_answer_unless_the_client_asks_for_fragments(bool fragment, int answers)
+    {
+        RangeRequest keys = Prefix($"large{answers}/");
+        for (int i = 0; i < 5; i++) await node.PutAsync($"large{answers}/{i}", new string('v', 1 << 20));
+        using WatchCall stream = node.OpenStream();
+        await CreateAsync(stream, new() { Key = keys.Key, RangeEnd = keys.RangeEnd, PrevKv = true, Fragment = fragment });
+        await node.Keys.DeleteRangeAsync(new DeleteRangeRequest { Key = keys.Key, RangeEnd = keys.RangeEnd });
+
+        List<WatchResponse> seen = [];
+        do seen.Add(await NextAsync(stream.ResponseStream));
+        while (seen[^1].Fragment);
+        Assert.Equal((answers, 5), (seen.Count, seen.Sum(answer => answer.Events.Count)));
+    }
+
+    [Fact]
+    public async Task Calls_go_on_beside_a_thousand_streams_of_which_one_is_stalled()
+    {
+        WatchCall[] streams = [.. Enumerable.Range(0, 1000).Select(_ => node.OpenStream())];
+        try
+        {
+            await Task.WhenAll(streams.Select((stream, i) => CreateAsync(stream, new() { Key = Utf8(i < 2 ? "flood" : "quiet") })));
+            for (int i = 0; i < 20; i++)
+            {
+                long revision = await node.PutAsync("flood", new string('v', 1 << 19));
+                Assert.Equal(revision, (await NextAsync(streams[1].ResponseStream)).Events[0].Kv.ModRevision);
+            }
+
+            long quiet = await node.PutAsync("quiet", "1");
+            foreach (WatchCall stream in streams[2..]) Assert.Equal(quiet, (await NextAsync(stream.ResponseStream)).Events[0].Kv.ModRevision);
+            for (long version = 1; version <= 20; version++) Assert.Equal(version, (await NextAsync(streams[0].ResponseStream)).Events[0].Kv.Version);
+        }
+        finally
+        {
+            Array.ForEach(streams, stream => stream.Dispose());
+        }
+    }
+
+    [Fact]
+    public async Task A_node_refuses_watches_and_calls_beyond_its_limits_and_ends_its_streams_when_it_stops()
+    {
+        GrpcNode small = new() { Configure = options => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (20, 1) };
+        await small.InitializeAsync();
+        WatchCall[] streams = [.. Enumerable.Range(0, 21).Select(_ => small.OpenStream())];
+        try
+        {
+            Assert.False((await CreateAsync(streams[0], new() { Key = Utf8("key") })).Canceled);
+            foreach (WatchCall stream in streams[1..])
+                Assert.Contains("max_watcher_count", (await CreateAsync(stream, new() { Key = Utf8("key") })).CancelReason, StringComparison.Ordinal);
+            await RefusedAsync(StatusCode.ResourceExhausted, "etcdserver: too many requests", () => small.PutAsync("key", "1"));
+
+            await small.Engine.StopAsync();
+            foreach (WatchCall stream in streams)
+                Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => NextAsync(stream.ResponseStream))).StatusCode);
+        }
+        finally
+        {
+            Array.ForEach(streams, stream => stream.Dispose());
+            await small.DisposeAsync();
+        }
+    }
+
+    private static async Task<WatchResponse> CreateAsync(WatchCall stream, WatchCreateRequest request)
+    {
+        await stream.RequestStream.WriteAsync(new WatchRequest { CreateRequest = request });
+        WatchResponse created = await NextAsync(stream.ResponseStream);
+        Assert.True(created.Created);
+        return created;
+    }
+}
