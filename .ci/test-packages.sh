@@ -11,7 +11,7 @@ hostings=("$@")
 [ $# -gt 0 ] || hostings=(8.0.0)
 # The program with a state machine is built beside this one.
 newest_hosting=11.0.0
-libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
+libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Etcd DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
   DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
 work=$(mktemp -d)
 server=""
@@ -99,7 +99,7 @@ block=2 edit='s/seeds: 20/seeds: 2/; s/20 seeds/2 seeds/' program simulated docs
 says simulated '2 seeds passed'
 echo "packages: a state machine of one's own: ok"
 
-program web docs/embedding.md Microsoft.NET.Sdk.Web "DEngine.AspNetCore=$version"
+program web docs/embedding.md Microsoft.NET.Sdk.Web "DEngine.AspNetCore=$version" "DEngine.Etcd=$version"
 
 for library in "${libraries[@]}"; do
   unpacked=$NUGET_PACKAGES/${library,,}/$version
