@@ -1,0 +1,47 @@
+using System.Text;
+using System.Text.Json;
+using DEngine.Server.Tests.Http;
+
+namespace DEngine.Server.Tests.Etcd.Admin;
+
+/// <summary>Speaks to the JSON gateway of a node. JSON is written with single quotes.</summary>
+internal sealed class GatewayClient(string address) : IDisposable
+{
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{address}"), Timeout = Patience };
+
+    public static Task<EmbeddedTestCluster> StartClusterAsync(int nodes) => EmbeddedTestCluster.StartAsync(nodes, new EngineServices().WithEtcdApi());
+
+    public async Task<Answer> GetAsync(string path)
+    {
+        using HttpResponseMessage response = await Http.GetAsync(new Uri(path, UriKind.Relative));
+        return await Answer.Of(response);
+    }
+
+    public async Task<Answer> PostAsync(string path, string json = "")
+    {
+        using HttpResponseMessage response = await OpenAsync(path, json);
+        return await Answer.Of(response);
+    }
+
+    /// <summary>The answer of a call that has to succeed.</summary>
+    public async Task<JsonElement> CallAsync(string path, string json = "")
+    {
+        Answer answer = await PostAsync($"/v3/{path}", json);
+        Assert.True(answer.Code == 200, answer.Body);
+        return JsonSerializer.Deserialize<JsonElement>(answer.Body);
+    }
+
+    /// <summary>The text of a call's error.</summary>
+    public async Task<string> RefusalAsync(string path, string json) => (await PostAsync($"/v3/{path}", json)).Field("error").GetString()!;
+
+    /// <summary>Completes with the headers of the answer.</summary>
+    public async Task<HttpResponseMessage> OpenAsync(string path, string json)
+    {
+        using HttpRequestMessage request = new(HttpMethod.Post, path) { Content = new ByteArrayContent(Encoding.UTF8.GetBytes(json.Replace('\'', '"'))) };
+        return await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+    }
+
+    public void Dispose() => Http.Dispose();
+}
