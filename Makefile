@@ -28,7 +28,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test test-long test-store test-etcd test-update coverage tidy api format bench bench-etcd bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak clean help
+.PHONY: build packages test test-long test-store test-etcd test-update coverage tidy api format bench bench-etcd bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
@@ -124,6 +124,9 @@ limits: ## floods of connections and bytes against real nodes, at full size, wit
 
 soak: ## 1,000 operations a second and a kill -9 each minute: nothing lost or stale, nothing grows; MINUTES=30
 	@dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false -- soak $(MINUTES)
+
+fuzz: ## our parsers under AFL++ (Debian: afl++), which share the time; findings are in artifacts/fuzz; MINUTES=30 TARGET=
+	@dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false -- fuzz artifacts/fuzz $(MINUTES) $(TARGET)
 
 bench: build ## load on three servers and on three embedded engines; then puts by persistence strategy
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- cluster dist/dengine
