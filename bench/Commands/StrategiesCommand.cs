@@ -26,7 +26,7 @@ internal static class StrategiesCommand
             }
             finally
             {
-                foreach (AcknowledgedPuts puts in strategies) puts.Stop();
+                foreach (AcknowledgedPuts puts in strategies) puts.Dispose();
             }
         }
 
