@@ -1,0 +1,86 @@
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.StateMachine.Access;
+
+/// <summary>A session is its user's alone, and still answers a repeat when the right is gone.</summary>
+public sealed class SessionOwnerTests
+{
+    private readonly Applier _applier = new(new KeyValueStore(), new());
+    private readonly CallerMark _owner, _other;
+    private readonly ulong _session;
+    private byte[] _reply = [];
+
+    public SessionOwnerTests()
+    {
+        Change(new(AccessAction.AddUser, "root"));
+        _other = new CallerMark(CallerKind.SessionOwner, _applier.AppliedIndex);
+        Change(new(AccessAction.AddUser, "owner"));
+        _owner = new CallerMark(CallerKind.SessionOwner, _applier.AppliedIndex);
+        Change(new(AccessAction.GrantRole, "root", "root"));
+        Change(new(AccessAction.GrantRole, "owner", "root"));
+        Change(new(AccessAction.Enable));
+        Apply(EntryKind.RegisterSession, _owner.Before([]).Span.ToArray());
+        Assert.True(SessionReply.TryReadSessionId(_reply, out _session));
+    }
+
+    [Fact]
+    public void Another_caller_gets_no_remembered_reply_and_cannot_use_or_close_the_session()
+    {
+        Assert.Equal(ApplyStatus.Applied, Send(_owner, 1, Put()));
+        byte[] first = _reply;
+        foreach (CallerMark stranger in new[] { _other, default })
+        {
+            Assert.Equal(ApplyStatus.SessionExpired, Send(stranger, 1, Put()));
+            Assert.Equal(ApplyStatus.SessionExpired, Send(stranger, 2, Put(), acknowledgedBelow: 2));
+            Assert.Equal(ApplyStatus.SessionExpired, Send(stranger, SessionEnvelope.ClosingSequence, []));
+        }
+
+        Assert.Equal(ApplyStatus.Duplicate, Send(_owner, 1, Put()));
+        Assert.Equal(first, _reply);
+        Send(_owner, SessionEnvelope.ClosingSequence, []);
+        Assert.Equal(0, _applier.SessionCount);
+    }
+
+    [Fact]
+    public void A_write_that_was_applied_is_not_called_refused_when_it_is_repeated_after_a_withdrawal()
+    {
+        Send(_owner, 1, Put());
+        Change(new(AccessAction.RevokeRole, "owner", "root"));
+        Send(_owner, 1, Put());
+        Assert.Equal(AccessVerdict.Allowed, AccessRefusal.In(_reply));
+        Send(_owner, 2, Put());
+        Assert.Equal(AccessVerdict.Denied, AccessRefusal.In(_reply));
+    }
+
+    private static byte[] Put()
+    {
+        var put = KeyValueCommand.Put("k"u8, "v"u8);
+        byte[] bytes = new byte[put.Size];
+        put.Write(bytes);
+        return bytes;
+    }
+
+    private void Change(AccessCommand command)
+    {
+        Apply(EntryKind.Command, CallerMark.Trusted.Before(command.Encode().Span).Fill(0, 0, 0));
+        Assert.True(StoreReply.TryRead(_reply)!.Succeeded);
+    }
+
+    private ApplyStatus Send(CallerMark caller, ulong sequence, byte[] command, ulong acknowledgedBelow = 0) =>
+        Apply(EntryKind.Command, (caller == default ? CommandBuffer.Copy(command) : caller.Before(command)).Fill(_session, sequence, acknowledgedBelow));
+
+    private ApplyStatus Apply(EntryKind kind, ReadOnlyMemory<byte> payload)
+    {
+        var entry = new Entry(new LogPosition(1, _applier.AppliedIndex + 1), kind, payload) { Stamp = new EntryStamp(default, FeatureLevel.Second) };
+        ApplyStatus status = _applier.Apply(entry, out ReadOnlySpan<byte> reply);
+        _reply = reply.ToArray();
+        return status;
+    }
+}
