@@ -72,6 +72,7 @@ public sealed class GoldenFramesTests
         Sample.Of(new ClientWatch(82), StoreCodecTests.Bytes(StoreCodecTests.Watch)),
         Sample.Of(new ClientWatchCredit(82, 131_072)),
         Sample.Of(new ClientWatchCancel(82)),
+        Sample.Of(new ClientLogin(82), ClientLogin.Encode("u", "p")),
         Sample.Of(new ClientEntry(79, 44, 12, 3, -5), "value"u8.ToArray()),
         Sample.Of(new ClientAnswer(81, ReadStatus.Ready), StoreCodecTests.Bytes(StoreCodecTests.Answer)),
         Sample.Of(new ClientWatchHistory(82, new HistoryId(4, 5, 6))),

@@ -97,7 +97,7 @@ internal static class AnyDecoder
     public static bool IsClientResponse(MessageKind kind) =>
         kind is MessageKind.ClientResult or MessageKind.ClientGetResult or MessageKind.ClientScanResult or MessageKind.ClientMembers;
 
-    public static bool IsStoreRequest(MessageKind kind) => kind is >= MessageKind.ClientQuery and <= MessageKind.ClientWatchCancel;
+    public static bool IsStoreRequest(MessageKind kind) => kind is >= MessageKind.ClientQuery and <= MessageKind.ClientLogin;
 
     public static bool IsStoreResponse(MessageKind kind) => kind is >= MessageKind.ClientEntry and <= MessageKind.ClientWatchEnd;
 
