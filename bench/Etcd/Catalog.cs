@@ -33,6 +33,7 @@ internal static class Catalog
         .. Puts(Api.Native), .. Reads(Api.Native), new(Api.Native, Operation.Paced, 100),
         new(Api.Http, Operation.Put, 100), new(Api.Http, Operation.Read, 100),
         new(Api.Grpc, Operation.Put, 100), new(Api.Grpc, Operation.Read, 100),
+        new(Api.EtcdTls, Operation.Put, 100), new(Api.NativeTls, Operation.Put, 100),
         .. Puts(Api.DiskFirst), .. Reads(Api.DiskFirst),
         .. Enum.GetValues<Operation>().Select(operation => new LoadCase(Api.DiskFirst, operation, 1)).Where(load => load.IsLocal),
         .. Puts(Api.MemFirst),
@@ -65,6 +66,8 @@ internal static class Catalog
         new("single_writer_vs_etcd", "puts, native client, 1 caller", "native-put-1", "etcd-put-1"),
         new("http_100_vs_etcd", "puts, HTTP, 100 callers", "http-put-100", "etcd-put-100"),
         new("grpc_100_vs_etcd", "puts, gRPC, 100 callers", "grpc-put-100", "etcd-put-100"),
+        new("tls_100_vs_etcd_tls", "puts with TLS, ours with a login, 100 callers", "native-tls-put-100", "etcd-tls-put-100"),
+        new("tls_login_vs_plain", "puts with TLS and a login over without", "native-tls-put-100", "native-put-100"),
         new("linearizable_read_100_vs_etcd", "linearizable reads, embedded, 100 callers", "diskfirst-read-100", "etcd-read-100"),
         new("linearizable_read_1_vs_etcd", "linearizable reads, embedded, 1 caller", "diskfirst-read-1", "etcd-read-1"),
         new(null, "linearizable reads, native client, 100 callers", "native-read-100", "etcd-read-100"),
@@ -94,14 +97,14 @@ internal static class Catalog
         new("local_read_per_second", "local reads a second", "local-eventual", null),
     ];
 
-    /// <summary>The cases whose names have all words of a filter, and those that they are compared with. "put-100" does not select put-1000.</summary>
+    /// <summary>The case that a filter names, or else those whose names have all its words, and those that they are compared with. "put-100" does not select put-1000.</summary>
     /// <exception cref="ArgumentException">A filter selects nothing.</exception>
     public static IReadOnlySet<string> Select(IEnumerable<string> filters)
     {
         var selected = new HashSet<string>();
         foreach (string filter in filters)
         {
-            string[] matches = [.. Names.Where(name => filter.Split('-').All(name.Split('-').Contains))];
+            string[] matches = Names.Contains(filter) ? [filter] : [.. Names.Where(name => filter.Split('-').All(name.Split('-').Contains))];
             if (matches.Length == 0) throw new ArgumentException($"No case matches \"{filter}\". The cases are {string.Join(", ", Names)}.");
             selected.UnionWith(matches);
         }

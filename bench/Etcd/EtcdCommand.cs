@@ -39,7 +39,7 @@ internal static class EtcdCommand
             await new GrowthRounds(options, data, results).RunAsync(cancellationToken);
             await new LifecycleRounds(options, data, results).RunAsync(cancellationToken);
         }
-        catch (Exception error) when (error is IOException or TimeoutException or Win32Exception)
+        catch (Exception error) when (error is IOException or TimeoutException or Win32Exception or DEngineException)
         {
             // Ctrl+C may end a node before its signal is handled here.
             await Task.Delay(100, cancellationToken);

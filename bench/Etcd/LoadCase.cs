@@ -1,7 +1,7 @@
 namespace DEngine.Bench.Etcd;
 
 /// <summary>How callers reach a store. Etcd and Grpc are one client, at etcd and at DEngine. With the last two they run in the leader's process.</summary>
-internal enum Api { Etcd, Native, Http, Grpc, DiskFirst, MemFirst }
+internal enum Api { Etcd, Native, Http, Grpc, EtcdTls, NativeTls, DiskFirst, MemFirst }
 
 internal enum Operation { Put, Read, Paced, Txn, Event, Watches, Expiry, LocalEventual, LocalLease, LocalHot, LocalDictionary }
 
@@ -15,5 +15,5 @@ internal sealed record LoadCase(Api Api, Operation Operation, int Callers)
     /// <summary>Such as native-put-100 or local-lease.</summary>
     public string Name => (IsLocal ? $"local-{$"{Operation}"["Local".Length..]}"
         : Operation is Operation.Paced or Operation.Event or Operation.Watches or Operation.Expiry ? $"{Api}-{Operation}"
-        : $"{Api}-{Operation}-{Callers}").ToLowerInvariant();
+        : $"{$"{Api}".Replace("Tls", "-tls", StringComparison.Ordinal)}-{Operation}-{Callers}").ToLowerInvariant();
 }

@@ -16,6 +16,8 @@ namespace DEngine.Bench.Etcd.Measuring;
 /// <param name="Fills">Every key is written first.</param>
 internal sealed record LoadOrder(LoadCase Case, string Endpoint, int[] NodeProcesses, TimeSpan WarmUp, TimeSpan Window, double PerSecond, bool Fills)
 {
+    public TlsFiles? Tls { get; init; }
+
     /// <summary>How long the case may take on a slow machine.</summary>
     [JsonIgnore]
     public TimeSpan DurationMax => Case.Operation switch
@@ -28,7 +30,7 @@ internal sealed record LoadOrder(LoadCase Case, string Endpoint, int[] NodeProce
     public async Task<Sample> RunAsync(IKeyValueClient? embedded)
     {
         if (Case.IsLocal) return LocalReads.Measure(this, embedded!);
-        await using Callers callers = Case.IsEmbedded ? Callers.Embedded(embedded!) : Callers.Connect(Case.Api, Endpoint, Case.Callers);
+        await using Callers callers = Case.IsEmbedded ? Callers.Embedded(embedded!) : Callers.Connect(Case.Api, Endpoint, Case.Callers, Tls);
         string[] errors = [.. (await Task.WhenAll(Enumerable.Range(0, Case.Callers).Select(caller => PrepareAsync(callers, caller)))).OfType<string>()];
         Sample sample;
         try

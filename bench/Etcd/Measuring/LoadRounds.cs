@@ -18,8 +18,12 @@ internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Result
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        bool needsTls = loads.Any(load => load.Api is Api.EtcdTls or Api.NativeTls && options.Cases.Contains(load.Name));
+        Product[] withTls = needsTls && TlsFiles.Create(options.DEngine, data) is var tls
+            ? [new ServerProduct(options.DEngine) { Tls = tls }, new EtcdProduct(options.Etcd) { Tls = tls }]
+            : [];
         Product[] products =
-            [new EtcdProduct(options.Etcd), new ServerProduct(options.DEngine), new EmbeddedProduct(Api.DiskFirst), new EmbeddedProduct(Api.MemFirst)];
+            [new EtcdProduct(options.Etcd), new ServerProduct(options.DEngine), .. withTls, new EmbeddedProduct(Api.DiskFirst), new EmbeddedProduct(Api.MemFirst)];
         var clusters = new List<NodeGroup>();
         using ServerProcess generator = Worker.Start(configPath: null, "the load generator");
         try
@@ -49,6 +53,7 @@ internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Result
     private async Task WarmUpAsync(NodeGroup cluster, ServerProcess generator, CancellationToken cancellationToken)
     {
         await cluster.StartAsync(cancellationToken);
+        await cluster.Product.SetUpAsync(cluster.Nodes[await cluster.FindLeaderAsync(cancellationToken)], cancellationToken);
         var fill = new LoadCase(cluster.Product.Api, Operation.Put, 100);
         results.Add(await RunAsync(cluster, generator, OrderOf(cluster, fill, RunUp) with { Fills = true }, cancellationToken));
 
@@ -59,7 +64,7 @@ internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Result
             .. CasesOf(cluster.Product).Where(load => load.Operation != Operation.Paced)
                 .Select(load => new LoadCase(load.Api, load.Operation is Operation.Watches or Operation.Expiry ? Operation.Put : load.Operation, 100)).Distinct(),
         ];
-        double weights = 2 * paths.Sum(Weight), seconds = options.WarmUp * (cluster.Product.Api == Api.Etcd ? 0.4 : 1);
+        double weights = 2 * paths.Sum(Weight), seconds = options.WarmUp * (cluster.Product.Api is Api.Etcd or Api.EtcdTls ? 0.4 : 1);
         foreach (LoadCase load in paths.Concat(paths).Where(_ => seconds > 0))
         {
             LoadOrder order = OrderOf(cluster, load, TimeSpan.FromSeconds(seconds * Weight(load) / weights)) with { WarmUp = TimeSpan.Zero };
@@ -88,7 +93,7 @@ internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Result
     }
 
     private static LoadOrder OrderOf(NodeGroup cluster, LoadCase load, TimeSpan window) =>
-        new(load, cluster.Endpoints[0], [.. cluster.Nodes.Select(node => node.Id)], RunUp, window, PerSecond: 0, Fills: false);
+        new(load, cluster.Endpoints[0], [.. cluster.Nodes.Select(node => node.Id)], RunUp, window, PerSecond: 0, Fills: false) { Tls = cluster.Product.Tls };
 
     private static async Task<Sample> RunAsync(NodeGroup cluster, ServerProcess generator, LoadOrder order, CancellationToken cancellationToken)
     {

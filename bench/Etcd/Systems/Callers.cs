@@ -12,13 +12,14 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
 
     public static Keys Keys { get; } = new(20_000, number => $"{number:D8}", valueBytes: 256, areStored: true);
 
-    public static Callers Connect(Api api, string endpoint, int callers)
+    public static Callers Connect(Api api, string endpoint, int callers, TlsFiles? tls = null)
     {
         IEnumerable<int> connections = Enumerable.Range(0, (callers + CallersPerConnection - 1) / CallersPerConnection);
         return api switch
         {
-            Api.Etcd or Api.Grpc => Grpc([.. connections.Select(_ => OpenChannel(endpoint))]),
+            Api.Etcd or Api.Grpc or Api.EtcdTls => Grpc([.. connections.Select(_ => OpenChannel(endpoint, tls))]),
             Api.Native => Native([.. connections.Select(_ => OpenClient(endpoint))]),
+            Api.NativeTls => Native([.. connections.Select(_ => Login.OpenClient(endpoint, tls!))]),
             Api.Http => Http(new HttpTarget([endpoint]) { Keys = Keys }),
             _ => throw new ArgumentOutOfRangeException(nameof(api), api, "Embedded callers have no connection."),
         };
@@ -31,8 +32,9 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
     }
 
     /// <summary>One HTTP/2 connection, opened by the first call.</summary>
-    public static GrpcChannel OpenChannel(string endpoint) => GrpcChannel.ForAddress(
-        $"http://{endpoint}", new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false }, DisposeHttpClient = true });
+    public static GrpcChannel OpenChannel(string endpoint, TlsFiles? tls = null) => GrpcChannel.ForAddress(
+        $"{(tls is null ? "http" : "https")}://{endpoint}",
+        new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false, SslOptions = tls?.ClientOptions() }, DisposeHttpClient = true });
 
     /// <summary>A client that stays with one node.</summary>
     public static DEngineClient OpenClient(string endpoint) => new(new DEngineClientOptions { Endpoints = [endpoint], DiscoversMembers = false });

@@ -8,21 +8,26 @@ namespace DEngine.Bench.Etcd.Systems;
 
 internal sealed class EtcdProduct(string executable) : Product
 {
-    public override string Name => "etcd";
+    public override string Name => Tls is null ? "etcd" : "etcd with TLS";
 
-    public override Api Api => Api.Etcd;
+    public override Api Api => Tls is null ? Api.Etcd : Api.EtcdTls;
 
     private static DateTime Deadline => DateTime.UtcNow.AddSeconds(2);
 
     public override ServerProcess Start(ClusterLayout layout, int node)
     {
-        string client = $"http://{layout.Endpoints[node]}", peer = $"http://{layout.PeerEndpoints[node]}";
+        string client = $"{Scheme}://{layout.Endpoints[node]}", peer = $"{Scheme}://{layout.PeerEndpoints[node]}";
         string[] timeouts = layout.HasShortTimeouts ? ["--election-timeout", $"{ShortElectionMs}", "--heartbeat-interval", $"{ShortHeartbeatMs}"] : [];
+        string[] tls = Tls is null ? [] :
+        [
+            "--cert-file", Tls.NodeCertificate, "--key-file", Tls.NodeKey, "--peer-cert-file", Tls.NodeCertificate, "--peer-key-file", Tls.NodeKey,
+            "--peer-trusted-ca-file", Tls.Authority, "--peer-client-cert-auth",
+        ];
         string[] arguments =
         [
             "--name", $"n{node}", "--data-dir", Path.Combine(layout.Directory, $"n{node}"), "--logger", "zap", "--log-level", "error",
             "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-            "--initial-cluster", string.Join(',', layout.PeerEndpoints.Select((endpoint, i) => $"n{i}=http://{endpoint}")), .. timeouts,
+            "--initial-cluster", string.Join(',', layout.PeerEndpoints.Select((endpoint, i) => $"n{i}={Scheme}://{endpoint}")), .. timeouts, .. tls,
         ];
         return new ServerProcess(new ProcessStartInfo(executable, arguments), layout.Endpoints[node]);
     }
@@ -37,13 +42,13 @@ internal sealed class EtcdProduct(string executable) : Product
         await TryAsync(leader, client => client.MoveLeaderAsync(request, deadline: Deadline, cancellationToken: cancellationToken));
     }
 
-    private static Task<StatusResponse?> StatusAsync(ServerProcess node, CancellationToken cancellationToken) =>
+    private Task<StatusResponse?> StatusAsync(ServerProcess node, CancellationToken cancellationToken) =>
         TryAsync(node, client => client.StatusAsync(new Ignored(), deadline: Deadline, cancellationToken: cancellationToken));
 
-    private static async Task<T?> TryAsync<T>(ServerProcess node, Func<Maintenance.MaintenanceClient, AsyncUnaryCall<T>> call)
+    private async Task<T?> TryAsync<T>(ServerProcess node, Func<Maintenance.MaintenanceClient, AsyncUnaryCall<T>> call)
         where T : class
     {
-        using GrpcChannel channel = Callers.OpenChannel(node.Endpoint);
+        using GrpcChannel channel = Callers.OpenChannel(node.Endpoint, Tls);
         try
         {
             return await call(new Maintenance.MaintenanceClient(channel));

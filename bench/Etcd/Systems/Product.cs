@@ -12,6 +12,14 @@ internal abstract class Product
 
     public abstract Api Api { get; }
 
+    /// <summary>Null: peers and clients speak clear text.</summary>
+    public TlsFiles? Tls { get; init; }
+
+    protected string Scheme => Tls is null ? "http" : "https";
+
+    /// <summary>What a new cluster needs before its first load.</summary>
+    public virtual Task SetUpAsync(ServerProcess leader, CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <summary>Also starts a node again, with its data.</summary>
     public abstract ServerProcess Start(ClusterLayout layout, int node);
 

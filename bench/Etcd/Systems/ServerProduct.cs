@@ -6,9 +6,12 @@ namespace DEngine.Bench.Etcd.Systems;
 /// <summary>The `dengine` server.</summary>
 internal sealed class ServerProduct(string executable) : Product
 {
-    public override string Name => "dengine";
+    public override string Name => Tls is null ? "dengine" : "dengine with TLS and a login";
 
-    public override Api Api => Api.Native;
+    public override Api Api => Tls is null ? Api.Native : Api.NativeTls;
+
+    public override Task SetUpAsync(ServerProcess leader, CancellationToken cancellationToken) =>
+        Tls is null ? Task.CompletedTask : Login.RequireAsync(leader.Endpoint, Tls, cancellationToken);
 
     public override ServerProcess Start(ClusterLayout layout, int node)
     {
@@ -19,7 +22,15 @@ internal sealed class ServerProduct(string executable) : Product
             replication.rpc_append_entries_clock_in_ms = {ShortHeartbeatMs}
             read_consistency.lease_duration_ms = {ShortElectionMs / 2}
             """;
-        string config = ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, settings);
+        string tls = Tls is null ? "" : $"""
+
+            [tls]
+            enable_tls = true
+            certificate_authority_root_path = '{Tls.Authority}'
+            server_certificate_path = '{Tls.NodeCertificate}'
+            server_private_key_path = '{Tls.NodeKey}'
+            """;
+        string config = ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, settings + tls);
 
         // A killed runtime leaves its diagnostic socket and pipes in TMPDIR. Turning them off would shorten the start that is measured.
         var start = new ProcessStartInfo(executable, ["start", "--config", config])
@@ -32,7 +43,15 @@ internal sealed class ServerProduct(string executable) : Product
     public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken)
     {
         using HttpClient http = OpenHttp();
-        return await ServerCluster.LeadsAsync(http, node.Endpoint, cancellationToken);
+        try
+        {
+            using HttpResponseMessage response = await http.GetAsync(new Uri($"{Scheme}://{node.Endpoint}/primary"), cancellationToken);
+            return response.IsSuccessStatusCode;
+        }
+        catch (Exception error) when (error is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            return false;
+        }
     }
 
     public override async Task HandOverAsync(ServerProcess leader, ServerProcess first, CancellationToken cancellationToken)
@@ -41,7 +60,7 @@ internal sealed class ServerProduct(string executable) : Product
         using var body = new StringContent("""{"node_id":1}""");
         try
         {
-            (await http.PostAsync(new Uri($"http://{leader.Endpoint}/transfer"), body, cancellationToken)).Dispose();
+            (await http.PostAsync(new Uri($"{Scheme}://{leader.Endpoint}/transfer"), body, cancellationToken)).Dispose();
         }
         catch (Exception error) when (error is HttpRequestException or TaskCanceledException)
         {
@@ -49,5 +68,6 @@ internal sealed class ServerProduct(string executable) : Product
         }
     }
 
-    private static HttpClient OpenHttp() => new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(2) };
+    private HttpClient OpenHttp() =>
+        new(new SocketsHttpHandler { UseProxy = false, SslOptions = Tls?.ClientOptions(asRoot: true) }) { Timeout = TimeSpan.FromSeconds(2) };
 }
