@@ -1,0 +1,60 @@
+namespace DEngine.Server.Tests.Fuzzing;
+
+/// <summary>A parser of ours, as a function of any bytes.</summary>
+/// <param name="Name">For <c>make fuzz TARGET=</c>.</param>
+/// <param name="Samples">Valid inputs. A function, because instrumented code must not run before the fuzzer is attached.</param>
+/// <param name="Parse">True: a value. False: a refusal. Any exception is a bug.</param>
+internal sealed record FuzzTarget(string Name, Func<IEnumerable<byte[]>> Samples, Func<byte[], bool> Parse)
+{
+    /// <summary>Room for fixed buffers and for a document of the input, and far less than a believed length would take.</summary>
+    private const long AllocatedBytesMax = 4 << 20, AllocatedPerByteMax = 512;
+
+    public static IReadOnlyList<FuzzTarget> All { get; } =
+    [
+        new("frames", WireTargets.FrameSamples, WireTargets.ParseFrame) { HasOwnPropertyTest = true },
+        new("messages", WireTargets.MessageSamples, WireTargets.ParseMessage) { HasOwnPropertyTest = true },
+        new("handshake", WireTargets.HelloSamples, WireTargets.ParseHello) { HasOwnPropertyTest = true },
+        new("login", WireTargets.LoginSamples, WireTargets.ParseLogin),
+        new("token", RequestTargets.TokenSamples, RequestTargets.ParseToken),
+        new("http-query", RequestTargets.QuerySamples, RequestTargets.ParseQuery),
+        new("http-body", RequestTargets.BodySamples, RequestTargets.ParseBody),
+        new("http-txn", RequestTargets.TxnSamples, RequestTargets.ParseTxn),
+        new("etcd-json", RequestTargets.EtcdSamples, RequestTargets.ParseEtcd),
+        new("store-commands", StateTargets.StoreSamples, StateTargets.ApplyStoreCommand) { HasOwnPropertyTest = true },
+        new("access-commands", StateTargets.AccessSamples, StateTargets.ApplyAccessCommand),
+        new("machine-commands", StateTargets.MachineSamples, StateTargets.ParseMachineCommand),
+        new("snapshot", SnapshotTargets.PieceSamples, SnapshotTargets.ReadPieces),
+        new("snapshot-users", SnapshotTargets.UserSamples, SnapshotTargets.ReadUsers),
+        new("backup", SnapshotTargets.BackupSamples, SnapshotTargets.RestoreBackup),
+    ];
+
+    /// <summary>tests/Core.Tests damages its inputs already.</summary>
+    public bool HasOwnPropertyTest { get; private init; }
+
+    public static FuzzTarget Named(string name) => All.Single(target => target.Name == name);
+
+    /// <summary>Parses, and throws if that takes too much memory.</summary>
+    public bool Run(byte[] input)
+    {
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        bool isValue = Parse(input);
+        long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+        if (allocated > AllocatedBytesMax + (AllocatedPerByteMax * input.Length)) Assert.Fail($"{Name} has allocated {allocated} bytes for an input of {input.Length}.");
+        return isValue;
+    }
+
+    /// <summary>For a parser that refuses by throwing <typeparamref name="TRefusal"/>.</summary>
+    public static bool Passes<TRefusal>(Action parse)
+        where TRefusal : Exception
+    {
+        try
+        {
+            parse();
+            return true;
+        }
+        catch (TRefusal)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,58 @@
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Server.Tests.Fuzzing;
+
+/// <summary>Commands. One that throws when it is applied would stop every node, at every start; so would one that spoils the next snapshot.</summary>
+internal static class StateTargets
+{
+    public static IEnumerable<byte[]> StoreSamples()
+    {
+        StoreCommand[] commands =
+        [
+            new StoreCommand.Transact(Txn.If(Txn.Lease("a").IsNot(2), Txn.Value(KeyRange.Prefix("b")).IsNot("x"))
+                .Then(Txn.Put("a", "", new() { KeepValue = true }), Txn.Do(Txn.Delete(KeyRange.Between("b", "d"))))
+                .Else(Txn.Put("b", "2", new() { TimeToLive = TimeSpan.FromSeconds(1) }), Txn.Get("a", new() { Revision = 3 }))),
+            new StoreCommand.Grant(2, 5000), new StoreCommand.Renew([1, 2]), new StoreCommand.Revoke(1), new StoreCommand.Compact(4), new StoreCommand.Maintain(3, 100),
+        ];
+        KeyValueCommand swap = KeyValueCommand.CompareAndSwap("b"u8, "4"u8, "5"u8);
+        byte[] bytes = new byte[swap.Size];
+        _ = swap.Write(bytes);
+        return [bytes, .. commands.Select(command => command.Encode().Span.ToArray())];
+    }
+
+    public static bool ApplyStoreCommand(byte[] input)
+    {
+        ApplyAndReload(input);
+        return StoreCommand.TryRead(input) is not null || KeyValueCommand.TryRead(input, out _);
+    }
+
+    public static IEnumerable<byte[]> AccessSamples() => Enum.GetValues<AccessAction>().Select(action =>
+        new AccessCommand(action, SampleState.User, "jobs") { Password = SampleState.Password, Keys = KeyRange.Between("a", "d"), Access = KeyAccess.Read }.Encode().Span.ToArray());
+
+    public static bool ApplyAccessCommand(byte[] input)
+    {
+        ApplyAndReload(input);
+        return AccessCommand.TryRead(input) is not null;
+    }
+
+    public static IEnumerable<byte[]> MachineSamples() =>
+    [
+        new MachineControl.Check("orders", WithState: true).ToBytes(), new MachineControl.Skip("orders", 7).ToBytes(),
+        new MachineControl.Result("orders", new NodeId(2), 7, new CheckResult(1, 2, 3)).ToBytes(), new MachineControl.Adopt("orders", new NodeId(2)).ToBytes(),
+    ];
+
+    public static bool ParseMachineCommand(byte[] input) => MachineControl.TryRead(input) is not null;
+
+    /// <summary>As a user, whose rights are looked up by the command's keys, and then unchecked.</summary>
+    private static void ApplyAndReload(byte[] command)
+    {
+        Applier applier = SampleState.Create();
+        applier.Send(new CallerMark(CallerKind.User, applier.Access.State.FindUser(SampleState.User)!.Login), command);
+        applier.Send(CallerMark.Trusted, command);
+        Assert.Equal(applier.ComputeDigest(), SnapshotTargets.Restore(SnapshotTargets.PiecesOf(applier), applier.Applied).ComputeDigest());
+    }
+}
