@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.ComponentModel;
 using DEngine.Core.StateMachine;
+using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Snapshots;
 
@@ -25,14 +26,18 @@ public readonly record struct SnapshotDigest(ulong Applied, ulong State, ulong S
         output.Advance(Size);
     }
 
+    /// <exception cref="InvalidDataException">Its time is none that an entry can have.</exception>
     internal static bool TryRead(ReadOnlySpan<byte> piece, out SnapshotDigest digest)
     {
         digest = default;
         if (piece.Length != Size) return false;
+        long milliseconds = BinaryPrimitives.ReadInt64LittleEndian(piece[(3 * sizeof(ulong))..]);
+        if (milliseconds < 0 || milliseconds > EntryStamp.TimeMax.Ticks / TimeSpan.TicksPerMillisecond)
+            throw new InvalidDataException($"A snapshot gives its time as {milliseconds} ms, which no entry has: it is damaged. Use an older snapshot or a backup.");
         digest = new SnapshotDigest(
             BinaryPrimitives.ReadUInt64LittleEndian(piece), BinaryPrimitives.ReadUInt64LittleEndian(piece[sizeof(ulong)..]),
             BinaryPrimitives.ReadUInt64LittleEndian(piece[(2 * sizeof(ulong))..]),
-            TimeSpan.FromMilliseconds(BinaryPrimitives.ReadInt64LittleEndian(piece[(3 * sizeof(ulong))..])));
+            TimeSpan.FromMilliseconds(milliseconds));
         return true;
     }
 }

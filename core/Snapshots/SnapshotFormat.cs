@@ -50,7 +50,7 @@ public static class SnapshotFormat
         FeatureLevel level = LevelIn(bytes);
         if (level.IsNewer) throw new InvalidDataException(level.Refusal("The snapshot"));
         last = new LogPosition(BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]));
-        return true;
+        return last is { Term: > 0, Index: > 0 };
     }
 
     internal static FeatureLevel LevelIn(ReadOnlySpan<byte> header) => FeatureLevel.From(BinaryPrimitives.ReadUInt16LittleEndian(header[12..]));

@@ -20,7 +20,7 @@ internal static class OldSnapshot
         if (bytes.Length < SnapshotFormat.HeaderBytes || !bytes.StartsWith("ENGSNAP1\u0001\0\0\0"u8)) return false;
         last = new LogPosition(BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]));
         checksum = BinaryPrimitives.ReadUInt32LittleEndian(bytes[32..]);
-        return checksum == Crc32C.Compute(bytes[..32]);
+        return checksum == Crc32C.Compute(bytes[..32]) && last is { Term: > 0, Index: > 0 };
     }
 
     /// <summary>Writes the snapshot in today's format, durably. The same snapshot always gives the same bytes.</summary>

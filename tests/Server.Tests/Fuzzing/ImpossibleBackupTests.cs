@@ -1,0 +1,34 @@
+using System.Buffers.Binary;
+using DEngine.Core.Snapshots;
+
+namespace DEngine.Server.Tests.Fuzzing;
+
+/// <summary>Backups whose checksums fit, and whose numbers no node writes.</summary>
+public sealed class ImpossibleBackupTests
+{
+    private const int IndexAt = 16, TermAt = 24;
+
+    private readonly byte[] _backup = SnapshotTargets.BackupSamples().First();
+
+    [Theory]
+    [InlineData(IndexAt, 0)]
+    [InlineData(IndexAt, -1)]
+    [InlineData(TermAt, 0)]
+    [InlineData(TermAt, -1)]
+    public void A_backup_at_a_position_that_no_log_has_is_refused(int field, long value)
+    {
+        BinaryPrimitives.WriteInt64LittleEndian(_backup.AsSpan(field), value);
+        Assert.False(SnapshotTargets.RestoreBackup(_backup));
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(1L << 49)]
+    [InlineData(long.MaxValue)]
+    public void A_backup_with_a_time_that_no_entry_has_is_refused(long milliseconds)
+    {
+        // The time ends the digest, which is the last chunk before the end.
+        BinaryPrimitives.WriteInt64LittleEndian(_backup.AsSpan(^(SnapshotFormat.EndBytes + sizeof(long))), milliseconds);
+        Assert.False(SnapshotTargets.RestoreBackup(_backup));
+    }
+}
