@@ -1,5 +1,4 @@
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Network.Access;
 using DEngine.Store;
 
 namespace DEngine;
@@ -7,9 +6,6 @@ namespace DEngine;
 /// <content>The node's watches.</content>
 public sealed partial class EmbeddedEngine
 {
-    /// <summary><see cref="Client"/> for callers that can go to another node: their watches end when this node hears no leader for long.</summary>
-    internal IKeyValueClient ClientForRemoteCallers => ClientFor(Caller.Trusted);
-
     private WatchHub? StartWatches()
     {
         if (IStoreHolder.StoreIn(_storage.StateMachine) is not { } store) return null;

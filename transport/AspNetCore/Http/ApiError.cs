@@ -50,6 +50,8 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
     {
         ErrorCodes.InvalidRequest => InvalidRequest(e.Message),
         ErrorCodes.TooLarge => TooLarge(e.Message),
+        ErrorCodes.Unauthenticated => new ApiError(StatusCodes.Status401Unauthorized, e.Code, e.Message),
+        ErrorCodes.PermissionDenied => new ApiError(StatusCodes.Status403Forbidden, e.Code, e.Message),
         ErrorCodes.Overloaded => new ApiError(StatusCodes.Status429TooManyRequests, e.Code, e.Message),
         ErrorCodes.NoLeader => new ApiError(StatusCodes.Status503ServiceUnavailable, e.Code, e.Message, (e as NoLeaderException)?.Leader),
         ErrorCodes.NotReady => NotReady(e.Message),

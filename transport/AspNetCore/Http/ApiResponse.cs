@@ -31,6 +31,8 @@ internal static class ApiResponse
     {
         if (error.IsWorthRetrying)
             context.Response.Headers.RetryAfter = "1";
+        if (error.Status == StatusCodes.Status401Unauthorized)
+            context.Response.Headers.WWWAuthenticate = "Bearer";
         return WriteAsync(context, error.Status, error, WriteError);
     }
 

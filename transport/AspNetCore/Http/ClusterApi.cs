@@ -13,7 +13,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             throw new ApiException(ApiError.InvalidRequest($"view must be own or leader, not \"{view}\""));
         EngineStatus status = await node.Require().GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         string? members = view != "own" && status.Role != NodeRole.Leader && LeaderOf(status) is { } leader
-            ? await LeaderView.MembersAsync(node.Require(), leader, context.RequestAborted).ConfigureAwait(false)
+            ? await LeaderView.MembersAsync(context, node.Require(), leader).ConfigureAwait(false)
             : null;
         await ApiResponse.WriteAsync(context, (status, members), static (json, seen) => Write(json, seen.status, seen.members)).ConfigureAwait(false);
     }

@@ -10,26 +10,25 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
 
     private static readonly string[] ScanNames = ["prefix", "start", "end", "after", "consistency", "encoding", .. NamedFields.RangeOptionNames];
 
-    public async Task PutAsync(HttpContext context)
+    public async Task PutAsync(HttpContext context, IKeyValueClient client)
     {
         const RequestFields required = RequestFields.Key | RequestFields.Value;
         const RequestFields optional = RequestFields.Encoding | RequestFields.TtlSecs | RequestFields.Lease;
         RequestBody body = await RequestReader.ReadAsync(context, required, optional, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        IKeyValueClient client = node.Require().Client;
         long revision = body is { Lease: 0, TimeToLive: null }
             ? await client.PutAsync(body.Key, body.Value, context.RequestAborted).ConfigureAwait(false)
             : await client.PutAsync(body.Key, body.Value, new PutOptions { Lease = body.Lease, TimeToLive = body.TimeToLive }, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, revision, static (json, revision) => json.WriteNumber("revision"u8, revision)).ConfigureAwait(false);
     }
 
-    public async Task DeleteAsync(HttpContext context)
+    public async Task DeleteAsync(HttpContext context, IKeyValueClient client)
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.Key | RequestFields.Prefix, limits, limits.BodyBytesMax).ConfigureAwait(false);
         DeleteResult result = body.Given switch
         {
-            RequestFields.Key => Counted(await node.Require().Client.DeleteAsync(body.Key, context.RequestAborted).ConfigureAwait(false)),
-            RequestFields.Prefix => await node.Require().Client.DeleteRangeAsync(KeyRange.Prefix(body.Key), context.RequestAborted).ConfigureAwait(false),
+            RequestFields.Key => Counted(await client.DeleteAsync(body.Key, context.RequestAborted).ConfigureAwait(false)),
+            RequestFields.Prefix => await client.DeleteRangeAsync(KeyRange.Prefix(body.Key), context.RequestAborted).ConfigureAwait(false),
             RequestFields.None => throw Invalid("""key is missing; expected {"key"} or {"prefix"}"""),
             _ => throw Invalid("give key or prefix, not both"),
         };
@@ -43,40 +42,39 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         static DeleteResult Counted(ConditionalResult one) => new(one.Succeeded ? 1 : 0, one.Revision);
     }
 
-    public async Task TransactAsync(HttpContext context)
+    public async Task TransactAsync(HttpContext context, IKeyValueClient client)
     {
         ReadConsistency? consistency = Consistency(new QueryText(context.Request.QueryString.Value, "consistency"));
         TxnRequest request = await RequestReader.ReadTxnAsync(context, limits).ConfigureAwait(false);
-        TxnResult result = await node.Require().Client.CommitAsync(request.Transaction, consistency, context.RequestAborted).ConfigureAwait(false);
+        TxnResult result = await client.CommitAsync(request.Transaction, consistency, context.RequestAborted).ConfigureAwait(false);
         node.TellStanding(context);
         await TxnResponseWriter.WriteAsync(context, request, result, limits.Memory).ConfigureAwait(false);
     }
 
-    public async Task CompactAsync(HttpContext context)
+    public async Task CompactAsync(HttpContext context, IKeyValueClient client)
     {
         RequestBody body = await RequestReader.ReadAsync(context, RequestFields.Revision, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        long oldest = await node.Require().Client.CompactAsync(body.Index, context.RequestAborted).ConfigureAwait(false);
+        long oldest = await client.CompactAsync(body.Index, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, oldest, static (json, oldest) => json.WriteNumber("compact_revision"u8, oldest)).ConfigureAwait(false);
     }
 
-    public async Task SwapAsync(HttpContext context)
+    public async Task SwapAsync(HttpContext context, IKeyValueClient client)
     {
         const RequestFields required = RequestFields.Key | RequestFields.Expected | RequestFields.Value;
         RequestBody body = await RequestReader.ReadAsync(context, required, RequestFields.Encoding, limits, limits.SwapBodyBytesMax).ConfigureAwait(false);
-        ConditionalResult result =
-            await node.Require().Client.CompareAndSwapAsync(body.Key, body.Expected, body.Value, context.RequestAborted).ConfigureAwait(false);
+        ConditionalResult result = await client.CompareAndSwapAsync(body.Key, body.Expected, body.Value, context.RequestAborted).ConfigureAwait(false);
         await WriteAsync(context, result).ConfigureAwait(false);
     }
 
-    public async Task GetAsync(HttpContext context)
+    public async Task GetAsync(HttpContext context, IKeyValueClient client)
     {
         QueryText query = new(context.Request.QueryString.Value, "key", "consistency", "encoding", "revision");
         byte[] key = query.Require("key");
         RequestReader.JudgeKey(key.Length, limits);
         bool wantsBase64 = query.IsBase64() ?? false;
         KeyValueEntry? found = query.FindNumber("revision") is { } revision
-            ? await GetAtAsync(key, new RangeOptions { Revision = revision, Consistency = Consistency(query) }, context.RequestAborted).ConfigureAwait(false)
-            : await node.Require().Client.GetAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
+            ? await GetAtAsync(client, key, new RangeOptions { Revision = revision, Consistency = Consistency(query) }, context.RequestAborted).ConfigureAwait(false)
+            : await client.GetAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
         node.TellStanding(context);
         if (found is not { } entry)
             throw new ApiException(ApiError.KeyNotFound());
@@ -84,7 +82,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         await EntriesResponse.WriteAsync(context, entry, wantsBase64, limits.Memory).ConfigureAwait(false);
     }
 
-    public async Task ScanAsync(HttpContext context)
+    public async Task ScanAsync(HttpContext context, IKeyValueClient client)
     {
         QueryText query = new(context.Request.QueryString.Value, ScanNames);
         RangeOptions options = query.RangeOptionsOr(ScanLimitDefault) with { Consistency = Consistency(query) };
@@ -93,7 +91,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         if (!limits.Memory.HasRoomFor(limits.BodyBytesMax))
             options = options with { Limit = 1 };
         bool wantsBase64 = query.IsBase64() ?? false;
-        RangeResult page = await ReadPageAsync(query, options, context.RequestAborted).ConfigureAwait(false);
+        RangeResult page = await ReadPageAsync(client, query, options, context.RequestAborted).ConfigureAwait(false);
         node.TellStanding(context);
         await EntriesResponse.WriteAsync(context, page, withValues: !options.KeysOnly, wantsBase64, limits.Memory).ConfigureAwait(false);
     }
@@ -107,11 +105,10 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         return cutsNothing ? keys : keys.Behind(after, options.Descending);
     }
 
-    private async ValueTask<RangeResult> ReadPageAsync(QueryText query, RangeOptions options, CancellationToken cancellationToken)
+    private static async ValueTask<RangeResult> ReadPageAsync(IKeyValueClient client, QueryText query, RangeOptions options, CancellationToken cancellationToken)
     {
         byte[] after = query.Find("after") ?? [];
         KeyRange keys = query.FindKeys() ?? KeyRange.All;
-        IKeyValueClient client = node.Require().Client;
         if (query.Names.Any(static name => name is not ("prefix" or "limit" or "after" or "consistency" or "encoding")))
             return await client.GetRangeAsync(after.Length == 0 ? keys : Behind(keys, after, options), options, cancellationToken).ConfigureAwait(false);
 
@@ -120,8 +117,8 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         return new RangeResult(page.Entries, page.More, Count: null, page.Revision);
     }
 
-    private async ValueTask<KeyValueEntry?> GetAtAsync(byte[] key, RangeOptions options, CancellationToken cancellationToken) =>
-        (await node.Require().Client.GetRangeAsync(key, options, cancellationToken).ConfigureAwait(false)).Entries is [var entry] ? entry : null;
+    private static async ValueTask<KeyValueEntry?> GetAtAsync(IKeyValueClient client, byte[] key, RangeOptions options, CancellationToken cancellationToken) =>
+        (await client.GetRangeAsync(key, options, cancellationToken).ConfigureAwait(false)).Entries is [var entry] ? entry : null;
 
     private static Task WriteAsync(HttpContext context, ConditionalResult result) =>
         ApiResponse.WriteAsync(context, result, static (json, result) =>

@@ -24,7 +24,7 @@ internal static class LeaderRelay
         {
             using StringContent body = new(json, Encoding.UTF8, ApiResponse.Json);
             using HttpRequestMessage request = new(HttpMethod.Post, TcpDialer.UrlOf(address, context.Request.Path)) { Content = body };
-            if (context.Request.Headers.Authorization is [{ } token]) request.Headers.TryAddWithoutValidation("Authorization", token);
+            Callers.PassOn(context, request);
             using HttpResponseMessage answer = await NodeCalls.Of(engine).SendAsync(request, context.RequestAborted).ConfigureAwait(false);
             context.Response.StatusCode = (int)answer.StatusCode;
             context.Response.ContentType = ApiResponse.Json;

@@ -9,14 +9,17 @@ internal static class LeaderView
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The leader's <c>members</c> as JSON; null: it does not answer in time, or leads no more.</summary>
-    public static async Task<string?> MembersAsync(EmbeddedEngine engine, LeaderInfo leader, CancellationToken cancellationToken)
+    public static async Task<string?> MembersAsync(HttpContext context, EmbeddedEngine engine, LeaderInfo leader)
     {
         if (!NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         patience.CancelAfter(Patience);
         try
         {
-            byte[] body = await NodeCalls.Of(engine).GetByteArrayAsync(TcpDialer.UrlOf(address, "/cluster?view=own"), patience.Token).ConfigureAwait(false);
+            using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, "/cluster?view=own"));
+            Callers.PassOn(context, request);
+            using HttpResponseMessage response = await NodeCalls.Of(engine).SendAsync(request, patience.Token).ConfigureAwait(false);
+            byte[] body = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
             using JsonDocument answer = JsonDocument.Parse(body);
             JsonElement root = answer.RootElement;
             bool leads = root.GetProperty("role").ValueEquals("leader"u8) && root.GetProperty("node_id").GetUInt32() == leader.NodeId;

@@ -4,39 +4,39 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Server.Http;
 
 /// <summary>Leases over HTTP. In every answer <c>ttl_secs</c> is the time that the lease has left.</summary>
-internal sealed class LeaseApi(NodeHandle node, RequestLimits limits)
+internal sealed class LeaseApi(RequestLimits limits)
 {
     /// <summary>What a lease, or a key of one, takes in memory beside the key's bytes.</summary>
     private const int ItemBytes = 64;
 
-    public async Task GrantAsync(HttpContext context)
+    public async Task GrantAsync(HttpContext context, IKeyValueClient client)
     {
         RequestBody body = await ReadAsync(context, RequestFields.TtlSecs, RequestFields.Id).ConfigureAwait(false);
-        LeaseInfo lease = await node.Require().Client.GrantLeaseAsync(body.TimeToLive!.Value, body.Lease, context.RequestAborted).ConfigureAwait(false);
+        LeaseInfo lease = await client.GrantLeaseAsync(body.TimeToLive!.Value, body.Lease, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, (lease.Id, lease.Remaining), WriteRemaining).ConfigureAwait(false);
     }
 
-    public async Task KeepAliveAsync(HttpContext context)
+    public async Task KeepAliveAsync(HttpContext context, IKeyValueClient client)
     {
         long id = (await ReadAsync(context, RequestFields.Id).ConfigureAwait(false)).Lease;
-        LeaseInfo lease = await node.Require().Client.RenewLeaseAsync(id, context.RequestAborted).ConfigureAwait(false) ?? throw new LeaseNotFoundException(id);
+        LeaseInfo lease = await client.RenewLeaseAsync(id, context.RequestAborted).ConfigureAwait(false) ?? throw new LeaseNotFoundException(id);
         await ApiResponse.WriteAsync(context, (id, lease.Remaining), WriteRemaining).ConfigureAwait(false);
     }
 
-    public async Task RevokeAsync(HttpContext context)
+    public async Task RevokeAsync(HttpContext context, IKeyValueClient client)
     {
         long id = (await ReadAsync(context, RequestFields.Id).ConfigureAwait(false)).Lease;
-        if (!await node.Require().Client.RevokeLeaseAsync(id, context.RequestAborted).ConfigureAwait(false))
+        if (!await client.RevokeLeaseAsync(id, context.RequestAborted).ConfigureAwait(false))
             throw new LeaseNotFoundException(id);
         await ApiResponse.WriteAsync(context, (id, TimeSpan.Zero), WriteRemaining).ConfigureAwait(false);
     }
 
-    public async Task ShowAsync(HttpContext context)
+    public async Task ShowAsync(HttpContext context, IKeyValueClient client)
     {
         QueryText query = new(context.Request.QueryString.Value, "id", "keys");
         long id = LeaseFields.ParseId(query.Require("id"), "id");
         bool withKeys = query.Flag("keys");
-        LeaseInfo lease = await node.Require().Client.GetLeaseAsync(id, withKeys, context.RequestAborted).ConfigureAwait(false) ?? throw new LeaseNotFoundException(id);
+        LeaseInfo lease = await client.GetLeaseAsync(id, withKeys, context.RequestAborted).ConfigureAwait(false) ?? throw new LeaseNotFoundException(id);
         using JsonAnswer answer = new(context, wantsBase64: false, limits.Memory, context.RequestAborted);
         if (!answer.Begin(lease.Keys.Sum(static key => (long)key.Length + ItemBytes)))
             return;
@@ -57,10 +57,10 @@ internal sealed class LeaseApi(NodeHandle node, RequestLimits limits)
     }
 
     /// <summary>The client reads a page at a time. The first is read before anything is written, so that its error is still a status.</summary>
-    public async Task ListAsync(HttpContext context)
+    public async Task ListAsync(HttpContext context, IKeyValueClient client)
     {
         _ = new QueryText(context.Request.QueryString.Value);
-        await using IAsyncEnumerator<LeaseInfo> leases = node.Require().Client.ListLeasesAsync(context.RequestAborted).GetAsyncEnumerator();
+        await using IAsyncEnumerator<LeaseInfo> leases = client.ListLeasesAsync(context.RequestAborted).GetAsyncEnumerator();
         bool hasMore = await leases.MoveNextAsync().ConfigureAwait(false);
         using JsonAnswer answer = new(context, wantsBase64: false, limits.Memory, context.RequestAborted);
         if (!answer.Begin(hasMore ? StoreLimits.PageEntriesMax * ItemBytes : 0))

@@ -3,46 +3,49 @@ using DEngine.Server.Metrics;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Every path and what answers it.</summary>
+/// <summary>Every path, who may ask for it, and what answers it.</summary>
 internal static class Routes
 {
     /// <summary>On the node's own port.</summary>
     public static Dictionary<string, HttpRoute> Api(NodeHandle node, RequestLimits limits, ReadConsistencyOptions reads)
     {
         KeyValueApi keys = new(node, limits, reads);
-        LeaseApi leases = new(node, limits);
+        LeaseApi leases = new(limits);
         ClusterApi cluster = new(node, limits);
         MachinesApi machines = new(node, limits);
         bool IsCrowded() => node.Engine?.Metrics is { } numbers && numbers.ClientConnections >= numbers.ClientConnectionsMax / 2;
-        Dictionary<string, HttpRoute> routes = Monitoring(node, cluster, IsCrowded);
-        routes.Add("/put", Post(keys.PutAsync));
-        routes.Add("/get", Get(keys.GetAsync));
-        routes.Add("/delete", Post(keys.DeleteAsync));
-        routes.Add("/cas", Post(keys.SwapAsync));
-        routes.Add("/scan", Get(keys.ScanAsync));
-        routes.Add("/txn", Post(keys.TransactAsync));
-        routes.Add("/compact", Post(keys.CompactAsync));
-        routes.Add("/watch", Get(new WatchApi(node, limits).WatchAsync));
-        routes.Add("/lease", Get(leases.ShowAsync));
-        routes.Add("/leases", Get(leases.ListAsync));
-        routes.Add("/lease/grant", Post(leases.GrantAsync));
-        routes.Add("/lease/keepalive", Post(leases.KeepAliveAsync));
-        routes.Add("/lease/revoke", Post(leases.RevokeAsync));
-        routes.Add("/cluster", Check(cluster.ClusterAsync, IsCrowded));
-        routes.Add("/transfer", Order(cluster.TransferAsync));
-        routes.Add("/snapshot", Get(new SnapshotApi(node).SnapshotAsync));
-        routes.Add("/accept-loss", Order(cluster.AcceptLossAsync));
-        routes.Add("/replace", Order(cluster.ReplaceAsync));
-        routes.Add("/upgrade", Order(cluster.UpgradeAsync));
-        routes.Add("/join", Order(cluster.JoinAsync));
-        routes.Add("/promote", Order(cluster.PromoteAsync));
-        routes.Add("/remove", Order(cluster.RemoveAsync));
-        routes.Add("/machines", Get(machines.ListAsync));
-        routes.Add("/machines/raise", Order(machines.RaiseAsync));
-        routes.Add("/machines/skip", Order(machines.SkipAsync));
-        routes.Add("/machines/adopt", Order(machines.AdoptAsync));
-        routes.Add("/lock", Later("there are no locks over HTTP; use 'dengine lock', or a /txn that puts an absent key with a lease"));
-        return routes;
+        RouteTable routes = new(node);
+        foreach ((string path, HttpRoute check) in Monitoring(node, cluster, IsCrowded))
+            routes.ForAnyone(path, check);
+        routes.ForAnyone("/login", Post(new LoginApi(node, limits).LoginAsync));
+        routes.ForStore("/put", HttpMethods.Post, keys.PutAsync);
+        routes.ForStore("/get", HttpMethods.Get, keys.GetAsync);
+        routes.ForStore("/delete", HttpMethods.Post, keys.DeleteAsync);
+        routes.ForStore("/cas", HttpMethods.Post, keys.SwapAsync);
+        routes.ForStore("/scan", HttpMethods.Get, keys.ScanAsync);
+        routes.ForStore("/txn", HttpMethods.Post, keys.TransactAsync);
+        routes.ForStore("/compact", HttpMethods.Post, keys.CompactAsync);
+        routes.ForStore("/watch", HttpMethods.Get, new WatchApi(node, limits).WatchAsync);
+        routes.ForStore("/lease", HttpMethods.Get, leases.ShowAsync);
+        routes.ForStore("/leases", HttpMethods.Get, leases.ListAsync);
+        routes.ForStore("/lease/grant", HttpMethods.Post, leases.GrantAsync);
+        routes.ForStore("/lease/keepalive", HttpMethods.Post, leases.KeepAliveAsync);
+        routes.ForStore("/lease/revoke", HttpMethods.Post, leases.RevokeAsync);
+        routes.ForUsers("/cluster", Check(cluster.ClusterAsync, IsCrowded));
+        routes.ForRoot("/transfer", Order(cluster.TransferAsync));
+        routes.ForRoot("/snapshot", Get(new SnapshotApi(node).SnapshotAsync));
+        routes.ForRoot("/accept-loss", Order(cluster.AcceptLossAsync));
+        routes.ForRoot("/replace", Order(cluster.ReplaceAsync));
+        routes.ForRoot("/upgrade", Order(cluster.UpgradeAsync));
+        routes.ForRoot("/join", Order(cluster.JoinAsync));
+        routes.ForRoot("/promote", Order(cluster.PromoteAsync));
+        routes.ForRoot("/remove", Order(cluster.RemoveAsync));
+        routes.ForRoot("/machines", Get(machines.ListAsync));
+        routes.ForRoot("/machines/raise", Order(machines.RaiseAsync));
+        routes.ForRoot("/machines/skip", Order(machines.SkipAsync));
+        routes.ForRoot("/machines/adopt", Order(machines.AdoptAsync));
+        routes.ForAnyone("/lock", Later("there are no locks over HTTP; use 'dengine lock', or a /txn that puts an absent key with a lease"));
+        return new(routes.Routes);
     }
 
     /// <summary>On the port for metrics and health, when there is one: what shows state and changes none.</summary>

@@ -14,7 +14,7 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
 
     private static readonly string[] Names = ["key", "prefix", "start", "end", "from_revision", "previous", "skip_puts", "skip_deletes", "encoding"];
 
-    public async Task WatchAsync(HttpContext context)
+    public async Task WatchAsync(HttpContext context, IKeyValueClient client)
     {
         QueryText query = new(context.Request.QueryString.Value, Names);
         KeyRange keys = query.RequireKeys();
@@ -35,8 +35,8 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
         using HeldConnections.Place place = limits.Held.Take(context, engine);
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
         if (lastSeen is { } seen && seen > engine.Metrics.AppliedIndex)
-            await ConfirmHistoryAsync(engine.Client, seen, ending.Token).ConfigureAwait(false);
-        using WatchStream stream = new(context, engine, wantsBase64, limits.WatchMemory, ending.Token);
+            await ConfirmHistoryAsync(client, keys, seen, ending.Token).ConfigureAwait(false);
+        using WatchStream stream = new(context, engine, client, wantsBase64, limits.WatchMemory, ending.Token);
         await stream.RunAsync(keys, options).ConfigureAwait(false);
     }
 
@@ -49,11 +49,11 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
     }
 
     /// <summary>A node may lag behind what a client has seen, but the cluster does so only if it has gone back.</summary>
-    private static async Task ConfirmHistoryAsync(IKeyValueClient client, long seen, CancellationToken cancellationToken)
+    private static async Task ConfirmHistoryAsync(IKeyValueClient client, KeyRange keys, long seen, CancellationToken cancellationToken)
     {
         try
         {
-            _ = await client.GetRangeAsync(KeyRange.All, new RangeOptions { Revision = seen, Limit = 1, KeysOnly = true }, cancellationToken).ConfigureAwait(false);
+            _ = await client.GetRangeAsync(keys, new RangeOptions { Revision = seen, Limit = 1, KeysOnly = true }, cancellationToken).ConfigureAwait(false);
         }
         catch (InvalidRequestException e) when (e.Code == ErrorCodes.FutureRevision)
         {

@@ -6,7 +6,8 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Server.Http;
 
 /// <summary>One watch as server-sent events, one for each revision. The status is sent with the first batch, so earlier errors are statuses.</summary>
-internal sealed class WatchStream(HttpContext context, EmbeddedEngine engine, bool wantsBase64, ByteBudget memory, CancellationToken cancellationToken) : IDisposable
+internal sealed class WatchStream(
+    HttpContext context, EmbeddedEngine engine, IKeyValueClient client, bool wantsBase64, ByteBudget memory, CancellationToken cancellationToken) : IDisposable
 {
     public const string ContentType = "text/event-stream";
 
@@ -52,7 +53,7 @@ internal sealed class WatchStream(HttpContext context, EmbeddedEngine engine, bo
     /// <returns>The revision for which there was no room, and what it needs; null: the answer is complete.</returns>
     private async Task<(long Revision, long Bytes)?> SendWhileRoomAsync(KeyRange keys, KeyWatchOptions options)
     {
-        await foreach (WatchBatch batch in engine.ClientForRemoteCallers.WatchAsync(keys, options, cancellationToken).ConfigureAwait(false))
+        await foreach (WatchBatch batch in client.WatchAsync(keys, options, cancellationToken).ConfigureAwait(false))
         {
             if (!context.Response.HasStarted && !Begin())
                 return null;

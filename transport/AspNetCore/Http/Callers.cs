@@ -1,0 +1,50 @@
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography.X509Certificates;
+using DEngine.Network.Access;
+using DEngine.Tls;
+
+namespace DEngine.Server.Http;
+
+/// <summary>Says who sends a request of HTTP or gRPC, and passes that on when a node asks another one for it.</summary>
+internal static class Callers
+{
+    /// <summary>The certificate's name of a relayed request; empty if it had none. It is believed of a member only, and replaces the member's own name.</summary>
+    public const string RelayedHeader = "DEngine-Caller";
+
+    /// <summary>The metadata in which etcd's clients send their token.</summary>
+    private const string TokenHeader = "token";
+
+    private const string NamePrefix = "name=";
+
+    /// <summary>A connection's certificate is parsed once.</summary>
+    private static readonly ConditionalWeakTable<X509Certificate2, Subject> Subjects = [];
+
+    public static Caller Of(HttpContext context) => Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context));
+
+    public static string OriginOf(HttpContext context) =>
+        context.Connection.RemoteIpAddress is { } address ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString() : "";
+
+    /// <summary>Null: the request has none.</summary>
+    public static string? TokenOf(HttpContext context) =>
+        context.Request.Headers[TokenHeader] is [{ Length: > 0 } token, ..] ? token
+        : context.Request.Headers.Authorization is [{ Length: > 0 } authorization, ..] ? authorization
+        : null;
+
+    /// <summary>Makes a request to another node count as the caller's, although it is sent with this node's certificate.</summary>
+    public static void PassOn(HttpContext context, HttpRequestMessage request)
+    {
+        // A token that cannot be sent is none of ours, and must not give way to the certificate.
+        if (TokenOf(context) is { } token) request.Headers.TryAddWithoutValidation("Authorization", System.Text.Ascii.IsValid(token) ? token : "invalid");
+        request.Headers.Add(RelayedHeader, NamePrefix + Uri.EscapeDataString(CertificateNameOf(context) ?? ""));
+    }
+
+    private static string? CertificateNameOf(HttpContext context)
+    {
+        if (context.Connection.ClientCertificate is not { } certificate) return null;
+        Subject subject = Subjects.GetValue(certificate, static shown => new(CertificateChecks.CommonNameOf(shown), CertificateChecks.IsMember(shown)));
+        if (!subject.IsMember || context.Request.Headers[RelayedHeader] is not [{ } relayed, ..]) return subject.Name;
+        return relayed.Length > NamePrefix.Length ? Uri.UnescapeDataString(relayed[NamePrefix.Length..]) : null;
+    }
+
+    private sealed record Subject(string? Name, bool IsMember);
+}

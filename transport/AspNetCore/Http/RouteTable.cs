@@ -1,0 +1,41 @@
+using DEngine.Network.Access;
+
+namespace DEngine.Server.Http;
+
+/// <summary>Collects routes. Each is added with what its caller needs while authentication is on, and that is checked before the body is read.</summary>
+internal sealed class RouteTable(NodeHandle node)
+{
+    private readonly Dictionary<string, HttpRoute> _routes = [];
+
+    public IReadOnlyDictionary<string, HttpRoute> Routes => _routes;
+
+    public void ForAnyone(string path, HttpRoute route) => _routes.Add(path, route);
+
+    public void ForUsers(string path, HttpRoute route) =>
+        Add(path, route, context => node.Require().Access.DemandLoginAsync(Callers.Of(context), path, context.RequestAborted).AsTask());
+
+    public void ForRoot(string path, HttpRoute route) =>
+        Add(path, route, context => node.Require().Access.DemandRootAsync(Callers.Of(context), path, context.RequestAborted));
+
+    /// <summary>The handler gets the store as the caller, which checks each call against the caller's permissions.</summary>
+    public void ForStore(string path, string method, Func<HttpContext, IKeyValueClient, Task> handler)
+    {
+        _routes.Add(path, new HttpRoute(method, context =>
+        {
+            (EmbeddedEngine engine, Caller caller) = (node.Require(), Callers.Of(context));
+            return engine.Access.IsEnabled ? CheckedAsync(context, engine, caller) : handler(context, engine.ClientFor(caller));
+        }));
+
+        async Task CheckedAsync(HttpContext context, EmbeddedEngine engine, Caller caller)
+        {
+            await engine.Access.DemandLoginAsync(caller, path, context.RequestAborted).ConfigureAwait(false);
+            await handler(context, engine.ClientFor(caller)).ConfigureAwait(false);
+        }
+    }
+
+    private void Add(string path, HttpRoute route, Func<HttpContext, Task> check) => _routes.Add(path, new HttpRoute(route.Method, async context =>
+    {
+        await check(context).ConfigureAwait(false);
+        await route.Handler(context).ConfigureAwait(false);
+    }));
+}
