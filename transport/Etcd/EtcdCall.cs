@@ -6,7 +6,7 @@ using DEngine.Store;
 namespace DEngine.Etcd;
 
 /// <summary>What one call works with.</summary>
-/// <param name="Engine">For members and maintenance.</param>
+/// <param name="Engine">For members and maintenance. It checks nothing: <see cref="Serving.AccessBinder"/> does.</param>
 /// <param name="Client">The store, on behalf of the caller.</param>
 internal readonly record struct EtcdCall(EmbeddedEngine Engine, IKeyValueClient Client)
 {

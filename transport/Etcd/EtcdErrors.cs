@@ -1,6 +1,7 @@
 using System.Text;
 using DEngine.Protocol.KeyValue;
 using Google.Protobuf;
+using DEngine.Server.Http;
 using Grpc.Core;
 
 namespace DEngine.Etcd;
@@ -38,6 +39,12 @@ internal static partial class EtcdErrors
 
     public static RpcException LeaseNotFound() => Of(StatusCode.NotFound, "requested lease not found");
 
+    public static RpcException UserNotFound() => Unmet("user name not found");
+
+    public static RpcException RoleNotFound() => Unmet("role name not found");
+
+    public static RpcException InvalidAuthManagement() => Invalid("invalid auth management");
+
     public static RpcException Of(RequestMistake mistake) => mistake.Kind switch
     {
         MistakeKind.EmptyKey => Invalid("key is not provided"),
@@ -49,14 +56,14 @@ internal static partial class EtcdErrors
     };
 
     /// <summary>The error that a client gets for whatever a service has thrown. An unexpected exception is logged.</summary>
-    public static RpcException From(Exception error, EtcdNode node)
+    public static RpcException From(Exception error, EtcdNode node, HttpContext context)
     {
         switch (error)
         {
             case RpcException known:
                 return known;
             case DEngineException refusal:
-                return new RpcException(Translate(refusal, node).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(refusal.Message) } });
+                return new RpcException(Translate(refusal, node, context).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(refusal.Message) } });
             case InvalidProtocolBufferException:
                 return Own(StatusCode.InvalidArgument, "a message of the stream is malformed");
             case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
@@ -71,7 +78,9 @@ internal static partial class EtcdErrors
         }
     }
 
-    private static RpcException Translate(DEngineException refusal, EtcdNode node) => refusal.Code switch
+    private static RpcException Unmet(string text) => Of(StatusCode.FailedPrecondition, text);
+
+    private static RpcException Translate(DEngineException refusal, EtcdNode node, HttpContext context) => refusal.Code switch
     {
         ErrorCodes.TooLarge => TooLarge(),
         ErrorCodes.Overloaded => TooManyRequests(),
@@ -84,6 +93,18 @@ internal static partial class EtcdErrors
         ErrorCodes.KeyNotFound => Invalid("key not found"),
         ErrorCodes.Compacted or ErrorCodes.HistoryChanged => Compacted(),
         ErrorCodes.FutureRevision => FutureRevision(),
+        ErrorCodes.Unauthenticated => Callers.TokenOf(context) is null ? Invalid("user name is empty") : Of(StatusCode.Unauthenticated, "invalid auth token"),
+        ErrorCodes.PermissionDenied => Of(StatusCode.PermissionDenied, "permission denied"),
+        ErrorCodes.AuthNotEnabled => Unmet("authentication is not enabled"),
+        ErrorCodes.UserExists => Unmet("user name already exists"),
+        ErrorCodes.UserNotFound => UserNotFound(),
+        ErrorCodes.RoleExists => Unmet("role name already exists"),
+        ErrorCodes.RoleNotFound => RoleNotFound(),
+        ErrorCodes.RoleNotGranted => Unmet("role is not granted to the user"),
+        ErrorCodes.PermissionNotGranted => Unmet("permission is not granted to the role"),
+        ErrorCodes.RootUserMissing => Unmet("root user does not exist"),
+        ErrorCodes.RootRoleMissing => Unmet("root user does not have root role"),
+        ErrorCodes.RootRequired => InvalidAuthManagement(),
         ErrorCodes.InvalidRequest => Own(StatusCode.InvalidArgument, refusal.Message),
         _ => Own(StatusCode.FailedPrecondition, refusal.Message),
     };

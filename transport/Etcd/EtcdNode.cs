@@ -1,4 +1,3 @@
-using DEngine.Network.Access;
 using DEngine.Server.Http;
 using Grpc.Core;
 
@@ -12,8 +11,6 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
 
     /// <summary>The metadata by which a client asks for an error instead of a wait while there is no leader.</summary>
     private const string RequireLeader = "hasleader";
-
-    private static readonly Caller Anonymous = Caller.From(origin: "");
 
     /// <summary>For what needs no caller, such as health. Calls use <see cref="Enter(HttpContext)"/>.</summary>
     public NodeHandle Handle => handle;
@@ -40,9 +37,6 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
         if (Stopping.IsCancellationRequested) throw EtcdErrors.Stopped();
         EmbeddedEngine engine = handle.Engine ?? throw EtcdErrors.Own(StatusCode.Unavailable, "this node is still starting; try again in a moment");
         if (engine.Leader is null && RequiresLeader(context)) throw EtcdErrors.NoLeader();
-
-        // The engine's own members check nothing, so no call may reach them.
-        if (engine.Access.IsEnabled) throw EtcdErrors.Own(StatusCode.PermissionDenied, "authentication is on, and etcd's API takes no logins");
-        return new EtcdCall(engine, engine.ClientFor(Anonymous));
+        return new EtcdCall(engine, engine.ClientFor(Callers.Of(context)));
     }
 }

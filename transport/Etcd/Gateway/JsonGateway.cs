@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using DEngine.Etcd.Serving;
 using DEngine.Server.Http;
 using Google.Protobuf;
 using Grpc.Core;
@@ -17,7 +18,7 @@ internal sealed class JsonGateway
     {
         _node = node;
         Binder binder = new(node);
-        services.Bind(binder);
+        services.Bind(new AccessBinder(binder, node));
         _methods = GatewayPaths.All.ToFrozenDictionary(route => route.Path, route => binder.Handlers[route.Method], StringComparer.Ordinal);
     }
 
@@ -29,16 +30,16 @@ internal sealed class JsonGateway
         }
         catch (Exception error) when (!context.RequestAborted.IsCancellationRequested)
         {
-            await GatewayAnswers.WriteErrorAsync(context, Translate(error, _node)).ConfigureAwait(false);
+            await GatewayAnswers.WriteErrorAsync(context, Translate(error, _node, context)).ConfigureAwait(false);
         }
     }
 
-    private static Status Translate(Exception error, EtcdNode node) => (error switch
+    private static Status Translate(Exception error, EtcdNode node, HttpContext context) => (error switch
     {
         ApiException { Error.Code: ErrorCodes.TooLarge } or BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => EtcdErrors.TooLarge(),
         ApiException { Error.Code: ErrorCodes.Overloaded } => EtcdErrors.TooManyRequests(),
         BadHttpRequestException => EtcdErrors.Own(StatusCode.InvalidArgument, error.Message),
-        _ => EtcdErrors.From(error, node),
+        _ => EtcdErrors.From(error, node, context),
     }).Status;
 
     private Task RouteAsync(HttpContext context)
@@ -109,7 +110,7 @@ internal sealed class JsonGateway
             }
             catch (Exception error) when (!context.RequestAborted.IsCancellationRequested)
             {
-                await GatewayAnswers.WriteStreamErrorAsync(context, Translate(error, node)).ConfigureAwait(false);
+                await GatewayAnswers.WriteStreamErrorAsync(context, Translate(error, node, context)).ConfigureAwait(false);
             }
         }
 

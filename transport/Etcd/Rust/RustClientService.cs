@@ -130,14 +130,14 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         }
     }
 
-    /// <summary>d-engine's clients expect the refusal of a read or write inside its answer.</summary>
+    /// <summary>d-engine's clients expect the refusal of a read or write inside its answer. It has no code for logins, so those are gRPC's.</summary>
     private static async Task<ClientResponse> AnswerAsync(Func<Task<ClientResponse>> serve)
     {
         try
         {
             return await serve().ConfigureAwait(false);
         }
-        catch (DEngineException refusal)
+        catch (DEngineException refusal) when (refusal is not (UnauthenticatedException or PermissionDeniedException))
         {
             ErrorCode code = refusal.Code switch
             {

@@ -1,31 +1,153 @@
 using DEngine.Etcd.Rpc;
+using DEngine.Server.Http;
+using Google.Protobuf;
 using Grpc.Core;
+using PermissionType = DEngine.Etcd.Rpc.Permission.Types.Type;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>etcd's service Auth, as an etcd without users answers it. Adding and changing users and roles is unimplemented.</summary>
+/// <summary>etcd's service Auth, over <see cref="StoreAuth"/>.</summary>
 internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
 {
-    public override Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context) =>
-        Task.FromResult(new AuthStatusResponse { Header = node.Enter(context).Header(), AuthRevision = 1 });
+    private const string RootRole = "root";
 
-    /// <summary>etcd's clients go on without a token after this text.</summary>
-    public override Task<AuthenticateResponse> Authenticate(AuthenticateRequest request, ServerCallContext context) => throw Refusal("authentication is not enabled");
+    /// <summary>In a permission etcd writes it for the start and for the end of all keys.</summary>
+    private static readonly ByteString Zero = ByteString.CopyFrom(0);
 
-    public override Task<AuthEnableResponse> AuthEnable(AuthEnableRequest request, ServerCallContext context) => throw Refusal("root user does not exist");
+    public override async Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        StoreAuthStatus status = await call.Client.Auth.GetStatusAsync(context.CancellationToken).ConfigureAwait(false);
+        return new AuthStatusResponse { Header = call.Header(), Enabled = status.IsEnabled, AuthRevision = (ulong)Math.Max(1, status.Revision) };
+    }
 
-    public override Task<AuthDisableResponse> AuthDisable(AuthDisableRequest request, ServerCallContext context) =>
-        Task.FromResult(new AuthDisableResponse { Header = node.Enter(context).Header() });
+    public override async Task<AuthenticateResponse> Authenticate(AuthenticateRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        try
+        {
+            string origin = Callers.OriginOf(context.GetHttpContext());
+            string token = await call.Engine.Access.IssueTokenAsync(request.Name, request.Password, origin, context.CancellationToken).ConfigureAwait(false);
+            return new AuthenticateResponse { Header = call.Header(), Token = token };
+        }
+        catch (UnauthenticatedException)
+        {
+            throw EtcdErrors.Invalid("authentication failed, invalid user ID or password");
+        }
+    }
 
-    public override Task<AuthUserListResponse> UserList(AuthUserListRequest request, ServerCallContext context) =>
-        Task.FromResult(new AuthUserListResponse { Header = node.Enter(context).Header() });
+    public override async Task<AuthEnableResponse> AuthEnable(AuthEnableRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(context, (auth, token) => auth.EnableAsync(token)).ConfigureAwait(false) };
 
-    public override Task<AuthRoleListResponse> RoleList(AuthRoleListRequest request, ServerCallContext context) =>
-        Task.FromResult(new AuthRoleListResponse { Header = node.Enter(context).Header() });
+    public override async Task<AuthDisableResponse> AuthDisable(AuthDisableRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(context, (auth, token) => auth.DisableAsync(token)).ConfigureAwait(false) };
 
-    public override Task<AuthUserGetResponse> UserGet(AuthUserGetRequest request, ServerCallContext context) => throw Refusal("user name not found");
+    public override async Task<AuthUserAddResponse> UserAdd(AuthUserAddRequest request, ServerCallContext context)
+    {
+        (string name, string? password) = (User(request.Name), request.Options is { NoPassword: true } ? null : PasswordOf(request.Password, request.HashedPassword));
+        return new() { Header = await ChangeAsync(context, (auth, token) => auth.AddUserAsync(name, password, token)).ConfigureAwait(false) };
+    }
 
-    public override Task<AuthRoleGetResponse> RoleGet(AuthRoleGetRequest request, ServerCallContext context) => throw Refusal("role name not found");
+    public override async Task<AuthUserChangePasswordResponse> UserChangePassword(AuthUserChangePasswordRequest request, ServerCallContext context)
+    {
+        (string name, string password) = (User(request.Name), PasswordOf(request.Password, request.HashedPassword));
+        return new() { Header = await ChangeAsync(context, (auth, token) => auth.ChangePasswordAsync(name, password, token)).ConfigureAwait(false) };
+    }
 
-    private static RpcException Refusal(string text) => EtcdErrors.Of(StatusCode.FailedPrecondition, text);
+    public override async Task<AuthUserDeleteResponse> UserDelete(AuthUserDeleteRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(context, (auth, token) => auth.DeleteUserAsync(User(request.Name), token)).ConfigureAwait(false) };
+
+    public override async Task<AuthUserGrantRoleResponse> UserGrantRole(AuthUserGrantRoleRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(context, (auth, token) => auth.GrantRoleAsync(User(request.User), Role(request.Role), token)).ConfigureAwait(false) };
+
+    public override async Task<AuthUserRevokeRoleResponse> UserRevokeRole(AuthUserRevokeRoleRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(context, (auth, token) => auth.RevokeRoleAsync(User(request.Name), Role(request.Role), token)).ConfigureAwait(false) };
+
+    public override async Task<AuthRoleAddResponse> RoleAdd(AuthRoleAddRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(context, (auth, token) => auth.AddRoleAsync(Role(request.Name), token)).ConfigureAwait(false) };
+
+    public override async Task<AuthRoleDeleteResponse> RoleDelete(AuthRoleDeleteRequest request, ServerCallContext context) =>
+        new() { Header = await ChangeAsync(context, (auth, token) => auth.DeleteRoleAsync(Role(request.Role), token)).ConfigureAwait(false) };
+
+    public override async Task<AuthRoleGrantPermissionResponse> RoleGrantPermission(AuthRoleGrantPermissionRequest request, ServerCallContext context)
+    {
+        Permission given = request.Perm ?? throw EtcdErrors.Invalid("permission not given");
+        KeyRange keys = KeysOf(given.Key, given.RangeEnd);
+        KeyAccess access = given.PermType switch
+        {
+            PermissionType.Read => KeyAccess.Read,
+            PermissionType.Write => KeyAccess.Write,
+            PermissionType.Readwrite => KeyAccess.ReadWrite,
+            _ => throw EtcdErrors.InvalidAuthManagement(),
+        };
+        return new() { Header = await ChangeAsync(context, (auth, token) => auth.GrantPermissionAsync(Role(request.Name), keys, access, token)).ConfigureAwait(false) };
+    }
+
+    public override async Task<AuthRoleRevokePermissionResponse> RoleRevokePermission(AuthRoleRevokePermissionRequest request, ServerCallContext context)
+    {
+        KeyRange keys = KeysOf(request.Key, request.RangeEnd);
+        return new() { Header = await ChangeAsync(context, (auth, token) => auth.RevokePermissionAsync(Role(request.Role), keys, token)).ConfigureAwait(false) };
+    }
+
+    public override async Task<AuthUserListResponse> UserList(AuthUserListRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        IReadOnlyList<StoreUser> users = await call.Client.Auth.ListUsersAsync(context.CancellationToken).ConfigureAwait(false);
+        return new AuthUserListResponse { Header = call.Header(), Users = { users.Select(user => user.Name) } };
+    }
+
+    public override async Task<AuthRoleListResponse> RoleList(AuthRoleListRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        IReadOnlyList<StoreRole> roles = await call.Client.Auth.ListRolesAsync(context.CancellationToken).ConfigureAwait(false);
+        return new AuthRoleListResponse { Header = call.Header(), Roles = { roles.Select(role => role.Name) } };
+    }
+
+    public override async Task<AuthUserGetResponse> UserGet(AuthUserGetRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        StoreUser user = await call.Client.Auth.GetUserAsync(request.Name, context.CancellationToken).ConfigureAwait(false) ?? throw EtcdErrors.UserNotFound();
+        return new AuthUserGetResponse { Header = call.Header(), Roles = { user.Roles } };
+    }
+
+    /// <summary>As in etcd, the root role shows that it may do everything.</summary>
+    public override async Task<AuthRoleGetResponse> RoleGet(AuthRoleGetRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        StoreRole role = await call.Client.Auth.GetRoleAsync(request.Role, context.CancellationToken).ConfigureAwait(false) ?? throw EtcdErrors.RoleNotFound();
+        IEnumerable<Permission> permissions = role.Name == RootRole ? [new() { PermType = PermissionType.Readwrite, RangeEnd = Zero }] : role.Permissions.Select(Describe);
+        return new AuthRoleGetResponse { Header = call.Header(), Perm = { permissions } };
+    }
+
+    private static string User(string name) => name.Length > 0 ? name : throw EtcdErrors.Invalid("user name is empty");
+
+    private static string Role(string name) => name.Length > 0 ? name : throw EtcdErrors.Invalid("role name is empty");
+
+    private static string PasswordOf(string password, string hashed) => password.Length > 0 || hashed.Length == 0
+        ? password
+        : throw EtcdErrors.Own(StatusCode.InvalidArgument, "a hash of bcrypt cannot be used here: give the password itself");
+
+    /// <summary>No key is empty, so a range from the least key is one from the start.</summary>
+    private static KeyRange KeysOf(ByteString key, ByteString end)
+    {
+        if (end.IsEmpty) return key.IsEmpty ? throw EtcdErrors.InvalidAuthManagement() : KeyRange.Key(key.Memory);
+        ReadOnlyMemory<byte> start = key == Zero ? default : key.Memory;
+        return end == Zero ? KeyRange.From(start)
+            : key.Span.SequenceCompareTo(end.Span) < 0 ? KeyRange.Between(start, end.Memory)
+            : throw EtcdErrors.InvalidAuthManagement();
+    }
+
+    private static Permission Describe(KeyPermission given) => new()
+    {
+        PermType = given.Access == KeyAccess.Read ? PermissionType.Read : given.Access == KeyAccess.Write ? PermissionType.Write : PermissionType.Readwrite,
+        Key = given.Keys.Start.IsEmpty ? Zero : ByteString.CopyFrom(given.Keys.Start.Span),
+        RangeEnd = given.Keys is { IsSingleKey: false, End.IsEmpty: true } ? Zero : ByteString.CopyFrom(given.Keys.End.Span),
+    };
+
+    private async Task<ResponseHeader> ChangeAsync(ServerCallContext context, Func<StoreAuth, CancellationToken, Task> change)
+    {
+        EtcdCall call = node.Enter(context);
+        await change(call.Client.Auth, context.CancellationToken).ConfigureAwait(false);
+        return call.Header();
+    }
 }

@@ -48,7 +48,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
 
     public void OnServiceMethodDiscovery(ServiceMethodProviderContext<EtcdServices> context)
     {
-        Binder binder = new(context, _node);
+        AccessBinder binder = new(new Binder(context, _node), _node);
         Grpc.Health.V1.Health.BindService(binder, new HealthService(_node));
         ReflectionService.Bind(binder);
         _services.Bind(binder);
@@ -73,7 +73,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
                 }
                 catch (Exception error) when (error is not RpcException)
                 {
-                    throw EtcdErrors.From(error, node);
+                    throw EtcdErrors.From(error, node, context.GetHttpContext());
                 }
             });
 
@@ -97,7 +97,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
             }
             catch (Exception error) when (error is not RpcException)
             {
-                throw EtcdErrors.From(error, node);
+                throw EtcdErrors.From(error, node, context.GetHttpContext());
             }
         }
     }

@@ -17,6 +17,7 @@ internal sealed class WatchSession : IDisposable
 
     private readonly EtcdNode _node;
     private readonly EtcdCall _call;
+    private readonly HttpContext _http;
     private readonly CancellationTokenSource _ending;
     private readonly WatchOutput _output;
     private readonly ProgressBarrier _progress = new();
@@ -26,9 +27,9 @@ internal sealed class WatchSession : IDisposable
 
     public WatchSession(EtcdNode node, EtcdCall call, IServerStreamWriter<WatchResponse> responses, ServerCallContext context)
     {
-        (_node, _call) = (node, call);
+        (_node, _call, _http) = (node, call, context.GetHttpContext());
         _ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
-        _output = new WatchOutput(node, responses, context.GetHttpContext(), _ending.Token);
+        _output = new WatchOutput(node, responses, _http, _ending.Token);
     }
 
     /// <summary>Ends only with an exception: events go on after the client's last request.</summary>
@@ -140,7 +141,7 @@ internal sealed class WatchSession : IDisposable
     private string ReasonOf(DEngineException refusal)
     {
         if (refusal is OverloadedException or InvalidRequestException) return refusal.Message;
-        Status status = EtcdErrors.From(refusal, _node).Status;
+        Status status = EtcdErrors.From(refusal, _node, _http).Status;
         return $"rpc error: code = {status.StatusCode} desc = {status.Detail}";
     }
 

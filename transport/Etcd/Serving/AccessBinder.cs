@@ -1,0 +1,59 @@
+using DEngine.Etcd.Rpc;
+using DEngine.Network.Access;
+using DEngine.Server.Http;
+using Grpc.Core;
+
+namespace DEngine.Etcd.Serving;
+
+/// <summary>Puts the check of its caller before each method, for gRPC and the gateway. A method that is not named here needs the root role.</summary>
+internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : ServiceBinderBase
+{
+    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
+        inner.AddMethod(method, NeedsNoCheck(method) ? handler : async (request, context) =>
+        {
+            await CheckAsync(method, request, context).ConfigureAwait(false);
+            return await handler!(request, context).ConfigureAwait(false);
+        });
+
+    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
+        inner.AddMethod(method, NeedsNoCheck(method) ? handler : async (request, responses, context) =>
+        {
+            await CheckAsync(method, request, context).ConfigureAwait(false);
+            await handler!(request, responses, context).ConfigureAwait(false);
+        });
+
+    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
+        inner.AddMethod(method, NeedsNoCheck(method) ? handler : async (requests, responses, context) =>
+        {
+            await CheckAsync(method, request: null, context).ConfigureAwait(false);
+            await handler!(requests, responses, context).ConfigureAwait(false);
+        });
+
+    private static bool NeedsNoCheck(IMethod method) => IsOpen(method) || UsesOnlyStore(method);
+
+    /// <summary>Clients ask for the members' addresses before they log in: Patroni does, and so does the native client.</summary>
+    private static bool IsOpen(IMethod method) => (method.ServiceName, method.Name)
+        is ("grpc.health.v1.Health" or "grpc.reflection.v1.ServerReflection" or "grpc.reflection.v1alpha.ServerReflection", _)
+        or ("etcdserverpb.Auth", "Authenticate" or "AuthStatus")
+        or ("etcdserverpb.Cluster", "MemberList")
+        or ("d_engine.client.RaftClientService", "WatchMembership")
+        or ("d_engine.server.cluster.ClusterManagementService", "GetClusterMetadata" or "DiscoverLeader");
+
+    /// <summary>All that these tell or change goes through <see cref="EtcdCall.Client"/>, which checks the caller's permissions.</summary>
+    private static bool UsesOnlyStore(IMethod method) => (method.ServiceName, method.Name)
+        is ("etcdserverpb.KV", "Range" or "Put" or "DeleteRange" or "Txn")
+        or ("etcdserverpb.Watch", "Watch")
+        or ("etcdserverpb.Lease", "LeaseGrant" or "LeaseRevoke" or "LeaseKeepAlive" or "LeaseTimeToLive" or "LeaseLeases")
+        or ("v3lockpb.Lock", "Lock" or "Unlock")
+        or ("v3electionpb.Election", "Campaign" or "Proclaim" or "Leader" or "Observe" or "Resign")
+        or ("etcdserverpb.Auth", "UserGet" or "RoleGet")
+        or ("d_engine.client.RaftClientService", "HandleClientWrite" or "HandleClientRead" or "HandleClientScan" or "Watch");
+
+    private Task CheckAsync(IMethod method, object? request, ServerCallContext context)
+    {
+        (AccessGate access, Caller caller) = (node.Enter(context).Engine.Access, Callers.Of(context.GetHttpContext()));
+        return request is StatusRequest or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get }
+            ? access.DemandLoginAsync(caller, method.FullName, context.CancellationToken).AsTask()
+            : access.DemandRootAsync(caller, method.FullName, context.CancellationToken);
+    }
+}
