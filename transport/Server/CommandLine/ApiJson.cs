@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using DEngine.Server.CommandLine.Access;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Server.CommandLine.Leases;
@@ -43,6 +44,8 @@ internal sealed record AcceptLossRequest(uint[] GiveUp);
 [JsonSerializable(typeof(MachineOrder))]
 [JsonSerializable(typeof(MachineOrderAnswer))]
 [JsonSerializable(typeof(ErrorAnswer))]
+[JsonSerializable(typeof(Login))]
+[JsonSerializable(typeof(LoginAnswer))]
 [JsonSerializable(typeof(WriteRequest))]
 [JsonSerializable(typeof(DeleteRequest))]
 [JsonSerializable(typeof(CompactRequest))]

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using DEngine.Connection;
+using DEngine.Server.CommandLine.Access;
 using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Tls;
@@ -38,6 +39,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
     private readonly Option<bool> _wait = new("--wait") { Description = "Wait for nodes that are down, until the timeout" };
     private readonly Option<bool> _json = new("--json") { Description = "Print the answer as one line of JSON" };
     private readonly TlsArguments _tls = new(terminal);
+    private readonly LoginArguments _login = new(terminal);
 
     public void AddTo(Command command)
     {
@@ -55,10 +57,14 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
         command.Add(_timeout);
         command.Add(_wait);
         command.Add(_json);
+        command.Add(_login.User);
         _tls.AddTo(command, result => EndpointsOf(result).Text);
     }
 
     public bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
+
+    /// <inheritdoc cref="LoginArguments.Read"/>
+    public Login? LoginOf(ParseResult parsed) => _login.Read(parsed);
 
     public ClusterClient Open(ParseResult parsed)
     {
@@ -74,15 +80,27 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
     public TimeSpan? GivenTimeout(ParseResult parsed) => parsed.GetResult(_timeout) is { Implicit: false } ? TimeSpan.FromSeconds(parsed.GetValue(_timeout)) : null;
 
     /// <summary>The same cluster over the native protocol.</summary>
+    /// <exception cref="CommandFailedException">The login is incomplete.</exception>
     public DEngineClient Connect(ParseResult parsed)
     {
+        Login? login = LoginOf(parsed);
         _ = ConnectionString.TryParseEndpoints(EndpointsOf(parsed.CommandResult).Text, out IReadOnlyList<NodeAddress>? endpoints, out _);
-        return new DEngineClient(new DEngineClientOptions
+        DEngineClientOptions options = new()
         {
             Endpoints = [.. endpoints!.Select(endpoint => endpoint.ToString())],
             RequestTimeout = TimeSpan.FromSeconds(parsed.GetValue(_timeout)),
             Certificates = _tls.Certificates,
-        });
+            User = login?.User,
+            Password = login?.Password,
+        };
+        try
+        {
+            return new DEngineClient(options);
+        }
+        catch (ArgumentException e) when (login is not null)
+        {
+            throw new CommandFailedException(ExitCode.WrongUse, $"--user: {e.Message}");
+        }
     }
 
     private (string Source, string Text) EndpointsOf(CommandResult command) =>

@@ -27,7 +27,7 @@ internal readonly record struct ClusterReply(HttpStatusCode Status, byte[] Body)
 /// Asks the cluster over HTTP: any node will do, the next one when one cannot be reached. A request is only repeated while it is certain that it has not been
 /// carried out.
 /// </summary>
-internal sealed class ClusterClient : IDisposable
+internal sealed partial class ClusterClient : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(150);
 
@@ -99,7 +99,7 @@ internal sealed class ClusterClient : IDisposable
         SendAsync(HttpMethod.Get, path, null, mayRepeat: true, receive, cancellationToken);
 
     /// <exception cref="UnreachableException">No certain answer in time; the message names the node and says what to do.</exception>
-    private async Task<ClusterReply> SendAsync(
+    private async Task<ClusterReply> SendAsItIsAsync(
         HttpMethod method, string path, byte[]? json, bool mayRepeat, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
     {
         long start = Stopwatch.GetTimestamp();
@@ -121,7 +121,7 @@ internal sealed class ClusterClient : IDisposable
             (ClusterReply? reply, string failure, TryEnd end) = patience == TimeSpan.Zero
                 ? new Attempt(null, "", TryEnd.NotSent)
                 : await TryAsync(endpoint, method, path, json, Min(patience, _timeout - now), receive, cancellationToken).ConfigureAwait(false);
-            MayHaveChanged |= json is not null && (end == TryEnd.Broken || reply?.Status == HttpStatusCode.GatewayTimeout);
+            MayHaveChanged |= json is not null && path != LoginPath && (end == TryEnd.Broken || reply?.Status == HttpStatusCode.GatewayTimeout);
             if (end == TryEnd.Broken && patience == _timeout && refusal.Length == 0)
                 refusal = failure;
             if (isHinted && reply is null)
@@ -172,7 +172,7 @@ internal sealed class ClusterClient : IDisposable
     {
         if (!await survey.IsWorthAskingAsync(endpoint).ConfigureAwait(false))
             return TimeSpan.Zero;
-        bool isLocal = path is "/cluster" or "/accept-loss" || path.Contains("consistency=eventual", StringComparison.OrdinalIgnoreCase);
+        bool isLocal = path is "/cluster" or "/accept-loss" or LoginPath || path.Contains("consistency=eventual", StringComparison.OrdinalIgnoreCase);
         if (isLocal || !await survey.LacksLeaderAsync(endpoint).ConfigureAwait(false))
             return _timeout;
         return path.Split('?')[0] is "/get" or "/scan" ? Pause * 2 : TimeSpan.Zero;
@@ -220,6 +220,8 @@ internal sealed class ClusterClient : IDisposable
 
             // A node that refuses a long body may hang up in the middle of it, and its certain answer would be lost.
             request.Headers.ExpectContinue = json?.Length > ByteBudget.FreeBytes;
+            if (_token is not null)
+                request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _token);
             if (NeedsLeader(path))
                 request.Headers.Add(LeaderRelay.Header, "leader");
             if (LastEventId is { } seen && receive is not null)
@@ -261,7 +263,7 @@ internal sealed class ClusterClient : IDisposable
         {
             return new(null, SlowLookupOf(endpoint) ?? $"{endpoint} gave no answer in time", TryEnd.Broken);
         }
-        catch (OperationCanceledException) when (content is { IsSent: true })
+        catch (OperationCanceledException) when (content is { IsSent: true } && path != LoginPath)
         {
             MayHaveChanged = true;
             throw;

@@ -56,6 +56,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
         bool isDone = false;
         try
         {
+            cluster.Login = _options.LoginOf(parsed);
             ClusterReply reply = await AskAsync(cluster, parsed, cancellationToken).ConfigureAwait(false);
             isDone = reply.Status == HttpStatusCode.OK;
             if (!isDone)
@@ -90,6 +91,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
         int exitCode = (error.Error, reply.Status) switch
         {
             (ErrorCodes.KeyNotFound or ErrorCodes.LeaseNotFound, _) => ExitCode.No,
+            (ErrorCodes.Unauthenticated or ErrorCodes.PermissionDenied, _) => ExitCode.WrongUse,
             (_, HttpStatusCode.Conflict or HttpStatusCode.Gone) => ExitCode.No,
             (_, HttpStatusCode.GatewayTimeout or HttpStatusCode.InsufficientStorage or HttpStatusCode.InternalServerError) => ExitCode.Unreachable,
             ("unexpected", _) => ExitCode.Unreachable,

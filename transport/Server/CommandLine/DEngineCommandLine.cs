@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using DEngine.Server.CommandLine.Access;
 using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Directories;
@@ -99,6 +100,9 @@ internal static class DEngineCommandLine
             SnapshotCommand.Build(terminal),
             new CertsCommand(terminal).Build(),
             new ImportCommand(terminal).Build(),
+            new UserCommand(terminal).Build(),
+            new RoleCommand(terminal).Build(),
+            AuthCommand.Build(terminal),
         };
         return root;
     }

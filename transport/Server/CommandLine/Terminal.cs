@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
+using DEngine.Server.CommandLine.Access;
 using DEngine.Server.CommandLine.Shared;
 using Microsoft.Win32.SafeHandles;
 
@@ -18,6 +19,9 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
 
     /// <summary>The value of a variable of the environment; null: it is not set.</summary>
     public Func<string, string?> Variable { get; init; } = _ => null;
+
+    /// <summary>Asks a person for a password, and gives null if none comes. Null: no person types.</summary>
+    public Func<string, string?>? AskSecret { get; init; }
 
     /// <summary>Whether a person reads <see cref="Out"/>. A pipe or a file gets every byte as it is.</summary>
     public bool IsOutScreen { get; private init; }
@@ -75,6 +79,7 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
         return terminal with
         {
             Variable = Environment.GetEnvironmentVariable,
+            AskSecret = Console.IsInputRedirected ? null : question => SecretPrompt.Ask(terminal.Error, question),
             In = Console.OpenStandardInput(),
             RawOut = Console.OpenStandardOutput(),
         };

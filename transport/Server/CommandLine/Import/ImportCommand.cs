@@ -1,4 +1,5 @@
 using System.CommandLine;
+using DEngine.Server.CommandLine.Access;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Server.CommandLine.Snapshots;
 using Grpc.Core;
@@ -8,8 +9,6 @@ namespace DEngine.Server.CommandLine.Import;
 /// <summary><c>import --from-etcd ENDPOINT FILE</c>: a running etcd's keys and leases, as a backup that <c>snapshot restore</c> takes.</summary>
 internal sealed class ImportCommand(Terminal terminal)
 {
-    private const string PasswordVariable = "ETCDCTL_PASSWORD";
-
     private readonly Option<string> _endpoint = new("--from-etcd")
     {
         Description = "One member of the etcd cluster: HOST:PORT, http://HOST:PORT or https://HOST:PORT",
@@ -22,12 +21,7 @@ internal sealed class ImportCommand(Terminal terminal)
     private readonly Option<string?> _authority = new("--cacert") { Description = "The authority of etcd's certificate (PEM)", HelpName = "FILE" };
     private readonly Option<string?> _certificate = new("--cert") { Description = "The certificate to show to etcd (PEM)", HelpName = "FILE" };
     private readonly Option<string?> _key = new("--key") { Description = "Its private key (PEM)", HelpName = "FILE" };
-
-    private readonly Option<string?> _user = new("--user")
-    {
-        Description = $"A user of etcd that may read every key. Without a password here, it comes from {PasswordVariable}",
-        HelpName = "NAME[:PASSWORD]",
-    };
+    private readonly LoginArguments _login = new(terminal, "ETCDCTL", "A user of etcd that may read every key");
 
     private readonly Option<double> _timeout = new("--timeout")
     {
@@ -41,7 +35,7 @@ internal sealed class ImportCommand(Terminal terminal)
     {
         Command command = new("import", "Write the keys and leases of a running etcd, with their revisions, as a backup")
         {
-            _endpoint, _file, _force, _authority, _certificate, _key, _user, _timeout,
+            _endpoint, _file, _force, _authority, _certificate, _key, _login.User, _timeout,
         };
         command.SetAction(RunAsync);
         return command;
@@ -53,17 +47,15 @@ internal sealed class ImportCommand(Terminal terminal)
         bool hasCertificates = (parsed.GetValue(_authority) ?? parsed.GetValue(_certificate)) is not null;
         if (ToUri(parsed.GetValue(_endpoint)!, hasCertificates) is not { } endpoint)
             return terminal.Fail(ExitCode.WrongUse, "--from-etcd: give one member as HOST:PORT, http://HOST:PORT or https://HOST:PORT, such as 127.0.0.1:2379");
-        string[]? login = parsed.GetValue(_user)?.Split(':', 2);
-        string? password = login is [_, var given] ? given : terminal.Variable(PasswordVariable);
-        if (login is not null && password is null) return terminal.Fail(ExitCode.WrongUse, $"--user: give the password as NAME:PASSWORD, or in {PasswordVariable}");
 
         string failure = $"nothing was imported from etcd at {endpoint.Authority}";
         try
         {
+            Login? login = _login.Read(parsed);
             TlsCertificates certificates = TlsCertificates.FromPemFiles(parsed.GetValue(_authority), parsed.GetValue(_certificate), parsed.GetValue(_key));
             using BackupFile file = new(path, parsed.GetValue(_force));
             using EtcdSource source = new(endpoint, certificates, TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
-            if (login is not null) await source.LogInAsync(login[0], password!, cancellationToken).ConfigureAwait(false);
+            if (login is not null) await source.LogInAsync(login.User, login.Password, cancellationToken).ConfigureAwait(false);
             ImportResult result = await new EtcdImport(source, terminal).RunAsync(file, cancellationToken).ConfigureAwait(false);
             terminal.Out.WriteLine(
                 $"imported {result.Keys} keys and {result.Leases} leases of etcd's revision {result.SourceRevision} to {path}, and verified the file. "
@@ -73,6 +65,10 @@ internal sealed class ImportCommand(Terminal terminal)
         catch (Exception error) when (error is RpcException or OperationCanceledException && cancellationToken.IsCancellationRequested)
         {
             return terminal.Fail(ExitCode.Unreachable, $"{failure}: interrupted");
+        }
+        catch (CommandFailedException incomplete)
+        {
+            return terminal.Fail(incomplete.ExitCode, incomplete.Message);
         }
         catch (RpcException refused)
         {

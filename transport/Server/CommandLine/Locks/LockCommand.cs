@@ -55,8 +55,17 @@ internal sealed class LockCommand(Terminal terminal)
         if (parsed.GetRequiredValue(_command)[0].Length == 0)
             return Fail(parsed, ExitCode.WrongUse, ErrorCodes.InvalidRequest, "lock: COMMAND is empty; name a program to run");
 
+        DEngineClient client;
+        try
+        {
+            client = _options.Connect(parsed);
+        }
+        catch (CommandFailedException e)
+        {
+            return Fail(parsed, e.ExitCode, "failed", e.Message);
+        }
+
         using StopSignal stop = new();
-        DEngineClient client = _options.Connect(parsed);
         await using (client.ConfigureAwait(false))
         {
             using CancellationTokenSource giveUp = new();
@@ -75,7 +84,8 @@ internal sealed class LockCommand(Terminal terminal)
             }
             catch (DEngineException e)
             {
-                int exitCode = e.Code == ErrorCodes.UpgradeRequired ? ExitCode.No : e is InvalidRequestException ? ExitCode.WrongUse : ExitCode.Unreachable;
+                int exitCode = e.Code == ErrorCodes.UpgradeRequired ? ExitCode.No
+                    : e is InvalidRequestException or UnauthenticatedException or PermissionDeniedException ? ExitCode.WrongUse : ExitCode.Unreachable;
                 return Fail(parsed, exitCode, e.Code, $"{e.Message} The command was not run.");
             }
         }

@@ -1,0 +1,75 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using DEngine.Server.CommandLine.Cluster;
+using DEngine.Server.Http;
+
+namespace DEngine.Server.CommandLine.Access;
+
+/// <summary>What a command prints: lines for people, or JSON.</summary>
+internal sealed record AccessAnswer(IEnumerable<string> Lines, JsonObject Json)
+{
+    /// <summary>Of a change.</summary>
+    public static AccessAnswer Done(string line) => new([line], new JsonObject { ["succeeded"] = true });
+
+    public static JsonArray ArrayOf(IEnumerable<string> names) => [.. names.Select(name => (JsonNode)name)];
+}
+
+/// <summary>What <c>user</c>, <c>role</c> and <c>auth</c> share. They use the native protocol, so a new password leaves this process as a hash only.</summary>
+internal static class AccessCommands
+{
+    public static Command Define(Terminal terminal, Command command, Func<StoreAuth, ParseResult, CancellationToken, Task<AccessAnswer>> run)
+    {
+        ClientOptions options = new(terminal, oneNode: false);
+        options.AddTo(command);
+        command.SetAction(async (parsed, cancellationToken) =>
+        {
+            try
+            {
+                DEngineClient client = options.Connect(parsed);
+                await using (client.ConfigureAwait(false))
+                {
+                    AccessAnswer answer = await run(client.Auth, parsed, cancellationToken).ConfigureAwait(false);
+                    foreach (string line in options.IsJson(parsed) ? [answer.Json.ToJsonString(Readable)] : answer.Lines) terminal.Out.WriteLine(line);
+                    return ExitCode.Done;
+                }
+            }
+            catch (DEngineException e)
+            {
+                return Fail(ExitCodeOf(e), e.Code, e.Message);
+            }
+            catch (CommandFailedException e)
+            {
+                return Fail(e.ExitCode, "failed", e.Message);
+            }
+            catch (OperationCanceledException)
+            {
+                return Fail(ExitCode.Unreachable, "interrupted", "interrupted before an answer came. A change may or may not have happened.");
+            }
+
+            int Fail(int exitCode, string code, string message)
+            {
+                if (options.IsJson(parsed)) terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorAnswer(code, message, null), ApiJson.Default.ErrorAnswer));
+                return terminal.Fail(exitCode, message);
+            }
+        });
+        return command;
+    }
+
+    /// <summary>A command that changes something, and says so in one line.</summary>
+    public static Command Change(Terminal terminal, Command command, Func<StoreAuth, ParseResult, CancellationToken, Task> change, Func<ParseResult, string> line) =>
+        Define(terminal, command, async (auth, parsed, cancellationToken) =>
+        {
+            await change(auth, parsed, cancellationToken).ConfigureAwait(false);
+            return AccessAnswer.Done(line(parsed));
+        });
+
+    private static JsonSerializerOptions Readable { get; } = new() { Encoder = ApiResponse.WriterOptions.Encoder };
+
+    private static int ExitCodeOf(DEngineException error) => error switch
+    {
+        UnauthenticatedException or PermissionDeniedException or { Code: ErrorCodes.InvalidRequest or ErrorCodes.TooLarge } => ExitCode.WrongUse,
+        InvalidRequestException => ExitCode.No,
+        _ => ExitCode.Unreachable,
+    };
+}

@@ -1,0 +1,42 @@
+using System.CommandLine;
+using DEngine.Server.CommandLine.Shared;
+
+namespace DEngine.Server.CommandLine.Access;
+
+/// <summary>The option <c>--user</c>, as etcdctl has it.</summary>
+/// <param name="terminal">Has the environment, and asks for a password.</param>
+/// <param name="prefix">Of the variables PREFIX_USER and PREFIX_PASSWORD.</param>
+/// <param name="description">Whose user it is.</param>
+internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE", string description = "Log in as this user")
+{
+    public Option<string> User { get; } = new("--user")
+    {
+        Description = $"{description}. When left out: {prefix}_USER. A missing password comes from {prefix}_PASSWORD, or is asked for",
+        HelpName = "NAME[:PASSWORD]",
+    };
+
+    /// <summary>Null: no user is named.</summary>
+    /// <exception cref="CommandFailedException">The name or the password is missing.</exception>
+    public Login? Read(ParseResult parsed)
+    {
+        if ((parsed.GetValue(User) ?? Variable("USER")) is not { } text) return null;
+        string[] parts = text.Split(':', 2);
+        if (parts[0].Length == 0) throw new CommandFailedException(ExitCode.WrongUse, "--user: the name is empty; give NAME or NAME:PASSWORD");
+        string? password = parts is [_, var given] ? given : Variable("PASSWORD") ?? terminal.AskSecret?.Invoke($"Password of {ScreenText.Quote(parts[0])}: ");
+        return string.IsNullOrEmpty(password)
+            ? throw new CommandFailedException(ExitCode.WrongUse, $"--user: the password is missing; give it as NAME:PASSWORD, or in {prefix}_PASSWORD")
+            : new Login(parts[0], password);
+    }
+
+    private string? Variable(string name) => terminal.Variable($"{prefix}_{name}") is { Length: > 0 } value ? value : null;
+}
+
+/// <summary>Also the body of <c>/login</c>. It is no record, which would print its password.</summary>
+internal sealed class Login(string user, string password)
+{
+    public string User => user;
+
+    public string Password => password;
+}
+
+internal sealed record LoginAnswer(string Token);

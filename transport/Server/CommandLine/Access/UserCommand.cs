@@ -1,0 +1,95 @@
+using System.CommandLine;
+using System.Text;
+using System.Text.Json.Nodes;
+using DEngine.Server.CommandLine.Shared;
+
+namespace DEngine.Server.CommandLine.Access;
+
+/// <summary><c>user</c>, with the subcommands and options of etcdctl's.</summary>
+internal sealed class UserCommand(Terminal terminal)
+{
+    private readonly Argument<string> _name = new("NAME") { Description = "The user" };
+    private readonly Argument<string> _login = new("NAME[:PASSWORD]") { Description = "The user; a missing password is asked for, or read from standard input" };
+    private readonly Argument<string> _role = new("ROLE") { Description = "The role" };
+    private readonly Option<bool> _noPassword = new("--no-password") { Description = "Only a certificate with the user's name logs it in" };
+    private readonly Option<string> _password = new("--new-user-password") { Description = "The password; NAME may then hold a colon", HelpName = "PASSWORD" };
+    private readonly Option<bool> _detail = new("--detail") { Description = "Show the permissions of its roles too" };
+
+    private readonly Option<bool> _interactive = new("--interactive")
+    {
+        Description = "With false, read the password from standard input even at a terminal",
+        DefaultValueFactory = _ => true,
+    };
+
+    public Command Build() => new("user", "Add, show, change and delete users")
+    {
+        AccessCommands.Define(terminal, new("add", "Add a user without a role") { _login, _noPassword, _password, _interactive }, AddAsync),
+        AccessCommands.Change(
+            terminal, new("delete", "Delete a user; its logins and watches end") { _name },
+            (auth, parsed, token) => auth.DeleteUserAsync(parsed.GetRequiredValue(_name), token), parsed => $"user {Quoted(parsed, _name)} is deleted"),
+        AccessCommands.Define(terminal, new("get", "Show a user's roles") { _name, _detail }, GetAsync),
+        AccessCommands.Define(terminal, new("list", "List the users"), async (auth, _, token) =>
+        {
+            string[] names = [.. (await auth.ListUsersAsync(token).ConfigureAwait(false)).Select(user => user.Name)];
+            return new(names, new JsonObject { ["users"] = AccessAnswer.ArrayOf(names) });
+        }),
+        AccessCommands.Change(
+            terminal, new("passwd", "Change a user's password; its logins end") { _name, _interactive },
+            (auth, parsed, token) => auth.ChangePasswordAsync(parsed.GetRequiredValue(_name), ReadPassword(parsed, parsed.GetRequiredValue(_name)), token),
+            parsed => $"user {Quoted(parsed, _name)} has a new password"),
+        AccessCommands.Change(
+            terminal, new("grant-role", "Give a user a role") { _name, _role },
+            (auth, parsed, token) => auth.GrantRoleAsync(parsed.GetRequiredValue(_name), parsed.GetRequiredValue(_role), token),
+            parsed => $"user {Quoted(parsed, _name)} has the role {Quoted(parsed, _role)}"),
+        AccessCommands.Change(
+            terminal, new("revoke-role", "Take a role from a user") { _name, _role },
+            (auth, parsed, token) => auth.RevokeRoleAsync(parsed.GetRequiredValue(_name), parsed.GetRequiredValue(_role), token),
+            parsed => $"user {Quoted(parsed, _name)} no longer has the role {Quoted(parsed, _role)}"),
+    };
+
+    private static string Quoted(ParseResult parsed, Argument<string> argument) => ScreenText.Quote(parsed.GetRequiredValue(argument));
+
+    private static CommandFailedException WrongUse(string message) => new(ExitCode.WrongUse, $"{message}. Nothing was changed.");
+
+    private async Task<AccessAnswer> AddAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
+    {
+        (string name, string? password) = (parsed.GetRequiredValue(_login), parsed.GetValue(_password));
+        if (password is null && name.Split(':', 2) is [var before, var behind]) (name, password) = (before, behind);
+        if (!parsed.GetValue(_noPassword)) password ??= ReadPassword(parsed, name);
+        else if (password is not null) throw WrongUse("give a password or --no-password, not both");
+        await auth.AddUserAsync(name, password, cancellationToken).ConfigureAwait(false);
+        return AccessAnswer.Done($"user {ScreenText.Quote(name)} is added");
+    }
+
+    private async Task<AccessAnswer> GetAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
+    {
+        StoreUser user = await auth.GetUserAsync(parsed.GetRequiredValue(_name), cancellationToken).ConfigureAwait(false)
+            ?? throw new InvalidRequestException($"There is no user {Quoted(parsed, _name)}. `dengine user list` shows the users.", ErrorCodes.UserNotFound);
+        List<string> lines = [$"user: {user.Name}{(user.HasPassword ? "" : " (no password)")}", $"roles: {string.Join(' ', user.Roles)}"];
+        JsonObject json = new() { ["name"] = user.Name, ["has_password"] = user.HasPassword, ["roles"] = AccessAnswer.ArrayOf(user.Roles) };
+        if (!parsed.GetValue(_detail)) return new(lines, json);
+
+        List<AccessAnswer> roles = [];
+        foreach (string role in user.Roles)
+        {
+            // The root role is granted without being added, and others may not ask for a role that is not there.
+            StoreRole? found = role == RoleCommand.Root ? null : await auth.GetRoleAsync(role, cancellationToken).ConfigureAwait(false);
+            roles.Add(RoleCommand.Describe(found ?? new StoreRole(role, [])));
+        }
+
+        json["details"] = new JsonArray([.. roles.Select(role => role.Json)]);
+        return new([.. lines, .. roles.SelectMany(role => role.Lines)], json);
+    }
+
+    private string ReadPassword(ParseResult parsed, string name)
+    {
+        if (terminal.AskSecret is not { } ask || !parsed.GetValue(_interactive))
+        {
+            using StreamReader input = new(terminal.In, Encoding.UTF8, leaveOpen: true);
+            return input.ReadLine() is { Length: > 0 } line ? line : throw WrongUse("the password is missing: give it as one line of standard input");
+        }
+
+        string password = ask($"New password of {ScreenText.Quote(name)}: ") is { Length: > 0 } typed ? typed : throw WrongUse("no password was typed");
+        return ask("The same again: ") == password ? password : throw WrongUse("the two passwords differ");
+    }
+}

@@ -1,0 +1,56 @@
+using System.Net;
+using System.Text.Json;
+using DEngine.Server.CommandLine.Access;
+
+namespace DEngine.Server.CommandLine;
+
+/// <content>Logs in before the first request, and again when the token has expired.</content>
+internal sealed partial class ClusterClient
+{
+    private const string LoginPath = "/login";
+
+    private string? _token;
+    private bool _hasLoggedIn;
+
+    /// <summary>Null: requests go without a token.</summary>
+    public Login? Login { get; set; }
+
+    /// <inheritdoc cref="SendAsItIsAsync"/>
+    private async Task<ClusterReply> SendAsync(
+        HttpMethod method, string path, byte[]? json, bool mayRepeat, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
+    {
+        if (Login is null || _hasLoggedIn)
+        {
+            // A request that is refused for its token has done nothing.
+            ClusterReply reply = await SendAsItIsAsync(method, path, json, mayRepeat, receive, cancellationToken).ConfigureAwait(false);
+            if (Login is null || reply.Status != HttpStatusCode.Unauthorized) return reply;
+        }
+
+        return await LogInAsync(Login, cancellationToken).ConfigureAwait(false)
+            ?? await SendAsItIsAsync(method, path, json, mayRepeat, receive, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <returns>The refusal; null: it has logged in, or the cluster has no logins.</returns>
+    private async Task<ClusterReply?> LogInAsync(Login login, CancellationToken cancellationToken)
+    {
+        byte[] json = JsonSerializer.SerializeToUtf8Bytes(login, ApiJson.Default.Login);
+        ClusterReply reply = await SendAsItIsAsync(HttpMethod.Post, LoginPath, json, mayRepeat: true, receive: null, cancellationToken).ConfigureAwait(false);
+        (_hasLoggedIn, _token) = (true, reply.Status == HttpStatusCode.OK ? TokenIn(reply) : null);
+
+        // A node of a release without logins does not know the path.
+        return _token is not null || ReadError(reply).Error is ErrorCodes.AuthNotEnabled or "not_found" ? null
+            : reply with { Status = reply.Status == HttpStatusCode.OK ? HttpStatusCode.BadGateway : reply.Status };
+    }
+
+    private static string? TokenIn(ClusterReply reply)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(reply.Body, ApiJson.Default.LoginAnswer)?.Token;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}
