@@ -74,8 +74,7 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
             await auth.AddUserAsync("root", password: null);
             await auth.GrantRoleAsync("root", "root");
             await auth.EnableAsync();
-            RpcException error = await Assert.ThrowsAsync<RpcException>(() => guarded.Keys.RangeAsync(Prefix("secret")).ResponseAsync);
-            Assert.Equal(StatusCode.PermissionDenied, error.StatusCode);
+            await RefusedAsync(StatusCode.InvalidArgument, "etcdserver: user name is empty", () => guarded.Keys.RangeAsync(Prefix("secret")).ResponseAsync);
         }
         finally
         {
