@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Etcd.Serving;
 using DEngine.Server.Http;
 using Google.Protobuf;
@@ -92,6 +93,7 @@ internal sealed class JsonGateway
             }));
 
         /// <summary>An empty body is an empty request.</summary>
+        [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]
         private ValueTask<TRequest> ReadAsync<TRequest>(HttpContext context) =>
             RequestReader.ReadAsync(context, node.Limits, node.Limits.TxnBodyBytesMax, 0, static (json, _, _) =>
             {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using DEngine.Server.Http;
 using Google.Protobuf;
@@ -50,6 +51,7 @@ internal sealed class RequestValues<T> : IAsyncStreamReader<T>, IAsyncDisposable
         _ending.Dispose();
     }
 
+    [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]
     private async Task<bool> ReadAsync(CancellationToken cancellationToken)
     {
         using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token, cancellationToken);

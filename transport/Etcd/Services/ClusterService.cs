@@ -1,6 +1,7 @@
 using DEngine.Etcd.Rpc;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
+using Google.Protobuf.Collections;
 using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
@@ -109,7 +110,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         return members.Any(member => member.Id == id) ? throw EtcdErrors.Of(StatusCode.FailedPrecondition, "member ID already exist") : id;
     }
 
-    private static NodeAddress AddressOf(IReadOnlyList<string> urls)
+    private static NodeAddress AddressOf(RepeatedField<string> urls)
     {
         if (urls.Count > 1) throw EtcdErrors.Own(StatusCode.InvalidArgument, $"a member has one address, not {urls.Count}: give one peer URL");
         return urls is [var url] && url.Split("://", 2) is ["http" or "https", var rest] && NodeAddress.TryParse(rest, out NodeAddress address)

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Network.Limits;
 using Grpc.Core;
 
@@ -7,6 +8,7 @@ namespace DEngine.Etcd.Serving;
 /// The room of one answer, from when it is read until the client has taken it. An answer of etcd's is one message however long it is, so it shares the larger
 /// budget with the events of watches.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The response disposes of the share.")]
 internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
 {
     /// <summary>A message is one block of memory, at the node and at the client.</summary>
