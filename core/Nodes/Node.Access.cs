@@ -10,9 +10,9 @@ public sealed partial class Node
 {
     internal AccessControl Access => _applier.Access;
 
-    /// <summary>The node that takes an operator's order checks the login. A witness, or a node that has not joined, knows no users and has let anyone in.</summary>
-    internal OrderResponse ServeOrder(NodeId from, in OrderRequest request, TimeSpan now) =>
-        _raft.IsLeader && Access.State.IsEnabled && request.Order.Kind != OrderKind.JoinSelf && _raft.Membership.Find(from) is not { IsWitness: false }
+    /// <summary>The node that takes an operator's order checks the login. A witness, or a node that has not caught up, knows no users and has let anyone in.</summary>
+    internal OrderResponse ServeOrder(NodeId from, OrderRequest request, TimeSpan now) =>
+        _raft.IsLeader && Access.State.IsEnabled && request.Order.Kind != OrderKind.JoinSelf && (!request.IsChecked || _raft.Membership.Find(from) is null)
             ? new OrderResponse(request.Id, 0, new OrderAnswer(OrderStatus.Unchecked, from))
             : _orderServer.Serve(request, now);
 }

@@ -90,7 +90,7 @@ public sealed partial class Node
         _addresses.Refresh(now);
         _sender = new MessageSender(_raft, ports.Network, _addresses);
         _orderServer = new OrderServer(_raft, _addresses, _sender, firstOrderId);
-        _orderClient = new OrderClient(_raft, _options.Raft, _addresses, _orderServer, _sender, firstOrderId);
+        _orderClient = new OrderClient(_raft, _options.Raft, _addresses, ServeOrder, _sender, firstOrderId);
         _promotion = new LearnerPromotion(_raft, _options.Raft);
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
@@ -217,7 +217,7 @@ public sealed partial class Node
     }
 
     /// <summary>Carries an operator's order to the leader. It has its result one election timeout after its deadline at the latest.</summary>
-    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline) => _orderClient.Add(new PendingOrder(order, deadline));
+    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline) => _orderClient.Add(new PendingOrder(order, deadline) { IsChecked = Access.State.IsEnabled });
 
     /// <summary>Starts handing leadership to <paramref name="target"/>, or to the best voter when none is named. False when that can't be.</summary>
     public bool TransferLeadership(NodeId target, TimeSpan now) => _raft.TransferLeadership(target, now);

@@ -11,7 +11,7 @@ namespace DEngine.Core.Orders;
 /// Carries orders from this node to the leader, and to the next leader, until they end. Each has one request under way at a time. A node that its file lists
 /// as a learner gives itself the order to join, whenever it has no vote and hears no leader.
 /// </summary>
-internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBook addresses, OrderServer server, MessageSender sender, ulong firstId)
+internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBook addresses, Func<NodeId, OrderRequest, TimeSpan, OrderResponse> serve, MessageSender sender, ulong firstId)
 {
     private const int OrdersMax = 16;
 
@@ -78,7 +78,7 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
         if (order is { RequestId: { } id, Token: 0 } && now < order.RepeatUntil)
         {
             order.NextAt = now + options.HeartbeatInterval < order.RepeatUntil ? now + options.HeartbeatInterval : order.RepeatUntil;
-            sender.Send(order.Target, new OrderRequest(id, 0, order.Order));
+            sender.Send(order.Target, new OrderRequest(id, 0, order.Order) { IsChecked = order.IsChecked });
             return;
         }
 
@@ -95,10 +95,10 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
         }
 
         if (order.Target.IsNone) order.Target = raft.ProtectsLeader() && !raft.Leader.IsNone ? raft.Leader : NextToAsk();
-        var request = new OrderRequest(_nextId++, order.Token, order.Order);
+        var request = new OrderRequest(_nextId++, order.Token, order.Order) { IsChecked = order.IsChecked };
         (order.RequestId, order.RepeatUntil) = (request.Id, now + options.ElectionTimeoutMin);
         order.NextAt = order.Token == 0 ? now + options.HeartbeatInterval : order.RepeatUntil;
-        if (order.Target == raft.Id) OnResponse(raft.Id, server.Serve(request, now), now);
+        if (order.Target == raft.Id) OnResponse(raft.Id, serve(raft.Id, request, now), now);
         else sender.Send(order.Target, request);
     }
 

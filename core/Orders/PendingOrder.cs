@@ -21,6 +21,9 @@ public sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
 
     internal MemberOrder Order { get; set; } = order;
 
+    /// <inheritdoc cref="Protocol.Messages.OrderRequest.IsChecked"/>
+    internal bool IsChecked { get; init; }
+
     internal TimeSpan Deadline { get; } = deadline;
 
     /// <summary>The node that was asked last, or is asked next.</summary>

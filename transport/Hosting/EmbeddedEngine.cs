@@ -130,7 +130,10 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     {
         try
         {
-            return await _loop.CallAsync(ask, cancellationToken).ConfigureAwait(false);
+            Func<DEngineException?>? recheck = Access.RecheckOfRequest();
+            DEngineException? refusal = null;
+            TResult? answer = await _loop.CallAsync((node, now) => (refusal = recheck?.Invoke()) is null ? ask(node, now) : default, cancellationToken).ConfigureAwait(false);
+            return refusal is null ? answer! : throw refusal;
         }
         catch (ObjectDisposedException)
         {

@@ -16,16 +16,26 @@ public readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Or
 {
     public static MessageKind Kind => MessageKind.OrderRequest;
 
-    public static int ExtraBytesMax => MemberOrder.BytesMax;
+    public static int ExtraBytesMax => MemberOrder.BytesMax + 1;
 
     public TermRule SentIn => TermRule.Any;
 
-    public static OrderRequest Read(ref BodyReader body) => new(body.UInt64(), body.UInt64(), MemberOrder.Read(ref body));
+    /// <summary>The sender knew that authentication is on when it took the order, and so has checked its caller. Never below level 0.2.</summary>
+    internal bool IsChecked { get; init; }
+
+    public static OrderRequest Read(ref BodyReader body)
+    {
+        OrderRequest read = new(body.UInt64(), body.UInt64(), MemberOrder.Read(ref body));
+        if (body.Remaining != 1) return read;
+        body.Require(body.Byte() == 1);
+        return read with { IsChecked = true };
+    }
 
     public void Write(ref BodyWriter body)
     {
         body.UInt64(Id).UInt64(Token);
         Order.Write(ref body);
+        if (IsChecked) body.Byte(1);
     }
 
     public string Describe() => $"{Order}";

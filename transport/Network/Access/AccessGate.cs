@@ -17,6 +17,7 @@ namespace DEngine.Network.Access;
 internal sealed class AccessGate(AccessControl control, Func<CancellationToken, Task> catchUp, AuditLog audit, TimeSpan tokenLifetime)
 {
     private readonly PasswordLogins _logins = new();
+    private readonly AsyncLocal<(Caller Caller, string Operation)?> _administration = new();
 
     public AccessState State => control.Published;
 
@@ -90,12 +91,26 @@ internal sealed class AccessGate(AccessControl control, Func<CancellationToken, 
     /// own state decides.
     /// </summary>
     /// <exception cref="DEngineException">Authentication is on, and the caller has no valid login or lacks the root role.</exception>
-    public async Task DemandRootAsync(Caller caller, string operation, CancellationToken cancellationToken)
+    public Task DemandRootAsync(Caller caller, string operation, CancellationToken cancellationToken)
     {
-        await catchUp(cancellationToken).ConfigureAwait(false);
-        Demand(caller, operation, 0, static (rights, _) => rights.IsRoot);
-        if (IsEnabled) audit.OnAdministration(caller.Origin, caller.UserIn(State)?.Name, operation);
+        // Not in an async method, so that it stays for the rest of the caller's request.
+        _administration.Value = (caller, operation);
+        return JudgeAsync();
+
+        async Task JudgeAsync()
+        {
+            await catchUp(cancellationToken).ConfigureAwait(false);
+            Demand(caller, operation, 0, static (rights, _) => rights.IsRoot);
+            if (IsEnabled) audit.OnAdministration(caller.Origin, caller.UserIn(State)?.Name, operation);
+        }
     }
+
+    /// <summary>
+    /// The check of <see cref="DemandRootAsync"/> once more, to be run on the loop with the step that it guards: a node that lagged may since have learnt that
+    /// authentication is on. Null: the present request is no administration.
+    /// </summary>
+    public Func<DEngineException?>? RecheckOfRequest() => _administration.Value is not var (caller, operation) ? null
+        : () => Judge(caller, 0, static (rights, _) => rights.IsRoot) is not AccessVerdict.Allowed and var verdict ? Refuse(caller, verdict, operation) : null;
 
     /// <summary>The command as it enters the log: with its caller, if authentication is on.</summary>
     public ValueTask<CommandBuffer> AdmitAsync(Caller caller, CommandBuffer command, CancellationToken cancellationToken) =>
