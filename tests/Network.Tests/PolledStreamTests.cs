@@ -7,7 +7,7 @@ using DEngine.Storage;
 namespace DEngine.Network.Tests;
 
 /// <summary>Connections that the loop reads itself.</summary>
-public sealed class PolledStreamTests : IAsyncLifetime
+public sealed class PolledStreamTests : IAsyncLifetime, IAsyncDisposable
 {
     private LoopAlone _alone = null!;
     private SocketPair _pair = null!;
@@ -26,6 +26,8 @@ public sealed class PolledStreamTests : IAsyncLifetime
         _pair.Dispose();
         await _alone.DisposeAsync();
     }
+
+    async ValueTask IAsyncDisposable.DisposeAsync() => await DisposeAsync();
 
     [Theory]
     [InlineData(1)]

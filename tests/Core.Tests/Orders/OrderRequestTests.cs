@@ -172,7 +172,8 @@ public sealed class OrderRequestTests
             Own = own;
             var addresses = new AddressBook(own.Raft, own, guestTime: Ms(20_000));
             var sender = new MessageSender(own.Raft, own);
-            Client = new OrderClient(own.Raft, ScriptedRaft.Options, addresses, new OrderServer(own.Raft, addresses, sender, 0), sender, firstId: 50);
+            var server = new OrderServer(own.Raft, addresses, sender, 0);
+            Client = new OrderClient(own.Raft, ScriptedRaft.Options, addresses, (_, request, now) => server.Serve(request, now), sender, firstId: 50);
         }
 
         public ScriptedRaft Own { get; }
