@@ -133,7 +133,7 @@ internal sealed class WatchHub : IDisposable
     {
         try
         {
-            return _store.Read(argument, read);
+            return _store.ReadChanges(argument, read);
         }
         catch (ObjectDisposedException)
         {
