@@ -39,7 +39,7 @@ internal static class OrderText
             OrderStatus.OtherAddress => $"The initial_cluster of node {node} gives it the address {answer.Address}, not {order.Address}: correct one of the two.",
             OrderStatus.WasRemoved => $"Node {node} has been removed, and stays out until an operator says `dengine join {node}`.",
             OrderStatus.Outdated => Outdated(node, answer.Level),
-            OrderStatus.Unchecked => $"Authentication is on, and node {node} is a witness, no member, or had not caught up, so it could not check a login. Ask a member with data.",
+            OrderStatus.Unchecked => $"Authentication is on, and node {node} is a witness, no member, or has not caught up, so it cannot check a login. Ask a member with data.",
             _ => throw new InvariantViolationException($"{answer.Status} is no reason"),
         };
     }
