@@ -1,4 +1,5 @@
 using DEngine.Configuration;
+using DEngine.Engine;
 using DEngine.Etcd.Rpc;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
@@ -7,9 +8,12 @@ namespace DEngine.Etcd;
 
 /// <summary>What one call works with.</summary>
 /// <param name="Engine">For members and maintenance. It checks nothing: <see cref="Serving.AccessBinder"/> does.</param>
-/// <param name="Client">The store, on behalf of the caller.</param>
-internal readonly record struct EtcdCall(EmbeddedEngine Engine, IKeyValueClient Client)
+/// <param name="PolicyClient">The store, on behalf of the caller. Its reads obey raft.read_consistency.allow_client_override.</param>
+internal readonly record struct EtcdCall(EmbeddedEngine Engine, IKeyValueClient PolicyClient)
 {
+    /// <summary>The store, on behalf of the caller. Its reads always get the consistency that they ask for.</summary>
+    public IKeyValueClient Client => Engine.Options.ReadConsistency.AllowClientOverride ? PolicyClient : ((EngineClient)PolicyClient).OverridingReadPolicy();
+
     /// <summary>What is behind <see cref="Client"/>.</summary>
     public StoreCalls Store => StoreCalls.Of(Client);
 
