@@ -6,7 +6,7 @@ namespace DEngine.Etcd.Serving;
 
 /// <summary>
 /// The room of one answer, from when it is read until the client has taken it. An answer of etcd's is one message however long it is, so it shares the larger
-/// budget with the events of watches.
+/// budget with the events of watches. Once it has taken room, it is a feature of its request.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The response disposes of the share.")]
 internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
@@ -40,8 +40,16 @@ internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
         {
             HttpContext http = context.GetHttpContext();
             http.Response.RegisterForDispose(_share = new MemoryShare(node.Limits.WatchMemory, http));
+            http.Features.Set(this);
         }
 
         if (!_share.TryHold(_bytes)) throw EtcdErrors.TooManyRequests();
+    }
+
+    /// <summary>The answer is begun again.</summary>
+    public void Clear()
+    {
+        _bytes = 0;
+        _share?.TryHold(0);
     }
 }

@@ -37,7 +37,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         if (Interlocked.Increment(ref _calls) > CallsMax) return RefuseAsync(http, EtcdErrors.TooManyRequests().Status);
         if (methods.Find(http.Request.Path.Value) is not { } method) return RefuseUnknownAsync(http);
         http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http.Request.BodyReader, context.RequestMemory));
-        return method(http);
+        return ServeAsync(method, http);
     }
 
     public void DisposeContext(Slot context, Exception? exception)
@@ -45,6 +45,22 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         Interlocked.Decrement(ref _calls);
         context.RequestMemory.TryHold(0);
         context.Http.Uninitialize();
+    }
+
+    private static async Task ServeAsync(RequestDelegate method, HttpContext context)
+    {
+        await method(context).ConfigureAwait(false);
+
+        // The library leaves a unary answer unflushed, and its room is given back when the request ends. An error has only headers, which must end the stream.
+        if (!context.Response.HasStarted || context.Features.Get<AnswerMemory>() is null) return;
+        try
+        {
+            _ = await context.Response.BodyWriter.FlushAsync().ConfigureAwait(false);
+        }
+        catch (InvalidOperationException)
+        {
+            // The library has ended the response at the call's deadline.
+        }
     }
 
     private static Task RefuseUnknownAsync(HttpContext context)

@@ -1,5 +1,4 @@
 using DEngine.Network.Limits;
-using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Etcd.Serving;
 
@@ -13,6 +12,7 @@ internal sealed class MemoryShare(ByteBudget budget, HttpContext context) : IDis
 
     private readonly Lock _gate = new();
     private long _held;
+    private long _refusalsSeen;
     private Timer? _timer;
 
     /// <summary>Changes what the call holds. Less is always granted.</summary>
@@ -24,7 +24,7 @@ internal sealed class MemoryShare(ByteBudget budget, HttpContext context) : IDis
             bool isHeld = budget.TryHold(ref _held, bytes);
             if (_held > 0)
             {
-                _timer ??= new Timer(_ => ResetIfShort(), null, Patience, Patience);
+                if (_timer is null) (_refusalsSeen, _timer) = (budget.Refusals, new Timer(_ => ResetIfOthersLack(), null, Patience, Patience));
                 return isHeld;
             }
 
@@ -43,11 +43,11 @@ internal sealed class MemoryShare(ByteBudget budget, HttpContext context) : IDis
     public void Dispose() => TryHold(0);
 
     /// <summary>Under the gate, because the context serves another call as soon as this one has let go.</summary>
-    private void ResetIfShort()
+    private void ResetIfOthersLack()
     {
         lock (_gate)
         {
-            if (_held > 0 && !budget.HasRoomFor(2 * StoreLimits.PageBytesMax)) context.Abort();
+            if (_held > 0 && budget.Refusals != _refusalsSeen) context.Abort();
         }
     }
 }

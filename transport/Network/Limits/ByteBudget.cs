@@ -11,12 +11,16 @@ public sealed class ByteBudget(long bytesMax)
     public const int FreeBytes = 8 << 10;
 
     private long _held;
+    private long _refusals;
 
     /// <summary>Bytes held now.</summary>
     public long Held => Volatile.Read(ref _held);
 
+    /// <summary>How often someone has found no room.</summary>
+    internal long Refusals => Volatile.Read(ref _refusals);
+
     /// <summary>Whether a new holder would get so many bytes at this moment.</summary>
-    public bool HasRoomFor(long bytes) => bytes <= FreeBytes || Held is var held && (held == 0 || held + bytes <= bytesMax);
+    public bool HasRoomFor(long bytes) => bytes <= FreeBytes || Held is var held && (held == 0 || held + bytes <= bytesMax) || Refuse();
 
     /// <summary>Changes what one holder has. Less is always granted.</summary>
     /// <param name="share">Kept by the holder: 0 at first, and given to <see cref="Release"/> in the end.</param>
@@ -28,7 +32,7 @@ public sealed class ByteBudget(long bytesMax)
         while (wanted != share)
         {
             long held = Held;
-            if (wanted > share && held != share && held - share + wanted > bytesMax) return false;
+            if (wanted > share && held != share && held - share + wanted > bytesMax) return Refuse();
             if (Interlocked.CompareExchange(ref _held, held - share + wanted, held) == held) share = wanted;
         }
 
@@ -37,4 +41,10 @@ public sealed class ByteBudget(long bytesMax)
 
     /// <summary>A holder needs nothing any more.</summary>
     public void Release(ref long share) => TryHold(ref share, 0);
+
+    private bool Refuse()
+    {
+        Interlocked.Increment(ref _refusals);
+        return false;
+    }
 }

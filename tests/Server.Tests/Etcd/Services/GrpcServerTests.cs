@@ -40,20 +40,33 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
         try
         {
             for (int i = 0; i < 18; i++) await small.PutAsync($"long/{i}", new string('v', 1 << 20));
-            byte[] range = Prefix("long/").ToByteArray();
             using HttpClient stalled = new(new SocketsHttpHandler { UseProxy = false });
-            using HttpRequestMessage request = new(HttpMethod.Post, $"http://{small.Channel.Target}/etcdserverpb.KV/Range")
-            {
-                Version = HttpVersion.Version20,
-                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-                Content = new ByteArrayContent([0, 0, 0, 0, (byte)range.Length, .. range]) { Headers = { ContentType = new("application/grpc") } },
-            };
-            using (await stalled.SendAsync(request, HttpCompletionOption.ResponseHeadersRead))
+            using (await StallAsync(stalled, small, "long/"))
             {
                 await RefusedAsync(StatusCode.ResourceExhausted, "etcdserver: too many requests", () => small.Keys.RangeAsync(Prefix("long/")).ResponseAsync);
                 await small.PutAsync("short", "1");
             }
 
+            await RealCluster.UntilAsync(() => small.Keys.RangeAsync(Prefix("long/")).ResponseAsync.ContinueWith(read => read.IsCompletedSuccessfully, TaskScheduler.Default));
+        }
+        finally
+        {
+            await small.DisposeAsync();
+        }
+    }
+
+    [Fact]
+    [Trait("Size", "Long")]
+    public async Task A_stalled_client_with_little_memory_does_not_keep_a_long_answer_out_for_good()
+    {
+        GrpcNode small = new() { Configure = options => options.Backpressure.MaxPendingWriteBytes = 4 << 20 };
+        await small.InitializeAsync();
+        try
+        {
+            for (int i = 0; i < 33; i++) await small.PutAsync($"long/{i:00}", new string('v', 1 << 20));
+            using HttpClient stalled = new(new SocketsHttpHandler { UseProxy = false });
+            using HttpResponseMessage unread = await StallAsync(stalled, small, "long/00");
+            await RefusedAsync(StatusCode.ResourceExhausted, "etcdserver: too many requests", () => small.Keys.RangeAsync(Prefix("long/")).ResponseAsync);
             await RealCluster.UntilAsync(() => small.Keys.RangeAsync(Prefix("long/")).ResponseAsync.ContinueWith(read => read.IsCompletedSuccessfully, TaskScheduler.Default));
         }
         finally
@@ -87,4 +100,17 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
         StatusCode.FailedPrecondition,
         "etcdserver: authentication is not enabled",
         () => new DEngine.Etcd.Rpc.Auth.AuthClient(node.Channel).AuthenticateAsync(new AuthenticateRequest { Name = "root", Password = "secret" }).ResponseAsync);
+
+    /// <summary>Asks for a range, and reads only the headers of the answer.</summary>
+    private static async Task<HttpResponseMessage> StallAsync(HttpClient client, GrpcNode target, string prefix)
+    {
+        byte[] range = Prefix(prefix).ToByteArray();
+        using HttpRequestMessage request = new(HttpMethod.Post, $"http://{target.Channel.Target}/etcdserverpb.KV/Range")
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Content = new ByteArrayContent([0, 0, 0, 0, (byte)range.Length, .. range]) { Headers = { ContentType = new("application/grpc") } },
+        };
+        return await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+    }
 }
