@@ -18,7 +18,8 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
         catch (DEngineException error) when (error is NoLeaderException or NotReadyException or OverloadedException && !node.Stopping.IsCancellationRequested)
         {
             // etcd's clients give their watches up at "no leader", which they must ask for, and resume them after any other text of this code.
-            throw error is not OverloadedException && EtcdNode.RequiresLeader(context.GetHttpContext())
+            bool hasNoLeader = error is NoLeaderException || (error is NotReadyException && call.Engine.Leader is null);
+            throw hasNoLeader && EtcdNode.RequiresLeader(context.GetHttpContext())
                 ? EtcdErrors.NoLeader()
                 : EtcdErrors.Own(StatusCode.Unavailable, error.Message);
         }

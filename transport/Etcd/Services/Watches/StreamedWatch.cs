@@ -15,10 +15,6 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
 
     private readonly CancellationTokenSource _cancelled = CancellationTokenSource.CreateLinkedTokenSource(ending);
 
-    /// <summary>Of a revision that comes in several batches.</summary>
-    private List<WatchResponse> _fragments = [];
-    private long _bytes;
-    private long _fragmentBytes;
     private IAsyncEnumerator<WatchBatch>? _batches;
     private Action? _wake;
 
@@ -30,7 +26,12 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     public Task Delivering { get; set; } = Task.CompletedTask;
 
     /// <summary>Any other error ends the stream, so that the client resumes all its watches at another node.</summary>
-    public static bool EndsOneWatch(DEngineException error) => error is not (NoLeaderException or NotReadyException);
+    public static bool EndsOneWatch(DEngineException error) => error switch
+    {
+        // Any overload but the limit on watches passes, and a client never resumes a cancelled watch.
+        OverloadedException => error.Message.Contains("raft.watch.max_watcher_count", StringComparison.Ordinal),
+        _ => error is not (NoLeaderException or NotReadyException),
+    };
 
     public bool BeginsAfter(long revision) => request.StartRevision - 1 > revision;
 
@@ -72,7 +73,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
             while (await _batches!.MoveNextAsync().ConfigureAwait(false))
             {
                 WatchBatch batch = _batches.Current;
-                if (batch.Events.Count > 0) await SendEventsAsync(batch).ConfigureAwait(false);
+                if (batch.Events.Count > 0) await SendRevisionAsync(_batches).ConfigureAwait(false);
                 else if (request.ProgressNotify && !batch.More) await SendProgressAsync(batch.Revision).ConfigureAwait(false);
             }
 
@@ -116,30 +117,56 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         PrevKv = change.Previous is { } previous ? Answers.KeyValueOf(previous) : null,
     };
 
-    /// <summary>The header has the revision of the events, not the store's: some clients resume behind it.</summary>
-    private async Task SendEventsAsync(WatchBatch batch)
-    {
-        foreach (KeyEvent change in batch.Events)
-        {
-            long bytes = AnswerMemory.BytesOf(change.Entry) + (change.Previous is { } previous ? AnswerMemory.BytesOf(previous) : 0);
-            if (_fragments.Count == 0 || (request.Fragment && _fragmentBytes + bytes > FragmentBytesMax))
-            {
-                _fragments.Add(new WatchResponse { Header = call.Header(batch.Revision), WatchId = id, Fragment = true });
-                _fragmentBytes = 0;
-            }
+    private static long BytesOf(KeyEvent change) => AnswerMemory.BytesOf(change.Entry) + (change.Previous is { } previous ? AnswerMemory.BytesOf(previous) : 0);
 
-            _fragments[^1].Events.Add(EventOf(change));
-            (_bytes, _fragmentBytes) = (_bytes + bytes, _fragmentBytes + bytes);
+    /// <summary>Sends the revision that the current batch begins. It is gathered during the stream's turn, so a stream holds one revision at a time.</summary>
+    private async Task SendRevisionAsync(IAsyncEnumerator<WatchBatch> batches)
+    {
+        long revision = batches.Current.Revision;
+
+        // Before the turn, which the progress answer needs too.
+        await progress.PassAsync(this, revision).ConfigureAwait(false);
+        await output.TakeTurnAsync().ConfigureAwait(false);
+        try
+        {
+            foreach (WatchResponse fragment in await GatherAsync(batches).ConfigureAwait(false)) await output.WriteAsync(fragment).ConfigureAwait(false);
+        }
+        finally
+        {
+            output.EndTurn();
         }
 
-        if (_bytes > AnswerMemory.BytesMax)
-            throw new InvalidRequestException($"The events of revision {batch.Revision} exceed {AnswerMemory.BytesMax >> 20} MiB. Watch without prev_kv.", ErrorCodes.TooLarge);
-        if (batch.More) return;
-        _fragments[^1].Fragment = false;
-        await progress.PassAsync(this, batch.Revision).ConfigureAwait(false);
-        await output.SendAsync(_fragments, _bytes).ConfigureAwait(false);
-        progress.OnDelivered(this, batch.Revision);
-        (_fragments, _bytes) = ([], 0);
+        progress.OnDelivered(this, revision);
+    }
+
+    /// <summary>The header has the revision of the events, not the store's: some clients resume behind it.</summary>
+    private async ValueTask<List<WatchResponse>> GatherAsync(IAsyncEnumerator<WatchBatch> batches)
+    {
+        List<WatchResponse> fragments = [];
+        (long revision, long bytes, long fragmentBytes) = (batches.Current.Revision, 0, 0);
+        do
+        {
+            bytes += batches.Current.Events.Sum(BytesOf);
+            if (bytes > AnswerMemory.BytesMax)
+                throw new InvalidRequestException($"The events of revision {revision} exceed {AnswerMemory.BytesMax >> 20} MiB. Watch without prev_kv.", ErrorCodes.TooLarge);
+            if (fragments.Count == 0) await output.HoldAsync(bytes).ConfigureAwait(false);
+            else output.GrowTo(bytes);
+            foreach (KeyEvent change in batches.Current.Events)
+            {
+                if (fragments.Count == 0 || (request.Fragment && fragmentBytes + BytesOf(change) > FragmentBytesMax))
+                {
+                    fragments.Add(new WatchResponse { Header = call.Header(revision), WatchId = id, Fragment = true });
+                    fragmentBytes = 0;
+                }
+
+                fragments[^1].Events.Add(EventOf(change));
+                fragmentBytes += BytesOf(change);
+            }
+        }
+        while (batches.Current.More && await batches.MoveNextAsync().ConfigureAwait(false));
+
+        fragments[^1].Fragment = false;
+        return fragments;
     }
 
     /// <summary>The watch's position is an index of the log, and may lie above the store's last change.</summary>

@@ -10,23 +10,43 @@ internal sealed class WatchOutput(EtcdNode node, IServerStreamWriter<WatchRespon
     private readonly SemaphoreSlim _turn = new(1);
     private readonly MemoryShare _memory = new(node.Limits.WatchMemory, context);
 
-    public Task SendAsync(WatchResponse response) => SendAsync([response], bytes: 0);
-
-    /// <summary>Sends fragments with nothing between them: etcd's clients join only neighbours.</summary>
-    public async Task SendAsync(IReadOnlyList<WatchResponse> fragments, long bytes)
+    public async Task SendAsync(WatchResponse response)
     {
-        await _turn.WaitAsync(ending).ConfigureAwait(false);
+        await TakeTurnAsync().ConfigureAwait(false);
         try
         {
-            ending.ThrowIfCancellationRequested();
-            await _memory.HoldAsync(bytes, ending).ConfigureAwait(false);
-            foreach (WatchResponse fragment in fragments) await responses.WriteAsync(fragment).ConfigureAwait(false);
+            await WriteAsync(response).ConfigureAwait(false);
         }
         finally
         {
-            _memory.TryHold(0);
-            _turn.Release();
+            EndTurn();
         }
+    }
+
+    /// <summary>Nothing else is sent until <see cref="EndTurn"/>: etcd's clients join only fragments that are neighbours.</summary>
+    public Task TakeTurnAsync() => _turn.WaitAsync(ending);
+
+    /// <summary>Takes the first room of a turn.</summary>
+    public ValueTask HoldAsync(long bytes) => _memory.HoldAsync(bytes, ending);
+
+    /// <summary>Raises the room of a turn. It does not wait: two streams that hold a part would wait for each other.</summary>
+    /// <exception cref="OverloadedException">There is no room.</exception>
+    public void GrowTo(long bytes)
+    {
+        if (!_memory.TryHold(bytes)) throw new OverloadedException("This node has no room for the events of a large revision at the moment. Resume the watch.");
+    }
+
+    /// <summary>Only during a turn.</summary>
+    public Task WriteAsync(WatchResponse response)
+    {
+        ending.ThrowIfCancellationRequested();
+        return responses.WriteAsync(response);
+    }
+
+    public void EndTurn()
+    {
+        _memory.TryHold(0);
+        _turn.Release();
     }
 
     public void Dispose()
