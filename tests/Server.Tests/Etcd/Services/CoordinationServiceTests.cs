@@ -37,6 +37,26 @@ public sealed class CoordinationServiceTests(GrpcNode node) : IClassFixture<Grpc
     }
 
     [Fact]
+    public async Task An_abandoned_call_leaves_the_key_to_its_retry()
+    {
+        LockClient locks = new(node.Channel);
+        LockResponse holder = await locks.LockAsync(new LockRequest { Name = Utf8("retry"), Lease = await node.GrantAsync() });
+        LockRequest request = new() { Name = Utf8("retry"), Lease = await node.GrantAsync() };
+        using AsyncUnaryCall<LockResponse> first = locks.LockAsync(request, deadline: Deadline);
+        await UntilQueuedAsync("retry", 2);
+        using AsyncUnaryCall<LockResponse> retry = locks.LockAsync(request, deadline: Deadline);
+        await RealCluster.UntilAsync(async () => (await node.Keys.RangeAsync(Prefix("retry/"))).Kvs.Any(key => key.Version == 2));
+        long adopted = (await node.Keys.RangeAsync(Prefix("retry/"))).Header.Revision;
+
+        // The abandoned call tries to leave the queue, which takes an entry of the log.
+        first.Dispose();
+        await RealCluster.UntilAsync(() => Task.FromResult(node.Engine.Metrics.AppliedIndex > adopted));
+        await locks.UnlockAsync(new UnlockRequest { Key = holder.Key });
+
+        Assert.Equal((await retry).Key, Assert.Single((await node.Keys.RangeAsync(Prefix("retry/"))).Kvs).Key);
+    }
+
+    [Fact]
     public async Task An_observer_sees_each_proclamation_and_the_next_leader()
     {
         Election.ElectionClient elections = new(node.Channel);

@@ -16,7 +16,7 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
 
     private TxnCondition Exists => Txn.CreateRevision(Key).Is(CreateRevision);
 
-    /// <summary>Completes when the key is the first of its queue. If the wait ends in any other way, the key is deleted.</summary>
+    /// <summary>Completes when the key is the first of its queue. If the wait ends in any other way, a key that no other call has used is deleted.</summary>
     /// <param name="node">Its stop ends the wait.</param>
     /// <param name="call">On whose behalf.</param>
     /// <param name="queue">Of the lock or election.</param>
@@ -27,30 +27,31 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
         EtcdNode node, EtcdCall call, LockQueue queue, long lease, ReadOnlyMemory<byte> value, CancellationToken cancellationToken)
     {
         if (lease == 0) lease = (await call.Store.GrantLeaseAsync(TimeToLiveDefault, id: 0, cancellationToken).ConfigureAwait(false)).Id;
-        QueuedKey queued = await EnterAsync(call, queue.KeyOf(lease), lease, value).ConfigureAwait(false);
+        (QueuedKey queued, bool isCreated) = await EnterAsync(call, queue.KeyOf(lease), lease, value).ConfigureAwait(false);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, node.Stopping);
         try
         {
             while (!await queued.WaitOnceAsync(call, queue, ending.Token).ConfigureAwait(false)) ending.Token.ThrowIfCancellationRequested();
             return queued;
         }
-        catch
+        catch when (isCreated)
         {
-            // If this fails too, the key ends with its lease.
-            Task deleting = call.Store.CommitAsync(Txn.If(queued.Exists).Then(Txn.Delete(queued.Key)), null, CancellationToken.None).AsTask();
+            // Another call with this lease may hold the lock by the same key, and has then put it again. A key that stays ends with its lease.
+            Txn leave = Txn.If(Txn.Revision(queued.Key).Is(queued.CreateRevision)).Then(Txn.Delete(queued.Key));
+            Task deleting = call.Store.CommitAsync(leave, null, CancellationToken.None).AsTask();
             await deleting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
     }
 
     /// <summary>Goes on when the client has left: only the answer tells whether there is a key to delete.</summary>
-    private static async Task<QueuedKey> EnterAsync(EtcdCall call, byte[] key, long lease, ReadOnlyMemory<byte> value)
+    private static async Task<(QueuedKey Queued, bool IsCreated)> EnterAsync(EtcdCall call, byte[] key, long lease, ReadOnlyMemory<byte> value)
     {
         TxnOperation put = Txn.Put(key, value, new PutOptions { Lease = lease });
-        Txn enter = Txn.If(Txn.Absent(key)).Then(put).Else(Txn.Get(key, new RangeOptions { KeysOnly = true }), Txn.If(Txn.Value(key).IsNot(value)).Then(put));
+        Txn enter = Txn.If(Txn.Absent(key)).Then(put).Else(Txn.Get(key, new RangeOptions { KeysOnly = true }), put);
         TxnResult result = await call.Store.CommitAsync(enter, null, CancellationToken.None).ConfigureAwait(false);
         if (result is { Succeeded: false, AreValuesUnavailable: true }) throw EtcdErrors.TimedOut();
-        return new QueuedKey(key, result.Succeeded ? result.Revision : result.Responses[0].Entries[0].CreateRevision, lease);
+        return (new QueuedKey(key, result.Succeeded ? result.Revision : result.Responses[0].Entries[0].CreateRevision, lease), result.Succeeded);
     }
 
     /// <returns>True: the key is the first. False: the queue is to be read again.</returns>
@@ -60,16 +61,11 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
         {
             Txn look = Txn.If(Exists).Then(Txn.Get(queue.Keys, LockQueue.PredecessorOf(CreateRevision)));
             TxnResult seen = await call.Store.CommitAsync(look, ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
-
-            // A node may be configured to ignore the consistency, and then answer from before the put.
-            if (seen.Revision >= CreateRevision)
-            {
-                if (!seen.Succeeded) throw new RpcException(new Status(StatusCode.Unknown, "mutex: session is expired"));
-                if (seen.Responses[0].Entry is not { } predecessor) return true;
-                await call.Store.WatchAsync(predecessor.Key, new KeyWatchOptions { FromRevision = seen.Revision + 1, SkipPuts = true }, cancellationToken)
-                    .FirstAsync(static batch => batch.Events.Count > 0, cancellationToken).ConfigureAwait(false);
-                return false;
-            }
+            if (!seen.Succeeded) throw new RpcException(new Status(StatusCode.Unknown, "mutex: session is expired"));
+            if (seen.Responses[0].Entry is not { } predecessor) return true;
+            await call.Store.WatchAsync(predecessor.Key, new KeyWatchOptions { FromRevision = seen.Revision + 1, SkipPuts = true }, cancellationToken)
+                .FirstAsync(static batch => batch.Events.Count > 0, cancellationToken).ConfigureAwait(false);
+            return false;
         }
         catch (DEngineException error) when (error is NoLeaderException or NotReadyException or OverloadedException or RevisionCompactedException
             && call.Engine.Standing == EngineStatus.MemberStanding && !call.Engine.Completion.IsCompleted)
