@@ -10,8 +10,12 @@ namespace DEngine.Etcd.Gateway;
 /// <summary>The gateway's answers and errors, in the forms that the clients of etcd 3.4 and of later versions read.</summary>
 internal static class GatewayAnswers
 {
-    public static Task WriteAsync(HttpContext context, IMessage answer) =>
-        SendAsync(context, StatusCodes.Status200OK, json => ProtoJsonWriter.WriteFields(json, answer));
+    /// <summary>A longer answer leaves in parts, for its JSON is charged to no budget.</summary>
+    private const int PartBytes = 32 << 10;
+
+    public static Task WriteAsync(HttpContext context, IMessage answer) => answer.CalculateSize() > PartBytes
+        ? SendInPartsAsync(context, answer)
+        : SendAsync(context, StatusCodes.Status200OK, json => ProtoJsonWriter.WriteFields(json, answer));
 
     public static Task WriteErrorAsync(HttpContext context, Status error, int? httpStatus = null) =>
         SendAsync(context, httpStatus ?? HttpStatusOf(error.StatusCode), json =>
@@ -55,6 +59,31 @@ internal static class GatewayAnswers
         HttpResponse response = context.Response;
         (response.StatusCode, response.ContentType, response.ContentLength) = (status, ApiResponse.Json, body.Length);
         if (!HttpMethods.IsHead(context.Request.Method)) _ = await response.BodyWriter.WriteAsync(body, context.RequestAborted).ConfigureAwait(false);
+    }
+
+    private static async Task SendInPartsAsync(HttpContext context, IMessage answer)
+    {
+        HttpResponse response = context.Response;
+        response.ContentType = ApiResponse.Json;
+        await response.StartAsync(context.RequestAborted).ConfigureAwait(false);
+        using Utf8JsonWriter json = new(response.BodyWriter, ApiResponse.WriterOptions);
+        long sent = 0;
+        await ProtoJsonWriter.WriteObjectAsync(json, answer, FlushIfFullAsync).ConfigureAwait(false);
+        Commit();
+        _ = await response.BodyWriter.WriteAsync("\n"u8.ToArray(), context.RequestAborted).ConfigureAwait(false);
+
+        async ValueTask FlushIfFullAsync()
+        {
+            if (json.BytesCommitted + json.BytesPending - sent < PartBytes) return;
+            Commit();
+            _ = await response.BodyWriter.FlushAsync(context.RequestAborted).ConfigureAwait(false);
+        }
+
+        void Commit()
+        {
+            json.Flush();
+            sent = json.BytesCommitted;
+        }
     }
 
     private static ReadOnlyMemory<byte> Line(Action<Utf8JsonWriter> write)

@@ -14,7 +14,7 @@ internal static class ProtoJsonWriter
         foreach (FieldDescriptor field in message.Descriptor.Fields.InFieldNumberOrder())
         {
             object? value = field.Accessor.GetValue(message);
-            if (field.HasPresence ? !field.Accessor.HasValue(message) : IsZero(value)) continue;
+            if (IsOmitted(message, field, value)) continue;
             json.WritePropertyName(field.Name);
             if (!field.IsRepeated)
             {
@@ -27,6 +27,31 @@ internal static class ProtoJsonWriter
             json.WriteEndArray();
         }
     }
+
+    /// <summary>Writes a long message, and lets the caller send what has been written after each value.</summary>
+    public static async ValueTask WriteObjectAsync(Utf8JsonWriter json, IMessage message, Func<ValueTask> flush)
+    {
+        json.WriteStartObject();
+        foreach (FieldDescriptor field in message.Descriptor.Fields.InFieldNumberOrder())
+        {
+            object? value = field.Accessor.GetValue(message);
+            if (IsOmitted(message, field, value)) continue;
+            json.WritePropertyName(field.Name);
+            if (field.IsRepeated) json.WriteStartArray();
+            foreach (object item in field.IsRepeated ? (IList)value : new[] { value })
+            {
+                if (item is IMessage inner) await WriteObjectAsync(json, inner, flush).ConfigureAwait(false);
+                else WriteValue(json, field, item);
+                await flush().ConfigureAwait(false);
+            }
+
+            if (field.IsRepeated) json.WriteEndArray();
+        }
+
+        json.WriteEndObject();
+    }
+
+    private static bool IsOmitted(IMessage message, FieldDescriptor field, object value) => field.HasPresence ? !field.Accessor.HasValue(message) : IsZero(value);
 
     private static bool IsZero(object value) =>
         value is 0L or 0UL or 0 or 0U or false or "" or ByteString { IsEmpty: true } or IList { Count: 0 } || (value is Enum && NumberOf(value) == 0);
