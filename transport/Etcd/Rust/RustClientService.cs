@@ -1,4 +1,5 @@
 using DEngine.Etcd.Rpc.Rust;
+using DEngine.Etcd.Services.Keys;
 using DEngine.Etcd.Serving;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
@@ -24,40 +25,16 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         new ClientResponse { WriteResult = new() { Succeeded = await WriteAsync(node.Enter(context).Client, request.Command, context.CancellationToken).ConfigureAwait(false) } });
 
     /// <summary>All keys are read at one revision. Those that do not exist are left out.</summary>
-    public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context) => AnswerAsync(async () =>
+    public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context)
     {
-        IKeyValueClient client = node.Enter(context).Client;
-        ReadConsistency? consistency = ConsistencyOf(request);
-        ClientResponse response = new() { ReadData = new() };
-        RangeOptions options = new();
         AnswerMemory memory = new(node, context);
-        foreach (ByteString[] keys in request.Keys.Chunk(StoreLimits.OperationsMax))
-        {
-            Txn reads = Txn.Do(keys.Select(key => Txn.Get(key.Memory, options)));
-            TxnResult result = await client.CommitAsync(reads, consistency, context.CancellationToken).ConfigureAwait(false);
-            if (result.AreValuesUnavailable) throw EtcdErrors.Own(StatusCode.ResourceExhausted, "the values are too long for one answer; ask for fewer keys");
-            foreach (KeyValueEntry entry in result.Responses.SelectMany(read => read.Entries)) response.ReadData.Results.Add(ToPair(entry, memory));
-            options = options with { Revision = options.Revision > 0 ? options.Revision : result.Revision };
-        }
+        return AnswerAsync(() => WholeRange.ReadCurrentAsync(memory, () => ReadAsync(request, memory, context)));
+    }
 
-        return response;
-    });
-
-    public override async Task<ScanResponse> HandleClientScan(ScanRequest request, ServerCallContext context)
+    public override Task<ScanResponse> HandleClientScan(ScanRequest request, ServerCallContext context)
     {
-        IKeyValueClient client = node.Enter(context).Client;
-        ScanResponse response = new();
-        KeyRange keys = KeyRange.Prefix(request.Prefix.Memory);
-        RangeOptions options = new() { Limit = StoreLimits.PageEntriesMax };
         AnswerMemory memory = new(node, context);
-        while (true)
-        {
-            RangeResult page = await client.GetRangeAsync(keys, options, context.CancellationToken).ConfigureAwait(false);
-            response.Revision = (ulong)page.Revision;
-            foreach (KeyValueEntry entry in page.Entries) response.Entries.Add(ToPair(entry, memory));
-            if (!page.More) return response;
-            (keys, options) = (keys.Behind(page.Entries[^1].Key, descending: false), options with { Revision = page.Revision, Consistency = Consistency.Eventual });
-        }
+        return WholeRange.ReadCurrentAsync(memory, () => ScanAsync(request, memory, context));
     }
 
     public override async Task Watch(WatchRequest request, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
@@ -173,4 +150,38 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         Revision = (ulong)change.Entry.Revision,
         PrevValue = UnsafeByteOperations.UnsafeWrap(change.Previous?.Value ?? default),
     };
+
+    private async Task<ClientResponse> ReadAsync(ClientReadRequest request, AnswerMemory memory, ServerCallContext context)
+    {
+        IKeyValueClient client = node.Enter(context).PolicyClient;
+        ReadConsistency? consistency = ConsistencyOf(request);
+        ClientResponse response = new() { ReadData = new() };
+        RangeOptions options = new();
+        foreach (ByteString[] keys in request.Keys.Chunk(StoreLimits.OperationsMax))
+        {
+            Txn reads = Txn.Do(keys.Select(key => Txn.Get(key.Memory, options)));
+            TxnResult result = await client.CommitAsync(reads, consistency, context.CancellationToken).ConfigureAwait(false);
+            if (result.AreValuesUnavailable) throw EtcdErrors.Own(StatusCode.ResourceExhausted, "the values are too long for one answer; ask for fewer keys");
+            foreach (KeyValueEntry entry in result.Responses.SelectMany(read => read.Entries)) response.ReadData.Results.Add(ToPair(entry, memory));
+            options = options with { Revision = options.Revision > 0 ? options.Revision : result.Revision };
+        }
+
+        return response;
+    }
+
+    private async Task<ScanResponse> ScanAsync(ScanRequest request, AnswerMemory memory, ServerCallContext context)
+    {
+        IKeyValueClient client = node.Enter(context).PolicyClient;
+        ScanResponse response = new();
+        KeyRange keys = KeyRange.Prefix(request.Prefix.Memory);
+        RangeOptions options = new() { Limit = StoreLimits.PageEntriesMax };
+        while (true)
+        {
+            RangeResult page = await client.GetRangeAsync(keys, options, context.CancellationToken).ConfigureAwait(false);
+            response.Revision = (ulong)page.Revision;
+            foreach (KeyValueEntry entry in page.Entries) response.Entries.Add(ToPair(entry, memory));
+            if (!page.More) return response;
+            (keys, options) = (keys.Behind(page.Entries[^1].Key, descending: false), options with { Revision = page.Revision, Consistency = Consistency.Eventual });
+        }
+    }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Services.Keys;
 using DEngine.Etcd.Serving;
@@ -10,16 +11,17 @@ namespace DEngine.Etcd.Services;
 /// <summary>etcd's service KV. A revision above the store's last change is in the future here, although the store itself reads at any applied index.</summary>
 internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
 {
-    public override async Task<RangeResponse> Range(RangeRequest request, ServerCallContext context)
+    private static readonly FrozenDictionary<ReadConsistency, RangeOptions> PlainGets =
+        Enum.GetValues<ReadConsistency>().ToFrozenDictionary(consistency => consistency, consistency => new RangeOptions { Consistency = consistency });
+
+    public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        KeyRange keys = Requests.RangeOf(request.Key, request.RangeEnd);
-        RangeOptions options = Requests.OptionsOf(request) with { Consistency = request.Serializable ? ReadConsistency.Eventual : call.Linearizable };
-        RangeResult page = await call.Store.GetRangeAsync(keys, options, context.CancellationToken).ConfigureAwait(false);
-        if (options.Revision > page.StoreRevision) await ThrowIfFutureAsync(call, options.Revision, context).ConfigureAwait(false);
-        RangeResponse response = await AnswersOf(call, context).RangeAsync(request, keys, options, page).ConfigureAwait(false);
-        response.Header = call.Header(Math.Max(page.StoreRevision, options.Revision));
-        return response;
+        ReadConsistency consistency = request.Serializable ? ReadConsistency.Eventual : call.Linearizable;
+        AnswerMemory memory = new(node, context);
+        return Requests.IsPlainGet(request)
+            ? GetAsync(call, KeyRange.Key(request.Key.Memory), consistency, memory, context.CancellationToken)
+            : RangeAsync(call, request, consistency, memory, context);
     }
 
     public override async Task<PutResponse> Put(PutRequest request, ServerCallContext context)
@@ -33,14 +35,13 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
             return new PutResponse { Header = call.Header(revision) };
         }
 
-        Rpc.TxnResponse done = await CommitAsync(call, new TxnRequest { Success = { new RequestOp { RequestPut = request } } }, null, context).ConfigureAwait(false);
+        Rpc.TxnResponse done = await WriteAsync(call, new RequestOp { RequestPut = request }, context).ConfigureAwait(false);
         return new PutResponse { Header = done.Header, PrevKv = done.Responses[0].ResponsePut.PrevKv };
     }
 
     public override async Task<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, ServerCallContext context)
     {
-        TxnRequest delete = new() { Success = { new RequestOp { RequestDeleteRange = request } } };
-        Rpc.TxnResponse done = await CommitAsync(node.Enter(context), delete, null, context).ConfigureAwait(false);
+        Rpc.TxnResponse done = await WriteAsync(node.Enter(context), new RequestOp { RequestDeleteRange = request }, context).ConfigureAwait(false);
         DeleteRangeResponse response = done.Responses[0].ResponseDeleteRange;
         response.Header = done.Header;
         return response;
@@ -59,7 +60,11 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
 
         // A transaction of conditions alone is linearizable, for it has no way to ask for that.
         bool isSerializable = ranges.Length > 0 && Array.TrueForAll(ranges, static range => range.Serializable);
-        return await CommitAsync(call, request, isSerializable ? ReadConsistency.Eventual : call.Linearizable, context).ConfigureAwait(false);
+        AnswerMemory memory = new(node, context);
+        return await (Array.Exists(ranges, static range => range.Revision > 0) ? RunAsync() : WholeRange.ReadCurrentAsync(memory, RunAsync)).ConfigureAwait(false);
+
+        // A write that is done never fails as compacted, so it is not repeated.
+        Task<Rpc.TxnResponse> RunAsync() => CommitAsync(call, request, isSerializable ? ReadConsistency.Eventual : call.Linearizable, memory, context.CancellationToken);
     }
 
     /// <summary>Nothing is left to wait for when the store has answered, so "physical" changes nothing.</summary>
@@ -78,17 +83,51 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         if (revision > await call.Store.GetRevisionAsync(call.Linearizable, context.CancellationToken).ConfigureAwait(false)) throw EtcdErrors.FutureRevision();
     }
 
-    private async Task<Rpc.TxnResponse> CommitAsync(EtcdCall call, TxnRequest request, ReadConsistency? consistency, ServerCallContext context)
+    /// <summary>The commonest read needs no options and no further pages. It is still a query, which gives the entry and the header's revision from one state.</summary>
+    private static async Task<RangeResponse> GetAsync(EtcdCall call, KeyRange key, ReadConsistency consistency, AnswerMemory memory, CancellationToken cancellationToken)
+    {
+        RangeResult page = await call.Store.GetRangeAsync(key, PlainGets[consistency], cancellationToken).ConfigureAwait(false);
+        memory.Add(page.Entries);
+        RangeResponse response = Answers.RangeOf(page.Entries, more: false, count: null);
+        response.Header = call.Header(page.StoreRevision);
+        return response;
+    }
+
+    private static Task<RangeResponse> RangeAsync(EtcdCall call, RangeRequest request, ReadConsistency consistency, AnswerMemory memory, ServerCallContext context)
+    {
+        KeyRange keys = Requests.RangeOf(request.Key, request.RangeEnd);
+        RangeOptions options = Requests.OptionsOf(request) with { Consistency = consistency };
+        return options.Revision > 0 ? ReadAsync() : WholeRange.ReadCurrentAsync(memory, ReadAsync);
+
+        async Task<RangeResponse> ReadAsync()
+        {
+            RangeResult page = await call.Store.GetRangeAsync(keys, options, context.CancellationToken).ConfigureAwait(false);
+            if (options.Revision > page.StoreRevision) await ThrowIfFutureAsync(call, options.Revision, context).ConfigureAwait(false);
+            RangeResponse response = await new Answers(call.Store, memory, context.CancellationToken).RangeAsync(request, keys, options, page).ConfigureAwait(false);
+            response.Header = call.Header(Math.Max(page.StoreRevision, options.Revision));
+            return response;
+        }
+    }
+
+    private static async Task<Rpc.TxnResponse> CommitAsync(
+        EtcdCall call, TxnRequest request, ReadConsistency? consistency, AnswerMemory memory, CancellationToken cancellationToken)
     {
         Txn transaction = Requests.TxnOf(request);
-        if (call.Store.Rules.MistakeOf(transaction) is { } mistake) throw EtcdErrors.Of(mistake);
-        TxnResult result = await call.Store.CommitAsync(transaction, consistency, context.CancellationToken).ConfigureAwait(false);
+        TxnResult result;
+        try
+        {
+            result = await call.Store.CommitAsync(transaction, consistency, cancellationToken).ConfigureAwait(false);
+        }
+        catch (InvalidRequestException) when (call.Store.Rules.MistakeOf(transaction) is { } mistake)
+        {
+            throw EtcdErrors.Of(mistake);
+        }
 
         // From here on a write is done. Where its answer cannot be made, only an unknown outcome does not deny that.
         if (result.AreValuesUnavailable) throw EtcdErrors.TimedOut();
         try
         {
-            Rpc.TxnResponse response = await AnswersOf(call, context).TxnAsync(request, result).ConfigureAwait(false);
+            Rpc.TxnResponse response = await new Answers(call.Store, memory, cancellationToken).TxnAsync(request, result).ConfigureAwait(false);
             response.Header = call.Header(result.StoreRevision);
             return response;
         }
@@ -98,5 +137,6 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         }
     }
 
-    private Answers AnswersOf(EtcdCall call, ServerCallContext context) => new(call.Store, new AnswerMemory(node, context), context.CancellationToken);
+    private Task<Rpc.TxnResponse> WriteAsync(EtcdCall call, RequestOp write, ServerCallContext context) =>
+        CommitAsync(call, new TxnRequest { Success = { write } }, null, new AnswerMemory(node, context), context.CancellationToken);
 }

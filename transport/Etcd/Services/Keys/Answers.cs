@@ -23,6 +23,14 @@ internal sealed class Answers(StoreCalls store, AnswerMemory memory, Cancellatio
         Lease = entry.Lease,
     };
 
+    public static RangeResponse RangeOf(IReadOnlyList<KeyValueEntry> entries, bool more, long? count)
+    {
+        RangeResponse response = new() { More = more, Count = count ?? entries.Count };
+        response.Kvs.Capacity = entries.Count;
+        for (int i = 0; i < entries.Count; i++) response.Kvs.Add(KeyValueOf(entries[i]));
+        return response;
+    }
+
     /// <returns>The answer without its header.</returns>
     public async ValueTask<RangeResponse> RangeAsync(RangeRequest request, KeyRange keys, RangeOptions options, RangeResult page)
     {
@@ -44,14 +52,6 @@ internal sealed class Answers(StoreCalls store, AnswerMemory memory, Cancellatio
         result.Responses.Any(static response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && Changes(nested)));
 
     private static bool IsCut(IReadOnlyList<KeyValueEntry> entries, bool more, RangeRequest request) => more && entries.Count < Requests.LimitOf(request);
-
-    private static RangeResponse RangeOf(IReadOnlyList<KeyValueEntry> entries, bool more, long? count)
-    {
-        RangeResponse response = new() { More = more, Count = count ?? entries.Count };
-        response.Kvs.Capacity = entries.Count;
-        for (int i = 0; i < entries.Count; i++) response.Kvs.Add(KeyValueOf(entries[i]));
-        return response;
-    }
 
     private async Task<RangeResponse> WholeAsync(RangeRequest request, RangeQuery query, IReadOnlyList<KeyValueEntry> first, long? count)
     {

@@ -19,6 +19,13 @@ internal static class Requests
         _ => KeyRange.Between(key.Memory, end.Memory),
     };
 
+    /// <summary>Whether a request reads the present entry of one key, with no option that could change the answer.</summary>
+    public static bool IsPlainGet(RangeRequest request) => request is
+    {
+        Key.IsEmpty: false, RangeEnd.IsEmpty: true, Revision: 0, SortOrder: 0, SortTarget: 0, KeysOnly: false, CountOnly: false,
+        MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0,
+    };
+
     public static long LimitOf(RangeRequest request) => request.Limit > 0 ? request.Limit : long.MaxValue;
 
     /// <summary>The options of the first page. It counts only if the answer's entries may be fewer than the keys of the range.</summary>

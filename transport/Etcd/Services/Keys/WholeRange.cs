@@ -1,13 +1,34 @@
 using DEngine.Etcd.Serving;
 using DEngine.Protocol.KeyValue;
 using DEngine.Store;
+using Grpc.Core;
 
 namespace DEngine.Etcd.Services.Keys;
 
 /// <summary>etcd answers with a whole range where the store gives a page. This reads the other pages, all at the revision of the first.</summary>
 internal sealed class WholeRange(StoreCalls store, AnswerMemory memory, CancellationToken cancellationToken)
 {
+    private const int AttemptsMax = 3;
+
     private static readonly Comparer<KeyValueEntry> ByValue = Comparer<KeyValueEntry>.Create(static (left, right) => left.Value.Span.SequenceCompareTo(right.Value.Span));
+
+    /// <summary>Runs a read of the current revision, and begins it again if a compaction overtakes it between two pages.</summary>
+    public static async Task<T> ReadCurrentAsync<T>(AnswerMemory memory, Func<Task<T>> read)
+    {
+        for (int attempt = 0; attempt < AttemptsMax; attempt++)
+        {
+            try
+            {
+                return await read().ConfigureAwait(false);
+            }
+            catch (RevisionCompactedException)
+            {
+                memory.Clear();
+            }
+        }
+
+        throw EtcdErrors.Own(StatusCode.Unavailable, "history is compacted faster than this range is read; try again, or read fewer keys");
+    }
 
     /// <param name="query">Of the first page, with its revision.</param>
     /// <param name="first">That page, which has left entries out and is below the limit.</param>
