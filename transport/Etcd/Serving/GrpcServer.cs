@@ -30,7 +30,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         options.Limits.Http2.MaxStreamsPerConnection = StreamsMax;
 
         // What a client may send ahead of the handlers, and so outside of every budget. One stream that is not read leaves room for the others.
-        options.Limits.Http2.InitialStreamWindowSize = 64 << 10;
+        options.Limits.Http2.InitialStreamWindowSize = 128 << 10;
         options.Limits.Http2.InitialConnectionWindowSize = 256 << 10;
 
         // A least rate would reset the whole connection for one stalled watcher.
