@@ -98,9 +98,9 @@ internal sealed class EtcdImport(EtcdSource source, Terminal terminal)
             // A lease that has ended since the keys were read is kept for them, without time left: the new cluster deletes them as etcd has.
             foreach ((long id, LeaseTimeToLiveResponse lease) in some.Zip(leases).Where(pair => pair.Second.GrantedTTL > 0 || inUse.Contains(pair.First)))
             {
-                // etcd rounds the remaining time down, and a lease must not end early.
+                // A living lease starts anew, as after etcd's own restore: its holder needs time to find the new cluster.
                 long seconds = Math.Clamp(lease.GrantedTTL, 1, LeaseSecondsMax);
-                store.AddLease(id, seconds * 1000, (Math.Clamp(lease.TTL, -1, seconds - 1) + 1) * 1000);
+                store.AddLease(id, seconds * 1000, lease.TTL < 0 ? 0 : seconds * 1000);
                 added++;
             }
 
