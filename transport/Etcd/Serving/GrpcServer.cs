@@ -36,8 +36,8 @@ internal sealed class GrpcServer : IAsyncDisposable
         // A least rate would reset the whole connection for one stalled watcher.
         options.Limits.MinResponseDataRate = null;
 
-        // etcd's clients keep an idle connection for good.
-        options.Limits.KeepAliveTimeout = Timeout.InfiniteTimeSpan;
+        // etcd's clients keep an idle connection for good. An infinite timeout overflows in Kestrel, which then closes the connection within a second.
+        options.Limits.KeepAliveTimeout = TimeSpan.FromDays(3650);
         options.Listen(IPAddress.None, 0, listen =>
         {
             listen.Protocols = HttpProtocols.Http2;

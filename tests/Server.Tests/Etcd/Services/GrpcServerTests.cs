@@ -4,6 +4,7 @@ using DEngine.Server.Tests.Processes;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Health.V1;
+using Grpc.Net.Client;
 using Grpc.Reflection.V1;
 using static DEngine.Server.Tests.Etcd.Services.GrpcNode;
 
@@ -19,6 +20,29 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
             new ServerReflection.ServerReflectionClient(node.Channel).ServerReflectionInfo(deadline: Deadline);
         await reflection.RequestStream.WriteAsync(new ServerReflectionRequest { ListServices = "" });
         Assert.Contains("etcdserverpb.KV", (await NextAsync(reflection.ResponseStream)).ListServicesResponse.Service.Select(service => service.Name));
+    }
+
+    [Fact]
+    public async Task An_idle_connection_stays_open()
+    {
+        int connections = 0;
+        using SocketsHttpHandler handler = new()
+        {
+            UseProxy = false,
+            PlaintextStreamFilter = (connection, _) =>
+            {
+                Interlocked.Increment(ref connections);
+                return new(connection.PlaintextStream);
+            },
+        };
+        using GrpcChannel channel = GrpcChannel.ForAddress($"http://{node.Channel.Target}", new GrpcChannelOptions { HttpHandler = handler });
+        KV.KVClient keys = new(channel);
+        await keys.RangeAsync(Prefix("idle"));
+
+        // Kestrel looks at its timeouts once a second.
+        await Task.Delay(2500);
+        await keys.RangeAsync(Prefix("idle"));
+        Assert.Equal(1, connections);
     }
 
     [Fact]
