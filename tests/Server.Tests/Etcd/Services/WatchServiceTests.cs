@@ -107,7 +107,10 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 
             await small.Engine.StopAsync();
             foreach (WatchCall stream in streams)
-                Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => NextAsync(stream.ResponseStream))).StatusCode);
+            {
+                RpcException end = await Assert.ThrowsAsync<RpcException>(() => NextAsync(stream.ResponseStream));
+                Assert.True(end.StatusCode == StatusCode.Unavailable, end.Message);
+            }
         }
         finally
         {
