@@ -105,6 +105,8 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
                 Assert.Contains("max_watcher_count", (await CreateAsync(stream, new() { Key = Utf8("key") })).CancelReason, StringComparison.Ordinal);
             await RefusedAsync(StatusCode.ResourceExhausted, "etcdserver: too many requests", () => small.PutAsync("key", "1"));
 
+            // .NET's client discards a whole answer if the connection closes while its request is open.
+            foreach (WatchCall stream in streams) await stream.RequestStream.CompleteAsync();
             await small.Engine.StopAsync();
             foreach (WatchCall stream in streams)
             {
