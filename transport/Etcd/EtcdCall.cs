@@ -9,7 +9,8 @@ namespace DEngine.Etcd;
 /// <summary>What one call works with.</summary>
 /// <param name="Engine">For members and maintenance. It checks nothing: <see cref="Serving.AccessBinder"/> does.</param>
 /// <param name="PolicyClient">The store, on behalf of the caller. Its reads obey raft.read_consistency.allow_client_override.</param>
-internal readonly record struct EtcdCall(EmbeddedEngine Engine, IKeyValueClient PolicyClient)
+/// <param name="Node">Remembers what it has answered.</param>
+internal readonly record struct EtcdCall(EmbeddedEngine Engine, IKeyValueClient PolicyClient, EtcdNode Node)
 {
     /// <summary>The store, on behalf of the caller. Its reads always get the consistency that they ask for.</summary>
     public IKeyValueClient Client => Engine.Options.ReadConsistency.AllowClientOverride ? PolicyClient : ((EngineClient)PolicyClient).OverridingReadPolicy();
@@ -21,8 +22,21 @@ internal readonly record struct EtcdCall(EmbeddedEngine Engine, IKeyValueClient 
     public ReadConsistency Linearizable =>
         Engine.Options.ReadConsistency.DefaultPolicy == ReadPolicy.LeaseRead ? ReadConsistency.Lease : ReadConsistency.Linearizable;
 
-    /// <summary>The header of an answer, with the revision that this node's store has now.</summary>
-    public ResponseHeader Header() => Header(Engine.StoreRevision);
+    /// <summary>A follower answers a write before it applies it. etcd does not, so its clients expect their own writes at the same node.</summary>
+    public bool LagsBehindAnswers => Engine.StoreRevision < Node.AnsweredRevision;
+
+    /// <summary>For a "serializable" read.</summary>
+    public ReadConsistency Serializable => LagsBehindAnswers ? Linearizable : ReadConsistency.Eventual;
+
+    /// <summary>The header of an answer, with the newest revision that this node knows of.</summary>
+    public ResponseHeader Header() => Header(Math.Max(Engine.StoreRevision, Node.AnsweredRevision));
+
+    /// <summary>The header of the answer to a write.</summary>
+    public ResponseHeader WriteHeader(long revision)
+    {
+        Node.OnAnswered(revision);
+        return Header(revision);
+    }
 
     /// <summary>A member's id is its node id. The cluster's id is drawn when the cluster is formed, and anew after a restore.</summary>
     public ResponseHeader Header(long revision) =>

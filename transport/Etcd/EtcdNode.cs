@@ -12,6 +12,11 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     /// <summary>The metadata by which a client asks for an error instead of a wait while there is no leader.</summary>
     private const string RequireLeader = "hasleader";
 
+    private long _answeredRevision;
+
+    /// <summary>The newest revision with which this node has answered a write.</summary>
+    public long AnsweredRevision => Volatile.Read(ref _answeredRevision);
+
     /// <summary>For what needs no caller, such as health. Calls use <see cref="Enter(HttpContext)"/>.</summary>
     public NodeHandle Handle => handle;
 
@@ -27,6 +32,11 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
 
     public static bool RequiresLeader(HttpContext context) => context.Request.Headers[RequireLeader] == "true";
 
+    public void OnAnswered(long revision)
+    {
+        for (long known = AnsweredRevision; known < revision; known = AnsweredRevision) Interlocked.CompareExchange(ref _answeredRevision, revision, known);
+    }
+
     /// <inheritdoc cref="Enter(HttpContext)"/>
     public EtcdCall Enter(ServerCallContext context) => Enter(context.GetHttpContext());
 
@@ -37,6 +47,6 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
         if (Stopping.IsCancellationRequested) throw EtcdErrors.Stopped();
         EmbeddedEngine engine = handle.Engine ?? throw EtcdErrors.Own(StatusCode.Unavailable, "this node is still starting; try again in a moment");
         if (engine.Leader is null && RequiresLeader(context)) throw EtcdErrors.NoLeader();
-        return new EtcdCall(engine, engine.ClientFor(Callers.Of(context)));
+        return new EtcdCall(engine, engine.ClientFor(Callers.Of(context)), this);
     }
 }

@@ -17,7 +17,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        ReadConsistency consistency = request.Serializable ? ReadConsistency.Eventual : call.Linearizable;
+        ReadConsistency consistency = request.Serializable ? call.Serializable : call.Linearizable;
         AnswerMemory memory = new(node, context);
         return Requests.IsPlainGet(request)
             ? GetAsync(call, KeyRange.Key(request.Key.Memory), consistency, memory, context.CancellationToken)
@@ -32,7 +32,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         if (request is { Key.IsEmpty: false, Lease: 0, PrevKv: false, IgnoreValue: false, IgnoreLease: false })
         {
             long revision = await call.Client.PutAsync(request.Key.Memory, request.Value.Memory, context.CancellationToken).ConfigureAwait(false);
-            return new PutResponse { Header = call.Header(revision) };
+            return new PutResponse { Header = call.WriteHeader(revision) };
         }
 
         Rpc.TxnResponse done = await WriteAsync(call, new RequestOp { RequestPut = request }, context).ConfigureAwait(false);
@@ -64,7 +64,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         return await (Array.Exists(ranges, static range => range.Revision > 0) ? RunAsync() : WholeRange.ReadCurrentAsync(memory, RunAsync)).ConfigureAwait(false);
 
         // A write that is done never fails as compacted, so it is not repeated.
-        Task<Rpc.TxnResponse> RunAsync() => CommitAsync(call, request, isSerializable ? ReadConsistency.Eventual : call.Linearizable, memory, context.CancellationToken);
+        Task<Rpc.TxnResponse> RunAsync() => CommitAsync(call, request, isSerializable ? call.Serializable : call.Linearizable, memory, context.CancellationToken);
     }
 
     /// <summary>Nothing is left to wait for when the store has answered, so "physical" changes nothing.</summary>
@@ -74,7 +74,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         if (request.Revision < 1) throw EtcdErrors.Compacted();
         if (request.Revision > call.Engine.StoreRevision) await ThrowIfFutureAsync(call, request.Revision, context).ConfigureAwait(false);
         StoreReply reply = await call.Store.ReplyToAsync(new StoreCommand.Compact(request.Revision), context.CancellationToken).ConfigureAwait(false);
-        return reply.Succeeded ? new CompactionResponse { Header = call.Header(reply.StoreRevision) } : throw EtcdErrors.Compacted();
+        return reply.Succeeded ? new CompactionResponse { Header = call.WriteHeader(reply.StoreRevision) } : throw EtcdErrors.Compacted();
     }
 
     /// <summary>A node that lags would say so wrongly, so the cluster is asked.</summary>
@@ -128,7 +128,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         try
         {
             Rpc.TxnResponse response = await new Answers(call.Store, memory, cancellationToken).TxnAsync(request, result).ConfigureAwait(false);
-            response.Header = call.Header(result.StoreRevision);
+            response.Header = call.WriteHeader(result.StoreRevision);
             return response;
         }
         catch (Exception error) when (error is DEngineException or RpcException && !transaction.IsReadOnly)

@@ -53,6 +53,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
             WithProgress = true,
             Probe = this,
         };
+        if (call.LagsBehindAnswers) await call.Store.GetRevisionAsync(call.Linearizable, _cancelled.Token).ConfigureAwait(false);
         _batches = call.Store.WatchAsync(keys, options, _cancelled.Token).GetAsyncEnumerator(CancellationToken.None);
         await _batches.MoveNextAsync().ConfigureAwait(false);
         long position = _batches.Current.Revision;
