@@ -23,13 +23,7 @@ public readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Or
     /// <summary>The sender knew that authentication is on when it took the order, and so has checked its caller. Never below level 0.2.</summary>
     internal bool IsChecked { get; init; }
 
-    public static OrderRequest Read(ref BodyReader body)
-    {
-        OrderRequest read = new(body.UInt64(), body.UInt64(), MemberOrder.Read(ref body));
-        if (body.Remaining != 1) return read;
-        body.Require(body.Byte() == 1);
-        return read with { IsChecked = true };
-    }
+    public static OrderRequest Read(ref BodyReader body) => new(body.UInt64(), body.UInt64(), MemberOrder.Read(ref body)) { IsChecked = body.LastMark() };
 
     public void Write(ref BodyWriter body)
     {

@@ -83,6 +83,9 @@ public ref struct BodyReader
 
     internal ReadOnlySpan<byte> Rest() => Bytes((uint)_rest.Length);
 
+    /// <summary>Takes a last byte of 1, which older senders and most messages leave out.</summary>
+    internal bool LastMark() => _rest is [1] && Byte() == 1;
+
     internal byte Byte()
     {
         ReadOnlySpan<byte> bytes = Bytes(1);
