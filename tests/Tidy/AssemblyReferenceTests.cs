@@ -19,7 +19,7 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Simulation"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Testing"],
         ["DEngine.Hosting"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster", "DEngine.Runtime", "DEngine.Network"],
         ["DEngine.AspNetCore"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Network", "DEngine.Hosting"],
-        ["DEngine.Etcd"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore"],
+        ["DEngine.Etcd"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore"],
         ["dengine"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd"],
         ["dengine-sim"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Simulation"],
     };

@@ -37,12 +37,17 @@ public sealed class PurityTests
 
     private const string OfJsonThreads = "caches and warnings of JsonStateMachine, which encodes commands and writes snapshots on other threads";
 
+    private const string OfPasswords = "PasswordHash: a function of the password and of a salt that it is given";
+
     private const string OfRealDisk = "RealDisk alone, which SourceTests holds to its files";
 
     [Fact]
     public void Protocol_is_pure() => MustBePure(
         "DEngine.Protocol",
-        new Excepted("System.GC", "memory without zeroing it first: no collection is forced and nothing is asked"));
+        new Excepted("System.GC", "memory without zeroing it first: no collection is forced and nothing is asked"),
+        new Excepted("System.Security.Cryptography.CryptographicOperations", OfPasswords),
+        new Excepted("System.Security.Cryptography.HashAlgorithmName", OfPasswords),
+        new Excepted("System.Security.Cryptography.Rfc2898DeriveBytes", OfPasswords));
 
     [Fact]
     public void Core_is_pure() => MustBePure(
