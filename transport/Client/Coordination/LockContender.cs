@@ -215,7 +215,7 @@ internal sealed class LockContender : IAsyncDisposable
                     await _client.CommitAsync(delete, null, _lease.Lost).ConfigureAwait(false);
                     return;
                 }
-                catch (Exception error) when (error is not InvalidRequestException)
+                catch (Exception error) when (error is not (InvalidRequestException or PermissionDeniedException))
                 {
                     await _lease.PauseAsync(_lease.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
