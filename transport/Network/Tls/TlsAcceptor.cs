@@ -68,7 +68,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
     {
         CertificateSet set = certificates.Current;
         bool isVerified = false;
-        string? refusal = RequiresCertificate ? "no certificate was shown, and the node needs one (tls.enable_mtls); give --cert and --key" : null;
+        string? refusal = RequiresCertificate ? "no certificate was shown, and the node needs one (tls.enable_mtls); give --cert and --key, or cert= and key= in a connection string" : null;
         _handshakes.Take(socket);
         try
         {

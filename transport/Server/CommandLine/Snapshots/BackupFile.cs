@@ -79,6 +79,6 @@ internal sealed class BackupFile : IDisposable
 
     private void ThrowIfTaken()
     {
-        if (!_replaces && Path.Exists(_path)) throw new IOException($"There is a file {_path} already, and it is not replaced unless that is asked for.");
+        if (!_replaces && Path.Exists(_path)) throw new IOException($"There is a file {_path} already. Name another one, or give --force where the command has it.");
     }
 }

@@ -41,6 +41,8 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             directory ??= DataDirectory.Of(config!, terminal);
             ThrowUnlessEmpty(directory);
             SnapshotContent content = SnapshotContent.Read(file);
+            if (content.Damage.Count > 0 && IsOfEtcd(file))
+                return terminal.Fail(ExitCode.No, $"{file} is a snapshot of etcd, and nothing was restored. Start an etcd on it, and run 'dengine import --from-etcd'");
             if (content.Damage.Count > 0)
                 return terminal.Fail(ExitCode.No, $"{file} is damaged or of no use here, and nothing was restored: {content.Damage[0]}. 'dengine snapshot inspect' says more");
             if (RevisionBump.RefusalOf(bump, content.Verifier.Last.Index) is { } refusal)
@@ -80,5 +82,13 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
     {
         using FileStream source = new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
         StoppedDirectory.Restore(source, snapshot, directory, new KeyValueStore(), bump);
+    }
+
+    /// <summary>etcd's snapshot is a bbolt database, whose magic number follows the header of its first page.</summary>
+    private static bool IsOfEtcd(string file)
+    {
+        using FileStream stream = File.OpenRead(file);
+        Span<byte> head = stackalloc byte[20];
+        return stream.ReadAtLeast(head, head.Length, throwOnEndOfStream: false) == head.Length && head[16..] is [0xED, 0xDA, 0x0C, 0xED];
     }
 }
