@@ -61,6 +61,9 @@ internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
         if (!raft.IsLeader)
             return answer.Status == OrderStatus.NoLeader && answer.Node == (raft.ProtectsLeader() ? raft.Leader : NodeId.None) ? null : "and does not lead";
 
+        // With authentication on, an order from a node that did not know it yet is refused before it is looked at.
+        if (answer.Status == OrderStatus.Unchecked) return request.IsChecked && _members.Find(answer.Node) is not null ? "although a member has checked it" : null;
+
         bool isKnown = _served.Remove(request.Token, out Served? served) && served.Term == raft.Term
             && (answer.Status != OrderStatus.Expired || response.Token - request.Token < TokensKept);
         if (!isKnown || served is null) served = new Served(raft.Term, raft.Round);
