@@ -99,7 +99,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
         await writer.PutManyAsync("other/", 700);
         await cluster.UntilDroppedAsync(StoreCluster.OthersThan(late), revision);
 
-        cluster.Start(late);
+        cluster.Start(late, "env", "LOG_LEVEL=info");
         Assert.InRange(await cluster.ReceivedSnapshotAsync(late), revision, long.MaxValue);
         await cluster.MakeLeaderAsync(late);
         await using DEngineClient client = cluster.ClientOf(late);

@@ -13,7 +13,7 @@ public sealed class WatchSituationTests(ITestOutputHelper output)
     public async Task A_watch_from_a_future_revision_delivers_nothing_older_when_its_follower_receives_a_snapshot()
     {
         const int Missed = 1200;
-        using RealCluster cluster = await RealCluster.StartAsync(3, StoreCluster.ShortLog);
+        using RealCluster cluster = await RealCluster.StartAsync(3, StoreCluster.ShortLog, "env", "LOG_LEVEL=info");
         int leader = await cluster.LeaderAsync(), follower = StoreCluster.OthersThan(leader)[0];
         await using DEngineClient writer = cluster.ClientOf(leader);
 
