@@ -22,6 +22,9 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
     /// <summary>Since then the node has had no reason to let a timeout pass.</summary>
     private bool _mustTimeOut;
 
+    /// <summary>A follower that suspects its leader gives way to another candidate, and begins its timeout anew: once for each silence.</summary>
+    private bool _hasGivenWay;
+
     private bool IsFitVoter =>
         raft is { IsMember: true, IsRecovering: false, IsWitness: false, Membership.IsInitial: false } && raft.Membership.IsVoter(raft.Id);
 
@@ -36,6 +39,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         if (heard.IsOfLeader && heard.Term >= before.Term) OnLeaderHeard(heard, before, now);
         else if (heard.Kind == MessageKind.PreVoteResponse) OnPreVote(heard, before);
         else if (heard.Kind == MessageKind.VoteRequest) _mayWaitSince = now;
+        else if (heard.Kind == MessageKind.PreVoteRequest && !_hasGivenWay && !MustProtect(before, now)) (_mayWaitSince, _hasGivenWay) = (now, true);
         if (raft.Term == before.Term) return;
         if (raft.Role == Role.Candidate) OnElection(isInvited: heard.Kind == MessageKind.TimeoutNow && heard.Term == before.Term);
         else if (!TellsOfTerm(heard, before, now)) throw Dear($"goes from term {before.Term} to {raft.Term} by a {heard.Kind} of {heard.From}, which is no reason");
@@ -68,6 +72,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
     private void OnLeaderHeard(in Heard heard, in Stance before, TimeSpan now)
     {
         _leaderMayBeHeardAt = _mayWaitSince = now;
+        _hasGivenWay = false;
         if (!heard.IsValid || (heard.Term == before.Term && !before.Leader.IsNone && before.Leader != heard.From)) return;
         _leaderHeardAt = now;
         _mustTimeOut = true;
