@@ -23,7 +23,13 @@ internal sealed class AccessModel
     /// <summary>By user: the index of the entry that made it or last set its password.</summary>
     public Dictionary<string, long> Logins { get; } = [];
 
-    public bool IsEnabled { get; private set; }
+    public bool IsEnabled
+    {
+        get;
+        private set => (field, WasEverEnabled) = (value, WasEverEnabled || value);
+    }
+
+    public bool WasEverEnabled { get; private set; }
 
     public bool Has(string user, string role) => _granted.Contains((user, role));
 
