@@ -42,6 +42,22 @@ internal static class Differences
             OperationsOf(earlier.Item).Any(put => nested.Skip(earlier.Index + 1).SelectMany(OperationsOf).Any(delete => Covers(delete, put))));
     });
 
+    /// <summary>Whether both refuse a request that can have two mistakes, and DEngine names the other one.</summary>
+    public static bool NamesOtherMistake(IMessage request, string? theirs, string? ours)
+    {
+        const string NoLease = "etcdserver: requested lease not found", NoKey = "etcdserver: key not found";
+        RequestOp[] operations = request is TxnRequest transaction ? [.. OperationsOf(transaction)] : [];
+        return (theirs, ours) switch
+        {
+            (NoLease, NoKey) => request is PutRequest { IgnoreValue: true },
+            (NoLease or NoKey, "etcdserver: mvcc: required revision has been compacted" or "etcdserver: mvcc: required revision is a future revision") =>
+                operations.Any(operation => operation.RequestRange?.Revision > 0),
+            ("etcdserver: too many operations in txn request", "etcdserver: key is not provided") =>
+                operations.Any(operation => (operation.RequestRange?.Key ?? operation.RequestPut?.Key ?? operation.RequestDeleteRange?.Key)?.IsEmpty == true),
+            _ => false,
+        };
+    }
+
     /// <summary>Changes etcd's answer into the one that DEngine should give.</summary>
     public static void Adjust(JsonObject answer)
     {
