@@ -40,7 +40,9 @@ internal static class OrderJudge
         SimulatedNode[] voters = [.. world.Nodes.ToArray().Where(node => world.Members.IsVoter(node.Id))];
         if (voters.Length < 3 || voters.Count(node => node.IsWitness) * 2 >= voters.Length
             || !voters.All(node => world.TakesPart(node) && IsWell(world, node))) return "";
-        SimulatedNode follower = voters.Last(node => node != leader);
+
+        // A witness knows no users, so it takes no orders while authentication is on.
+        SimulatedNode follower = voters.Last(node => node != leader && !(node.IsWitness && world.States.Access.IsEnabled));
         if (AnswerJudge.FindWrong(world, leader, follower, patience) is { } wrong) return $"OPR {wrong}, at peace: {Phases.Describe(world)}";
         world.Move(follower);
         if (!IsDone(leader, MemberOrder.Join(follower.Id, world.Addresses.Of(follower.Position)))) return Undone($"{follower.Id} does not get its new address");
