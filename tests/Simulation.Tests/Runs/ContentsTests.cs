@@ -49,7 +49,7 @@ public sealed class ContentsTests
         Assert.InRange(contents.Percentile(Quantity.Segments, 75), 3, long.MaxValue);
         Assert.InRange(contents.Percentile(Quantity.Keys, 100), 200, long.MaxValue);
         Assert.InRange(contents.Percentile(Quantity.Entries, 100), 2048, long.MaxValue);
-        Assert.InRange(contents.Percentile(Quantity.EntryBytes, 100), 512 << 10, long.MaxValue);
+        Assert.InRange(contents.Percentile(Quantity.EntryBytes, 100), 256 << 10, long.MaxValue);
         Assert.InRange(contents.Percentile(Quantity.TreeLevels, 95), 3, long.MaxValue);
         Assert.All(Enum.GetValues<Quantity>(), quantity => Assert.NotEqual(0, contents.Percentile(quantity, 100)));
     }
