@@ -1,4 +1,3 @@
-using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
@@ -52,8 +51,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
 
     async ValueTask<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
-        WriteResult written = await SubmitOnceAsync(command, cancellationToken).ConfigureAwait(false);
-        if (written.Refusal != AccessVerdict.Allowed) written = await SubmitAgainAsync(written, command, cancellationToken).ConfigureAwait(false);
+        WriteResult written = await SubmitAsync(command, static (_, result) => result, cancellationToken).ConfigureAwait(false);
         return written.Outcome is OperationOutcome.Applied or OperationOutcome.Malformed ? written.OtherReply : throw ErrorOf(written.Outcome);
     }
 
