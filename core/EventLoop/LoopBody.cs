@@ -68,6 +68,7 @@ internal sealed class LoopBody : IPassPort, IStopView
     public void RunPass()
     {
         _pass.Run();
+        if (_node.Commits.OnPass(PassBeganAt, _node.Raft.Log.LastIndex, _node.AppliedIndex)) _node.Commits.Stop(_host.Now);
         PublishDirectory();
     }
 

@@ -121,6 +121,9 @@ public sealed partial class Node
     /// <summary>Highest index that has been applied and published; reads see at least this.</summary>
     public long AppliedIndex => _applier.AppliedIndex;
 
+    /// <summary>Kept by the loop, which knows when a pass begins and ends.</summary>
+    internal CommitTimer Commits { get; } = new();
+
     /// <summary>Open sessions of clients, as far as the log is applied.</summary>
     public int Sessions => _applier.SessionCount;
 

@@ -76,7 +76,7 @@ public sealed partial class EmbeddedEngine
         _port = new TcpPort(listener, new TcpPortServices
         {
             Identity = identity with { ConnectedAs = _network.ConnectedAs },
-            Clients = new ClientServices(_loop, storage.Reader, requests.MayPropose, asked => ConsistencyOf(asked))
+            Clients = new ClientServices(_loop, storage.Reader, requests.MayPropose, asked => Metrics.Counted(ConsistencyOf(asked)))
             {
                 Members = _board.ForClients,
                 HasStore = _client.HasStore,

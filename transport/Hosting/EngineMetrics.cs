@@ -51,13 +51,18 @@ public sealed partial class EngineMetrics : IDisposable
     {
         NodeId = node;
         _meter = new Meter(MeterName, null, [new KeyValuePair<string, object?>("node_id", node)]);
-        foreach (NodeNumber number in NodeNumber.All) _ = _meter.CreateObservableGauge(number.Metric, () => Of(number), number.Unit, number.Help);
+        foreach (NodeNumber number in NodeNumber.All)
+        {
+            if (number.CounterScale is { } scale) _ = _meter.CreateObservableCounter(number.Metric, () => Of(number) * scale, number.Unit, number.Help);
+            else _ = _meter.CreateObservableGauge(number.Metric, () => Of(number), number.Unit, number.Help);
+        }
+
         _ = _meter.CreateObservableGauge("dengine_is_leader", () => IsLeader ? 1 : 0, null, "1 while this node leads");
         _ = _meter.CreateObservableGauge("dengine_state_digest", () => (long)(Digest & DigestShownMask), null, "Low 48 bits of the digest of what is applied");
         _ = _meter.CreateObservableCounter("dengine_state_differences_total", () => StateDifferences, null, "How often this node and another were found to differ");
         _ = _meter.CreateObservableGauge("dengine_connections", () => Connections, null, "Accepted connections of peers and native clients");
         _ = _meter.CreateObservableCounter("dengine_proposals_total", () => Proposals, null, "Writes taken on from clients");
-        _ = _meter.CreateObservableCounter("dengine_reads_total", ObserveReads, null, "Reads taken on from the application");
+        _ = _meter.CreateObservableCounter("dengine_reads_total", ObserveReads, null, "Reads taken on from the application and from clients");
         _ = _meter.CreateObservableCounter("dengine_peer_dropped_frames_total", () => DroppedFrames, null, "Frames dropped because a peer was too slow");
         _ = _meter.CreateObservableCounter("dengine_disk_syncs_total", () => DiskSyncs, null, "Syncs of the log");
         _ = _meter.CreateObservableGauge("dengine_buffered_entries", () => BufferedEntries, null, "Entries acknowledged by this node and not synced yet (MemFirst)");
@@ -173,7 +178,7 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>How often since its start this node has gone on although acknowledged writes may be lost: by report of every voter, or by order.</summary>
     public long LossesAccepted => Interlocked.Read(ref _lossesAccepted);
 
-    /// <summary>Reads taken on from the application since the start.</summary>
+    /// <summary>Reads taken on from the application and from clients since the start.</summary>
     public long ReadsOf(ReadConsistency consistency) => Interlocked.Read(ref _reads[(int)consistency]);
 
     /// <summary>Bytes of log and snapshots that were read again in the background and compared with their checksums, since the start.</summary>
@@ -196,6 +201,10 @@ public sealed partial class EngineMetrics : IDisposable
 
     internal Meter Meter => _meter;
 
+    internal (long Count, double Seconds) TimedCommits => (Of(NodeNumber.TimedCommits), Of(NodeNumber.TimedCommitMicroseconds) / 1e6);
+
+    internal (long Count, double Seconds) TimedSyncs => (_syncCounts.Sum(), TimeSpan.FromTicks(Interlocked.Read(ref _syncTicks)).TotalSeconds);
+
     private InboxLoad Inbox => _loop?.InboxLoad ?? default;
 
     internal void Attach(NodeLoop loop, Func<long> droppedFrames, TcpPort port, int connectionsMax)
@@ -212,6 +221,13 @@ public sealed partial class EngineMetrics : IDisposable
     internal void ObserveWatches(Func<long> count) => _meter.CreateObservableGauge("dengine_store_watches", count, null, "Open watches on this node");
 
     internal void CountRead(ReadConsistency consistency) => Interlocked.Increment(ref _reads[(int)consistency]);
+
+    /// <summary>For native clients, whose connection asks once for each read which consistency it gets.</summary>
+    internal ReadConsistency Counted(ReadConsistency consistency)
+    {
+        CountRead(consistency);
+        return consistency;
+    }
 
     internal void OnOpened(in LogRecovery found)
     {

@@ -100,10 +100,18 @@ public sealed class NodeNumber
 
     internal static readonly NodeNumber StoreLeases = new("store_leases", "Leases of keys", static node => node.Store?.Leases.Count ?? 0);
 
+    internal static readonly NodeNumber TimedCommits = new(
+        "timed_commits", "Entries that were timed from append to apply, one at a time", static node => node.Commits.Count, metric: "timed_commits_total", counterScale: 1);
+
+    internal static readonly NodeNumber TimedCommitMicroseconds = new(
+        "timed_commit_us", "Time that the timed entries took from append to apply", static node => node.Commits.Total.Ticks / TimeSpan.TicksPerMicrosecond,
+        unit: "s", metric: "timed_commit_seconds_total", counterScale: 1e-6);
+
     private readonly Func<Node, long> _read;
 
-    private NodeNumber(string name, string help, Func<Node, long> read, string? unit = null, string? metric = null)
+    private NodeNumber(string name, string help, Func<Node, long> read, string? unit = null, string? metric = null, double? counterScale = null)
     {
+        CounterScale = counterScale;
         Name = name;
         Help = help;
         Unit = unit;
@@ -130,6 +138,9 @@ public sealed class NodeNumber
 
     /// <summary>Its place in <see cref="All"/>.</summary>
     public int Position { get; }
+
+    /// <summary>The metric is a counter of the number times this; null: it is a gauge.</summary>
+    internal double? CounterScale { get; }
 
     /// <summary>The number now. Loop thread.</summary>
     public long Of(Node node) => _read(node);
