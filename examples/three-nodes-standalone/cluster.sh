@@ -37,6 +37,7 @@ greet() {
     scheme=http files=
     [ "$DENGINE__TLS__ENABLE_TLS" = true ] && scheme=https files=" --cacert $DENGINE_CACERT"
     [ "$DENGINE__TLS__ENABLE_MTLS" = true ] && files="$files --cert $DENGINE_CERT --key $DENGINE_KEY"
+    echo "the live page is at $scheme://$address/ui"
     echo "three nodes are up; try: curl$files -X POST $scheme://$address/put -d '{\"key\":\"greeting\",\"value\":\"hello\"}'"
 }
 

@@ -19,7 +19,7 @@ internal enum Need
 internal static class Operations
 {
     /// <summary>By path. A request that begins with a brace is a POST, and any other is the query of a GET.</summary>
-    public static Dictionary<string, (Need Need, string Request)> Http { get; } = new()
+    public static Dictionary<string, (Need Need, string Request)> Http { get; } = new(Server.Page.PageFiles.Paths.ToDictionary(path => path, _ => (Nothing, "")))
     {
         ["/metrics"] = (Nothing, ""),
         ["/healthz"] = (Nothing, ""),
@@ -29,6 +29,13 @@ internal static class Operations
         ["/lock"] = (Nothing, ""),
         ["/login"] = (Nothing, "{'user':'app','password':'secret:app'}"),
         ["/cluster"] = (Login, ""),
+        ["/ui/members"] = (Nothing, ""),
+        ["/ui/state"] = (Login, ""),
+        ["/ui/readable"] = (Login, ""),
+        ["/ui/keys"] = (Login, "?prefix=$KEY"),
+        ["/ui/leases"] = (Login, ""),
+        ["/ui/locks"] = (Login, ""),
+        ["/ui/history"] = (Keys, "?key=$KEY"),
         ["/put"] = (Keys, "{'key':'$KEY','value':'v'}"),
         ["/get"] = (Keys, "?key=$KEY"),
         ["/delete"] = (Keys, "{'prefix':'$KEY'}"),

@@ -13,9 +13,10 @@ public sealed class StoreProcessTests
     {
         DirectoryInfo temporary = Directory.CreateTempSubdirectory("dengine-tmpdir-");
         using RealNode dev = RealNode.Run("env", $"TMPDIR={temporary.FullName}", RealNode.Executable, "dev", "--listen", "0");
-        await dev.UntilSaidAsync("PutAsync");
+        await dev.UntilSaidAsync("/ui");
         string address = Regex.Match(dev.Said, @"ready on (\S+)\. ").Groups[1].Value;
         using HttpClient client = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{address}") };
+        Assert.Contains("<title>DEngine", await client.GetStringAsync(new Uri(Regex.Match(dev.Said, @"http\S+/ui").Value)), StringComparison.Ordinal);
         using EventSource watch = await EventSource.OpenAsync(client, "key=greeting");
 
         Assert.Equal(0, (await Session.RunWith(["put", "greeting", "hello", "--ttl", "600"], address)).ExitCode);

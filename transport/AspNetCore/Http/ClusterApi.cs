@@ -107,7 +107,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
 
     public Task ReplicaAsync(HttpContext context) => RoleAsync(context, NodeRole.Follower);
 
-    private static string NameOf(NodeRole role) => JsonNamingPolicy.SnakeCaseLower.ConvertName(role.ToString());
+    public static string NameOf(NodeRole role) => JsonNamingPolicy.SnakeCaseLower.ConvertName(role.ToString());
 
     /// <summary>Ready, and in this role.</summary>
     private async Task RoleAsync(HttpContext context, NodeRole role)
@@ -169,7 +169,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             json.WriteRawValue(leadersMembers);
     }
 
-    private static void WriteMembers(Utf8JsonWriter json, EngineStatus status)
+    public static void WriteMembers(Utf8JsonWriter json, EngineStatus status, bool withDigests = true)
     {
         json.WriteStartArray();
         foreach (EngineMember member in status.Members)
@@ -185,8 +185,11 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             WriteNumberOrNull(json, "round_trip_us"u8, (long?)member.RoundTrip?.TotalMicroseconds);
             WriteNumberOrNull(json, "match_index"u8, member.MatchIndex);
             WriteNumberOrNull(json, "lag"u8, member.Lag);
-            WriteNumberOrNull(json, "digest_index"u8, member.DigestIndex);
-            json.WriteString("digest"u8, member.Digest is { } digest ? Hex(digest) : null);
+            if (withDigests)
+            {
+                WriteNumberOrNull(json, "digest_index"u8, member.DigestIndex);
+                json.WriteString("digest"u8, member.Digest is { } digest ? Hex(digest) : null);
+            }
             json.WriteEndObject();
         }
         json.WriteEndArray();
@@ -226,6 +229,6 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             : ApiError.NoLeader($"only the leader can {what}, and there is none at the moment; try again"));
     }
 
-    private static LeaderInfo? LeaderOf(EngineStatus status) =>
+    public static LeaderInfo? LeaderOf(EngineStatus status) =>
         status.LeaderId is { } id ? new LeaderInfo(id, status.Term, status.Members.FirstOrDefault(m => m.Id == id)?.Address ?? "") : null;
 }

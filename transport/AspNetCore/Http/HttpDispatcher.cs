@@ -12,7 +12,8 @@ namespace DEngine.Server.Http;
 internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRoute> routes, IEtcdApi? etcd, UnreadBodies unread, ILogger logger)
     : IHttpApplication<DefaultHttpContext>
 {
-    private readonly string _paths = string.Join(' ', routes.Keys.Where(path => routes[path].Method is not null).Order(StringComparer.Ordinal));
+    private readonly string _paths = string.Join(
+        ' ', routes.Keys.Where(path => routes[path].Method is not null && !path.StartsWith("/ui/", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
 
     /// <summary>A context is kept with its connection and used again for the next request.</summary>
     public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
@@ -74,7 +75,7 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         HttpRequest request = context.Request;
 
         // A browser sends a plain POST of any page without asking first.
-        if (request.Headers.Origin.Count > 0 && HttpMethods.IsPost(request.Method))
+        if (request.Headers.Origin.Count > 0 && HttpMethods.IsPost(request.Method) && !IsLoginOfOwnPage(request))
             throw new ApiException(ApiError.InvalidRequest("a web page may not change anything here: leave out the header Origin"));
         if (routes.TryGetValue(request.Path.Value ?? "", out HttpRoute? route) && route.Allows(request.Method))
             return route.Handler(context);
@@ -90,6 +91,9 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         context.Response.Headers.Allow = route.Allowed;
         throw new ApiException(ApiError.MethodNotAllowed($"{request.Path.Value} takes {route.Method}, not {request.Method}"));
     }
+
+    /// <summary>A page of another origin needs leave by CORS to send this header, and never gets it. Unlike a comparison with Host, that holds behind a proxy.</summary>
+    private static bool IsLoginOfOwnPage(HttpRequest request) => request.Path.Value == "/login" && request.Headers.ContainsKey("DEngine-Page");
 
     /// <summary>/v3beta and /v3alpha are among them.</summary>
     private static bool IsEtcdPath(string? path) => path is "/version" or "/health" or "/livez" or ['/', 'v', '3', ..];

@@ -9,14 +9,14 @@ internal static class LeaderView
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The leader's <c>members</c> as JSON; null: it does not answer in time, or leads no more.</summary>
-    public static async Task<string?> MembersAsync(HttpContext context, EmbeddedEngine engine, LeaderInfo leader)
+    public static async Task<string?> MembersAsync(HttpContext context, EmbeddedEngine engine, LeaderInfo leader, string path = "/cluster?view=own")
     {
         if (!NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         patience.CancelAfter(Patience);
         try
         {
-            using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, "/cluster?view=own"));
+            using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, path));
             Callers.PassOn(context, request);
             using HttpResponseMessage response = await NodeCalls.Of(engine).SendAsync(request, patience.Token).ConfigureAwait(false);
             byte[] body = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using DEngine.Engine;
 using DEngine.Server.Metrics;
+using DEngine.Server.Page;
 
 namespace DEngine.Server.Http;
 
@@ -20,15 +21,25 @@ internal sealed class NodeHandle : IDisposable
     /// <summary>Null while it is starting.</summary>
     public MetricsCollector? Metrics => _metrics;
 
+    public ActivityRing Activity { get; } = new();
+
     public StartProgress Progress { get; } = new();
 
     /// <summary>Ends the requests that would never end by themselves.</summary>
     public CancellationToken Stopping => _stopping.Token;
 
     /// <summary>Once.</summary>
-    public void Set(EmbeddedEngine engine) => (_metrics, _engine) = (new MetricsCollector(engine.Metrics), engine);
+    public void Set(EmbeddedEngine engine)
+    {
+        Activity.Start(engine);
+        (_metrics, _engine) = (new MetricsCollector(engine.Metrics), engine);
+    }
 
-    public void Dispose() => _metrics?.Dispose();
+    public void Dispose()
+    {
+        Activity.Dispose();
+        _metrics?.Dispose();
+    }
 
     /// <summary>From now on this node is not ready, so that load balancers turn away before connections are cut.</summary>
     public void SetStopping() => _ = _stopping.CancelAsync();

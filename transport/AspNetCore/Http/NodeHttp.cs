@@ -37,7 +37,7 @@ internal sealed partial class NodeHttp : IHttpApi
 
             HandedOverConnections checks = new(loggers.CreateLogger(HandedOverConnections.Category));
             http._monitoring = await HttpServer.StartAsync(
-                checks, Routes.Monitoring(http._node, new ClusterApi(http._node, limits), hangsUp: () => true), bodyBytesMax: 0, loggers).ConfigureAwait(false);
+                checks, Routes.MonitoringPort(http._node, limits), bodyBytesMax: 0, loggers).ConfigureAwait(false);
             http._monitoringPort = new MonitoringPort(
                 await ListenForMonitoringAsync(options).ConfigureAwait(false), checks.Offer, trouble => LogTrouble(log, trouble), onFatal ?? (error => LogFailed(log, error)));
             return http;

@@ -1,5 +1,6 @@
 using DEngine.Configuration;
 using DEngine.Server.Metrics;
+using DEngine.Server.Page;
 
 namespace DEngine.Server.Http;
 
@@ -45,10 +46,21 @@ internal static class Routes
         routes.ForRoot("/machines/skip", Order(machines.SkipAsync));
         routes.ForRoot("/machines/adopt", Order(machines.AdoptAsync));
         routes.ForAnyone("/lock", Later("there are no locks over HTTP; use 'dengine lock', or a /txn that puts an absent key with a lease"));
+        AddPage(routes, node, limits);
         return new(routes.Routes);
     }
 
-    /// <summary>On the port for metrics and health, when there is one: what shows state and changes none.</summary>
+    /// <summary>On the port for metrics and health, when there is one. It knows no logins, so its page has no keys.</summary>
+    public static Dictionary<string, HttpRoute> MonitoringPort(NodeHandle node, RequestLimits limits)
+    {
+        Dictionary<string, HttpRoute> routes = Monitoring(node, new ClusterApi(node, limits), hangsUp: () => true);
+        foreach (string path in PageFiles.Paths)
+            routes.Add(path, Check(PageFiles.ServeAsync, hangsUp: () => true));
+        routes.Add("/ui/state", Check(new StateApi(node, isMonitoringPort: true).StateAsync, hangsUp: () => true));
+        return routes;
+    }
+
+    /// <summary>Metrics and health, wherever they are served.</summary>
     public static Dictionary<string, HttpRoute> Monitoring(NodeHandle node, ClusterApi cluster, Func<bool> hangsUp) => new()
     {
         ["/metrics"] = Check(context => MetricsAsync(context, node), hangsUp),
@@ -57,6 +69,21 @@ internal static class Routes
         ["/primary"] = Check(cluster.PrimaryAsync, hangsUp),
         ["/replica"] = Check(cluster.ReplicaAsync, hangsUp),
     };
+
+    private static void AddPage(RouteTable routes, NodeHandle node, RequestLimits limits)
+    {
+        StateApi state = new(node, isMonitoringPort: false);
+        BrowseApi browse = new(node, limits);
+        foreach (string path in PageFiles.Paths)
+            routes.ForAnyone(path, Get(PageFiles.ServeAsync));
+        routes.ForAnyone(StateApi.MembersPath, Get(state.MembersAsync));
+        routes.ForUsers("/ui/state", Get(state.StateAsync));
+        routes.ForUsers("/ui/readable", Get(browse.ReadableAsync));
+        routes.ForUsers("/ui/keys", Get(browse.KeysAsync));
+        routes.ForUsers("/ui/history", Get(browse.HistoryAsync));
+        routes.ForUsers("/ui/leases", Get(browse.LeasesAsync));
+        routes.ForUsers("/ui/locks", Get(browse.LocksAsync));
+    }
 
     /// <summary>Health checks have a few places of their own, and leave them after one answer. Which place one has is not known here.</summary>
     private static HttpRoute Check(Func<HttpContext, Task> handler, Func<bool> hangsUp) => Get(context =>

@@ -91,6 +91,8 @@ internal sealed class DevCommand(Terminal terminal)
               await using var store = DEngineClient.Connect("{{address}}");
               await store.PutAsync("greeting", "hello");
 
+            The live page is at http://{{address}}/ui
+
             """;
     }
 }

@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using DEngine.Server.Tests.Processes;
+using DEngine.Simulation.Tests.Reporting;
+using Microsoft.Playwright;
+
+namespace DEngine.Server.Tests.Page;
+
+/// <summary>The live page in the machine's Chromium. At its end there must have been no script error, no breach of the policy, no write and no outside request.</summary>
+internal sealed class BrowserTab(IPlaywright driver, IBrowser browser, IPage page) : IAsyncDisposable
+{
+    private readonly ConcurrentQueue<string> _faults = new();
+
+    public IPage Page => page;
+
+    public static async Task<BrowserTab> OpenAsync(string origin)
+    {
+        IPlaywright driver = await Playwright.CreateAsync();
+        IBrowser browser = await driver.Chromium.LaunchAsync(new()
+        {
+            ExecutablePath = Browser.Path,
+            Args = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"],
+        });
+        IPage page = await browser.NewPageAsync(new() { IgnoreHTTPSErrors = true });
+        BrowserTab tab = new(driver, browser, page);
+        page.SetDefaultTimeout((float)RealCluster.Patience.TotalMilliseconds);
+        page.PageError += (_, error) => tab._faults.Enqueue(error);
+        page.Console += (_, line) =>
+        {
+            if (line.Type == "error" && !line.Text.StartsWith("Failed to load resource", StringComparison.Ordinal)) tab._faults.Enqueue(line.Text);
+        };
+        page.Request += (_, request) =>
+        {
+            bool isFine = request.Method == "GET" ? request.Url.StartsWith($"{origin}/", StringComparison.Ordinal) : request.Url == $"{origin}/login";
+            if (!isFine) tab._faults.Enqueue($"{request.Method} {request.Url}");
+        };
+        await page.GotoAsync($"{origin}/ui");
+        return tab;
+    }
+
+    public Task ShowsAsync(string selector, string text) => Assertions.Expect(page.Locator($"{selector}:visible"))
+        .ToContainTextAsync(text, new() { Timeout = (float)RealCluster.Patience.TotalMilliseconds });
+
+    /// <summary>By the keyboard.</summary>
+    public Task FollowAsync(string link) => page.GetByRole(AriaRole.Link, new() { Name = link }).First.PressAsync("Enter");
+
+    public async Task LogInAsync(string user, string password)
+    {
+        await page.GetByLabel("User").FillAsync(user);
+        await page.GetByLabel("Password").FillAsync(password);
+        await page.Keyboard.PressAsync("Enter");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await browser.DisposeAsync();
+        driver.Dispose();
+        Assert.True(_faults.IsEmpty, string.Join('\n', _faults));
+    }
+}

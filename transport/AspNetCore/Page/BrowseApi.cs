@@ -1,0 +1,64 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using DEngine.Server.Http;
+using DEngine.Store.Browsing;
+
+namespace DEngine.Server.Page;
+
+/// <summary>The page's lists of keys, versions, leases and locks. In each, <c>from</c> names the first row.</summary>
+internal sealed class BrowseApi(NodeHandle node, RequestLimits limits)
+{
+    public Task ReadableAsync(HttpContext context) => WriteAsync(context, node.Require().StoreService.ReadableBy(Callers.Of(context)), PageJson.Default.KeyIntervalArray);
+
+    public Task KeysAsync(HttpContext context)
+    {
+        QueryText query = new(context.Request.QueryString.Value, "prefix", "from");
+        byte[] prefix = query.Find("prefix") ?? [];
+
+        // Here it is what follows the prefix: two long keys would not fit into a URL.
+        byte[] from = [.. prefix, .. query.Find("from") ?? []];
+        return ListAsync(context, store => store.Keys(prefix, from), PageJson.Default.ListingKeyRow);
+    }
+
+    public Task HistoryAsync(HttpContext context)
+    {
+        QueryText query = new(context.Request.QueryString.Value, "key", "from");
+        (byte[] key, long from) = (query.Require("key"), query.FindNumber("from") ?? long.MaxValue);
+        RequestReader.JudgeKey(key.Length, limits);
+        return ListAsync(context, store => store.History(key, from), PageJson.Default.ListingVersionRow, key);
+    }
+
+    public Task LeasesAsync(HttpContext context)
+    {
+        long from = new QueryText(context.Request.QueryString.Value, "from").FindNumber("from", min: long.MinValue) ?? long.MinValue;
+        return ListAsync(context, store => store.Leases(from), PageJson.Default.ListingLeaseRow);
+    }
+
+    public Task LocksAsync(HttpContext context)
+    {
+        byte[] from = new QueryText(context.Request.QueryString.Value, "from").Find("from") ?? [];
+        return ListAsync(context, store => store.Locks(from), PageJson.Default.ListingLockRow);
+    }
+
+    private async Task ListAsync<T>(HttpContext context, Func<StoreBrowser, T> list, JsonTypeInfo<T> type, byte[]? key = null)
+    {
+        T rows = await node.Require().StoreService.BrowseAsync(Callers.Of(context), key, list, context.RequestAborted).ConfigureAwait(false);
+        await WriteAsync(context, rows, type).ConfigureAwait(false);
+    }
+
+    private async Task WriteAsync<T>(HttpContext context, T answer, JsonTypeInfo<T> type)
+    {
+        byte[] body = [.. JsonSerializer.SerializeToUtf8Bytes(answer, type), (byte)'\n'];
+        long held = 0;
+        if (!limits.Memory.TryHold(ref held, body.Length)) throw new ApiException(ApiError.NoRoom);
+        try
+        {
+            context.Response.Headers.CacheControl = "no-store";
+            await ApiResponse.WriteTextAsync(context, ApiResponse.Json, body).ConfigureAwait(false);
+        }
+        finally
+        {
+            limits.Memory.Release(ref held);
+        }
+    }
+}

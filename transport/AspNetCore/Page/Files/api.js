@@ -1,0 +1,53 @@
+// Requests to the page's own node. The token lasts as long as the tab.
+
+import { ofUrl, toUrl } from './bytes.js';
+
+const TOKEN = 'dengine-token';
+
+/** The node has answered with an error. Any other failure means that it has not answered. */
+export class Refusal extends Error {
+  constructor(answer) {
+    super(answer.message);
+    this.code = answer.error;
+    this.compactRevision = answer.compact_revision;
+  }
+}
+
+export const explain = error => error instanceof Refusal ? error.message : 'The node does not answer.';
+
+function withQuery(path, parameters = {}) {
+  const pairs = Object.entries(parameters).filter(([, value]) => value != null).map(([name, value]) => `${name}=${toUrl(String(value))}`);
+  return pairs.length ? `${path}?${pairs.join('&')}` : path;
+}
+
+/** The address of a view, so that it can be shared and the browser's Back works. */
+export const link = (view, parameters) => withQuery(`#${view}`, parameters);
+
+export function place() {
+  const [view, query = ''] = location.hash.slice(1).split('?');
+  return { view, parameters: Object.fromEntries(query.split('&').map(pair => pair.split('=').map(ofUrl))) };
+}
+
+export const hasToken = () => sessionStorage.getItem(TOKEN) !== null;
+
+export const forgetToken = () => sessionStorage.removeItem(TOKEN);
+
+export async function request(path, parameters, options) {
+  const login = hasToken() ? { Authorization: `Bearer ${sessionStorage.getItem(TOKEN)}` } : {};
+  const response = await fetch(withQuery(path, parameters), { ...options, cache: 'no-store', headers: { ...login, ...options.headers } });
+  if (!response.ok) throw new Refusal(await response.json());
+  return response;
+}
+
+export const get = async (path, parameters, timeoutMs = 30000) => (await request(path, parameters, { signal: AbortSignal.timeout(timeoutMs) })).json();
+
+export async function logIn(user, password) {
+  const response = await request('login', {}, { method: 'POST', headers: { 'DEngine-Page': '1' }, body: JSON.stringify({ user, password }) });
+  sessionStorage.setItem(TOKEN, (await response.json()).token);
+}
+
+/** Waits, and goes on waiting while the tab is hidden: a page that is not looked at does not poll. */
+export async function rest(ms) {
+  await new Promise(resolve => setTimeout(resolve, ms));
+  if (document.hidden) await new Promise(resolve => document.addEventListener('visibilitychange', resolve, { once: true }));
+}

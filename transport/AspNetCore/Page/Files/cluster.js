@@ -1,0 +1,49 @@
+// The members, and the numbers of the store.
+
+import { byId, el, prose, show } from './dom.js';
+import { count, duration, size, whole } from './format.js';
+import { isOut, pageOf, problemOf } from './verdict.js';
+
+const LEARNERS = { promotable: 'It gets a vote when it has caught up.', read_only: 'It serves reads, and has no vote.', no_vote: 'It has no vote yet.', not_joined: 'It has not joined yet.' };
+
+const facts = named => Object.entries(named).filter(([, value]) => value).map(([name, value]) => el('div', el('dt', name), el('dd', value)));
+
+function cardOf(member, state) {
+  const role = member.problem === 'unreachable' ? 'unreachable' : member.role;
+  const leads = role === 'leader';
+  const tone = isOut(member) ? 'bad' : member.problem ? 'warn' : 'good';
+  const [wrong, advice] = member.problem ? problemOf(member) : [];
+  return el(`article.card.member${leads ? '.leader' : ''}`, { 'aria-label': `Node ${member.id}` },
+    el('div.row',
+      el('h3', el(`span.dot.${tone}`), `Node ${member.id}`, member.id === state.node_id && el('span.muted', ' · this node')),
+      el(`span.pill.${leads ? 'accent' : isOut(member) ? 'bad' : 'muted'}`, role[0].toUpperCase() + role.slice(1))),
+    el('a', { href: pageOf(state, member) }, member.address),
+    el('dl', facts(leads ? { Term: whole(state.term), 'Log index': member.match_index !== null && whole(member.match_index) } : {
+      // A new leader takes a member that it has never heard to hold nothing.
+      Lag: member.lag !== null && member.last_heard_ms !== null && count(member.lag, 'entry', 'entries'),
+      'Round trip': member.round_trip_us !== null && duration(member.round_trip_us / 1e6),
+      'Last heard': member.last_heard_ms !== null && (member.last_heard_ms < 1000 ? 'just now' : `${duration(Math.round(member.last_heard_ms / 1000))} ago`),
+    })),
+    wrong ? el('p.problem', el(`span.${tone}`, `It ${wrong}. `), prose(advice)) : LEARNERS[member.status] && el('p.problem.muted', LEARNERS[member.status]));
+}
+
+function whyNoKeys(state) {
+  if (!state.monitoring_port) return 'This node has no key-value store, so it shows no keys.';
+  const self = state.members.find(member => member.id === state.node_id);
+  return ['The monitoring port shows no keys.', self && [' They are on ', el('a', { href: pageOf(state, self) }, 'the node’s own port'), '.']];
+}
+
+export function showCluster(state) {
+  show(byId('seen-by'), state.seen_by_leader ? 'As the leader sees them' : `As node ${state.node_id} sees them in term ${whole(state.term)}. Only a leader knows lag and round trips.`);
+  show(byId('members'), state.members.map(member => cardOf(member, state)));
+  show(byId('activity'), `Activity at node ${state.node_id}`);
+  show(byId('store'), facts({
+    Keys: whole(state.store_keys),
+    Size: size(state.store_live_bytes) + (state.store_quota_bytes ? ` of ${size(state.store_quota_bytes)}` : ''),
+    Leases: whole(state.store_leases),
+    Revision: whole(state.store_revision),
+    History: size(state.store_history_bytes),
+    Snapshot: state.snapshot_index ? size(state.snapshot_bytes) : 'none yet',
+  }));
+  show(byId('no-keys'), !state.shows_keys && whyNoKeys(state));
+}

@@ -1,0 +1,88 @@
+// Follows the node's state, and switches between the login and the views.
+
+import { Refusal, explain, forgetToken, get, hasToken, logIn, place, rest } from './api.js';
+import { showCluster } from './cluster.js';
+import { byId, el, show } from './dom.js';
+import { openKeys } from './keys.js';
+import { openLeases, openLocks } from './leases.js';
+import { addSamples, missingSamples, showActivity } from './plots.js';
+import { judge, judgeFailure } from './verdict.js';
+import { openWatch } from './watch.js';
+
+const POLL_MS = 500;
+
+// Longer than a node without a leader takes to refuse a login.
+const PATIENCE_MS = 3000;
+
+const VIEWS = new Map([['keys', openKeys], ['leases', openLeases], ['locks', openLocks], ['watch', openWatch]]);
+
+let state, heardAt, failure, view, leaving;
+
+function navigate() {
+  leaving?.abort();
+  leaving = new AbortController();
+  const asked = place();
+  view = state && (state.shows_keys && VIEWS.has(asked.view) ? asked.view : 'cluster');
+  byId('tabs').hidden = !state?.shows_keys;
+  for (const tab of byId('tabs').children) tab.setAttribute('aria-current', tab.hash === `#${view}`);
+  for (const section of document.querySelectorAll('[data-view]')) section.hidden = section.dataset.view !== view;
+  VIEWS.get(view)?.(asked.parameters, leaving.signal);
+  render();
+}
+
+function render() {
+  const verdict = failure ? judgeFailure(failure, state, heardAt) : state && judge(state);
+  const isShown = verdict && (view === 'cluster' || verdict.tone !== 'good');
+  show(byId('verdict'), isShown && el(`div.card.verdict.${verdict.tone}`, el('h2', el('span.dot'), verdict.title), verdict.lines.map(line => el('p', line))));
+  show(byId('node'), state && [el(failure ? 'span.dot.bad' : 'span.dot.good'), state.user ? `${state.user} at node ${state.node_id}` : `Node ${state.node_id}`]);
+  document.title = verdict ? `${verdict.title} · DEngine` : 'DEngine';
+  document.body.classList.toggle('stale', Boolean(failure));
+  byId('logout').hidden = !state?.user || !hasToken();
+  if (view !== 'cluster') return;
+  showCluster(state);
+  showActivity();
+}
+
+function askForLogin() {
+  const form = byId('login');
+  show(byId('login-error'), hasToken() && 'Your login has ended.');
+  forgetToken();
+  state = failure = undefined;
+  navigate();
+  form.hidden = false;
+  form.elements.user.focus();
+  form.onsubmit = async event => {
+    event.preventDefault();
+    try {
+      await logIn(form.elements.user.value, form.elements.password.value);
+    } catch (error) {
+      if (error.code !== 'auth_not_enabled') return show(byId('login-error'), explain(error));
+    }
+
+    // A fresh page holds nothing of the user before.
+    location.reload();
+  };
+}
+
+async function follow() {
+  for (;; await rest(POLL_MS)) {
+    const showedKeys = state?.shows_keys;
+    try {
+      state = await get('ui/state', missingSamples(), PATIENCE_MS);
+      [heardAt, failure] = [Date.now(), undefined];
+      addSamples(state);
+    } catch (error) {
+      if (error instanceof Refusal && error.code === 'unauthenticated') return askForLogin();
+      failure = error;
+    }
+    if (state?.shows_keys === showedKeys) render();
+    else navigate();
+  }
+}
+
+byId('logout').onclick = () => {
+  forgetToken();
+  location.reload();
+};
+addEventListener('hashchange', navigate);
+follow();

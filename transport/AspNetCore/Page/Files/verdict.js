@@ -1,0 +1,62 @@
+// Says in plain words how the cluster is.
+
+import { Refusal } from './api.js';
+import { el, prose } from './dom.js';
+import { clock, count, size, whole } from './format.js';
+
+/** For each problem of a member: what is wrong, and what to do. */
+const PROBLEMS = {
+  unreachable: () => ['does not answer', 'Check that it runs and can be reached; it then catches up by itself.'],
+  replaced: id => ['has another data directory', `Put its old directory back, or run \`dengine replace ${id}\`.`],
+  abandoned: id => ['holds entries that were given up', `Keep a copy of its directory, reset it, and run \`dengine replace ${id}\`.`],
+  recovering: () => ['is recovering lost data', 'It does not vote until the leader has brought it up to date.'],
+  needs_snapshot: () => ['needs a snapshot', 'It is too far behind for the log, so the leader sends it the whole state.'],
+  lagging: () => ['is behind', 'If its lag does not fall, check its disk and its network.'],
+  storage_full: () => ['has a full disk', 'Free some space in its data directory. It needs no restart.'],
+};
+
+export const problemOf = member => PROBLEMS[member.problem]?.(member.id) ?? [`reports ${member.problem}`, ''];
+
+export const isOut = member => ['unreachable', 'replaced', 'abandoned', 'recovering'].includes(member.problem);
+
+export const pageOf = (state, member) => `${state.scheme}://${member.address.replace(/^(0\.0\.0\.0|\[::\])(?=:)/, location.hostname)}/ui`;
+
+function marginOf(members) {
+  const voters = members.filter(member => member.voter);
+  const working = voters.filter(voter => !isOut(voter)).length;
+  const spare = working - Math.floor(voters.length / 2) - 1;
+  if (voters.length === 1) return 'It is the only voter, so no other node can take over.';
+  const outlook = spare > 0 ? `writes go on if any ${spare === 1 ? 'one of them fails' : `${spare} of them fail`}` : spare === 0 ? 'writes stop if one of them fails' : 'that is no majority';
+  return `${working === voters.length ? 'All' : `Only ${working} of`} ${voters.length} voters are working, and ${outlook}.`;
+}
+
+function* warningsOf(state) {
+  for (const member of state.members.filter(member => member.problem)) yield `Node ${member.id} ${problemOf(member)[0]}`;
+  if (!state.seen_by_leader) yield 'The leader does not report on its members';
+  if (state.halted_state_machines) yield `This node has halted ${count(state.halted_state_machines, 'state machine')}`;
+  if (state.relies_on_witness) yield 'New writes may have only one full copy';
+  if (state.store_quota_bytes && state.store_live_bytes >= 0.9 * state.store_quota_bytes) {
+    yield `The store has used ${size(state.store_live_bytes)} of its ${size(state.store_quota_bytes)}`;
+  }
+}
+
+export function judge(state) {
+  if (state.problem || !state.leader) {
+    return { tone: 'bad', title: `Node ${state.node_id} ${state.leader ? 'is not ready' : 'has no leader'}`, lines: [prose(state.problem ?? 'An election is under way.')] };
+  }
+  const [first, ...others] = warningsOf(state);
+  const lines = [...others.map(warning => `${warning}.`), `Node ${state.leader} leads in term ${whole(state.term)}. ${state.seen_by_leader ? marginOf(state.members) : ''}`];
+  return first ? { tone: 'warn', title: first, lines } : { tone: 'good', title: 'The cluster is healthy', lines };
+}
+
+/** The state is the last one that the node gave, if any. */
+export function judgeFailure(error, state, heardAt) {
+  const name = state ? `Node ${state.node_id}` : 'This node';
+  const others = state?.members.filter(member => member.id !== state.node_id) ?? [];
+  const lines = [
+    error instanceof Refusal && prose(error.message),
+    `${state ? `Below is what it last said, at ${clock(heardAt)}. ` : ''}This page goes on by itself when the node is back.`,
+    others.length > 0 && ['The others may still be serving:', others.map(member => el('a', { href: pageOf(state, member) }, `Open node ${member.id}`))],
+  ];
+  return { tone: 'bad', title: error instanceof Refusal ? `${name} is not ready` : `${name} is gone or out of reach`, lines: lines.filter(Boolean) };
+}

@@ -1,0 +1,45 @@
+using DEngine.Server.Http;
+
+namespace DEngine.Server.Page;
+
+/// <summary>Serves the files of the live page, which are resources of this assembly and named by their paths.</summary>
+internal static class PageFiles
+{
+    private const string Folder = "/ui/";
+    private const string Index = Folder + "index.html";
+
+    /// <summary>With trusted types the browser refuses to make markup of any string, even if a script of ours asked for it.</summary>
+    private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
+        + "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
+
+    public static IReadOnlyList<string> Paths { get; } =
+        ["/ui", Folder, .. typeof(PageFiles).Assembly.GetManifestResourceNames().Where(name => name.StartsWith(Folder, StringComparison.Ordinal))];
+
+    public static Task ServeAsync(HttpContext context)
+    {
+        // All links are relative to /ui, so that a proxy may put a path in front.
+        string path = context.Request.Path.Value!;
+        if (path is Folder or Index)
+        {
+            context.Response.Redirect("../ui");
+            return Task.CompletedTask;
+        }
+
+        string name = path == "/ui" ? Index : path;
+        using Stream file = typeof(PageFiles).Assembly.GetManifestResourceStream(name)!;
+        byte[] content = new byte[file.Length];
+        file.ReadExactly(content);
+        IHeaderDictionary headers = context.Response.Headers;
+        (headers.ContentSecurityPolicy, headers.XContentTypeOptions, headers.CacheControl, headers["Referrer-Policy"]) = (Policy, "nosniff", "no-cache", "same-origin");
+        return ApiResponse.WriteTextAsync(context, $"{MediaTypeOf(name)}; charset=utf-8", content);
+    }
+
+    private static string MediaTypeOf(string name) => Path.GetExtension(name) switch
+    {
+        ".html" => "text/html",
+        ".css" => "text/css",
+        ".js" => "text/javascript",
+        ".svg" => "image/svg+xml",
+        _ => throw new InvalidOperationException($"{name} has no known media type"),
+    };
+}

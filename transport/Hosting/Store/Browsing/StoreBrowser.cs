@@ -1,0 +1,124 @@
+using System.Globalization;
+using DEngine.Core.StateMachine.Access;
+using DEngine.Core.StateMachine.KeyValue;
+
+namespace DEngine.Store.Browsing;
+
+/// <summary>Lists one published state for a person. A list leaves out what the caller may not read, and is short however large the store and its values are.</summary>
+/// <param name="root">The state.</param>
+/// <param name="rights">The caller's.</param>
+/// <param name="intervals">The keys that those let it read, in order of their starts. They may overlap.</param>
+internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterval[] intervals)
+{
+    private const int RowsMax = 50;
+    private const int VersionsMax = 10;
+    private const int LeaseKeysMax = 3;
+    private const int PreviewBytes = 120;
+    private const int ValueBytes = 16 << 10;
+
+    private static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder = Comparer<ReadOnlyMemory<byte>>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
+
+    /// <summary>The keys with a prefix. Those with a slash behind the prefix are gathered in folders.</summary>
+    public Listing<KeyRow> Keys(byte[] prefix, byte[] from) => Cut(KeysAndFolders(prefix, from), RowsMax);
+
+    /// <summary>The changes of a key that history keeps, from a revision backwards.</summary>
+    public Listing<VersionRow> History(byte[] key, long from) =>
+        Cut(VersionsOf(key).SkipWhile(record => record.ModifyRevision > from).Select(record => Describe(record, ValueBytes)), VersionsMax);
+
+    public Listing<LeaseRow> Leases(long from)
+    {
+        bool seesAll = rights.MayRead(KeyRange.All);
+        return Cut(root.Leases.From(from).Where(lease => seesAll || ReadableKeysOf(lease).Any()).Select(lease =>
+        {
+            LeaseInfo times = lease.ToInfo(root.Header.Clock);
+            int count = seesAll ? lease.Keys.Count : ReadableKeysOf(lease).Count();
+            return new LeaseRow(TextOf(lease.Id), times.Remaining.TotalSeconds, times.TimeToLive.TotalSeconds, count, [.. ReadableKeysOf(lease).Take(LeaseKeysMax)]);
+        }), RowsMax);
+    }
+
+    /// <summary>The store knows no locks, so they are found by the form of their keys (<see cref="LockQueue"/>). That walks all leases.</summary>
+    public Listing<LockRow> Locks(byte[] from)
+    {
+        SortedList<ReadOnlyMemory<byte>, (KeyValueRecord Holder, int Waiting)> first = new(KeyOrder);
+        foreach ((ReadOnlyMemory<byte> name, KeyValueRecord contender) in Contenders().Where(found => KeyOrder.Compare(found.Name, from) >= 0))
+        {
+            first[name] = first.TryGetValue(name, out (KeyValueRecord Holder, int Waiting) queue)
+                ? (contender.CreateRevision < queue.Holder.CreateRevision ? contender : queue.Holder, queue.Waiting + 1)
+                : (contender, 0);
+            if (first.Count > RowsMax + 1) first.RemoveAt(RowsMax + 1);
+        }
+
+        return Cut(first.Select(queue =>
+        {
+            (KeyValueRecord holder, int waiting) = queue.Value;
+            LeaseInfo times = root.Leases.Find(holder.Lease)!.ToInfo(root.Header.Clock);
+            return new LockRow(queue.Key, RowOf(holder), holder.CreateRevision, times.Remaining.TotalSeconds, times.TimeToLive.TotalSeconds, waiting);
+        }), RowsMax);
+    }
+
+    private static Listing<TRow> Cut<TRow>(IEnumerable<TRow> rows, int max)
+        where TRow : class
+    {
+        TRow[] found = [.. rows.Take(max + 1)];
+        return found.Length > max ? new(found[..max], found[max]) : new(found, null);
+    }
+
+    private static string TextOf(long lease) => lease.ToString(CultureInfo.InvariantCulture);
+
+    private static ReadOnlyMemory<byte> Later(ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other) => KeyOrder.Compare(one, other) > 0 ? one : other;
+
+    /// <summary>Each row is one search of the tree, so a folder of a million keys costs as much as one key.</summary>
+    private IEnumerable<KeyRow> KeysAndFolders(byte[] prefix, byte[] from)
+    {
+        ReadOnlyMemory<byte> next = Later(prefix, from);
+        foreach (KeyRange readable in intervals.Select(static keys => KeyRange.Between(keys.Start, keys.End)))
+        {
+            while (TreeReader.Range(root.Tree, KeyRange.From(Later(next, readable.Start)), descending: false).FirstOrDefault() is { } record
+                && readable.Contains(record.KeyBytes) && record.KeyBytes.StartsWith(prefix))
+            {
+                int slash = record.KeyBytes[prefix.Length..].IndexOf((byte)'/');
+                KeyRow row = slash < 0 ? RowOf(record) : new(record.Key[..(prefix.Length + slash + 1)], null);
+                next = slash < 0 ? (byte[])[.. record.KeyBytes, 0] : KeyRange.Prefix(row.Key).End;
+                yield return row;
+            }
+        }
+    }
+
+    private IEnumerable<KeyValueRecord> VersionsOf(byte[] key)
+    {
+        KeyValueRecord? record = rights.MayRead(key.AsSpan()) ? TreeReader.Find(root.Tree, key) ?? TreeReader.Find(root.Deleted, key) : null;
+        for (; record is not null && record != KeyValueRecord.Compacted; record = record.Previous)
+        {
+            yield return record;
+
+            // What a compaction has given up may still be linked for a while.
+            if (record.ModifyRevision <= root.Header.CompactRevision) break;
+        }
+    }
+
+    private IEnumerable<(ReadOnlyMemory<byte> Name, KeyValueRecord Record)> Contenders()
+    {
+        foreach (LeaseRecord lease in root.Leases.Where(static lease => !lease.IsImplicit))
+        {
+            byte[] ending = new LockQueue(name: ""u8).KeyOf(lease.Id);
+            foreach (byte[] key in lease.Keys.Where(key => key.AsSpan().EndsWith(ending)))
+            {
+                // Only the whole queue tells which key holds the lock.
+                ReadOnlyMemory<byte> name = key.AsMemory(..^ending.Length);
+                if (rights.MayRead(new LockQueue(name.Span).Keys) && TreeReader.Find(root.Tree, key) is { } record) yield return (name, record);
+            }
+        }
+    }
+
+    private IEnumerable<byte[]> ReadableKeysOf(LeaseRecord lease) => lease.Keys.Where(key => rights.MayRead(key.AsSpan()));
+
+    /// <summary>A long value may lie on the disk, and is not loaded for a preview.</summary>
+    private KeyRow RowOf(KeyValueRecord record) => new(record.Key, Describe(record, root.Values.LengthOf(record) > ValueBytes ? 0 : PreviewBytes));
+
+    private VersionRow Describe(KeyValueRecord record, int bytesMax)
+    {
+        long bytes = record.IsTombstone ? 0 : root.Values.LengthOf(record);
+        int shown = (int)Math.Min(bytes, bytesMax);
+        return new(record.ModifyRevision, record.Version, record.Lease == 0 ? null : TextOf(record.Lease), bytes, shown == 0 ? default : root.Values.Load(record).Value[..shown]);
+    }
+}

@@ -1,0 +1,50 @@
+using DEngine.Core.StateMachine.Access;
+using DEngine.Engine;
+using DEngine.Network.Access;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Messages;
+using DEngine.Store.Browsing;
+
+namespace DEngine.Store;
+
+/// <content>Lists for the live page.</content>
+internal sealed partial class StoreService
+{
+    /// <summary>An eventual read where the configuration allows one, so that keys can be looked at while there is no leader.</summary>
+    /// <param name="caller">Sees what it may read.</param>
+    /// <param name="key">Refuse the caller unless it may read this one; null: any user may ask.</param>
+    /// <param name="list">Must not keep the browser.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public async Task<T> BrowseAsync<T>(Caller caller, byte[]? key, Func<StoreBrowser, T> list, CancellationToken cancellationToken)
+    {
+        _ = Store;
+        await Access.DemandAsync(caller, "browse", key, static (rights, key) => key is null || rights.MayRead(key.AsSpan()), cancellationToken).ConfigureAwait(false);
+        await reads.ConfirmAsync(reads.ConsistencyOf(ReadConsistency.Eventual), cancellationToken).ConfigureAwait(false);
+        try
+        {
+            // The rights are taken after the state, so that they are never the older of the two.
+            return Store.Read(caller, (root, asking) =>
+            {
+                (Rights rights, KeyInterval[] readable) = RightsOf(asking);
+                return list(new StoreBrowser(root, rights, readable));
+            });
+        }
+        catch (ObjectDisposedException)
+        {
+            throw new NotReadyException(NodeCondition.Stopped);
+        }
+    }
+
+    public KeyInterval[] ReadableBy(Caller caller) => RightsOf(caller).Readable;
+
+    private (Rights Rights, KeyInterval[] Readable) RightsOf(Caller caller)
+    {
+        AccessState state = Access.State;
+        CallerMark mark = caller.MarkIn(state);
+        Rights rights = state.RightsOf(mark) ?? throw Access.Refuse(caller, AccessVerdict.Unauthenticated, "browse");
+        IEnumerable<KeyRange> readable = rights.MayRead(KeyRange.All)
+            ? [KeyRange.All]
+            : state.ViewOf(mark).Roles.SelectMany(static role => role.Permissions).Select(static given => given.Keys).Where(rights.MayRead).Order(KeySet.Order);
+        return (rights, [.. readable.Select(static keys => new KeyInterval(keys.Start, keys.IsSingleKey ? (byte[])[.. keys.Start.Span, 0] : keys.End))]);
+    }
+}
