@@ -1,0 +1,157 @@
+# promtool test rules alerts.test.yml
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: A restart with one election alerts no one
+    interval: 1m
+    input_series:
+      - { series: 'up{job="dengine",instance="a"}', values: '1 1 0 1x20' }
+      - { series: 'dengine_is_leader{job="dengine",instance="a"}', values: '1 1 stale 1x20' }
+      - { series: 'dengine_is_ready{job="dengine",instance="a"}', values: '1 1 stale 0 1x20' }
+      - { series: 'dengine_leader_changes_total{job="dengine",instance="a"}', values: '9 9 stale 1x20' }
+    promql_expr_test:
+      - eval_time: 2m
+        expr: &firing count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 3m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 10m
+        expr: *firing
+        exp_samples: []
+
+  - name: A cluster whose nodes are all down has no leader
+    interval: 1m
+    input_series:
+      - { series: 'up{job="dengine",instance="a"}', values: '0x10' }
+    promql_expr_test:
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineNodeDown"}', value: 1 }
+          - { labels: '{alertname="DEngineNoLeader"}', value: 1 }
+
+  - name: The leader of another cluster hides nothing
+    interval: 1m
+    input_series:
+      - { series: 'dengine_is_leader{job="dengine",instance="a"}', values: '0x10' }
+      - { series: 'dengine_is_ready{job="dengine",instance="a"}', values: '0x10' }
+      - { series: 'dengine_is_leader{job="dengine-other",instance="b"}', values: '1x10' }
+    promql_expr_test:
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineNoLeader"}', value: 1 }
+          - { labels: '{alertname="DEngineNotReady"}', value: 1 }
+
+  - name: A member stays unwell across a change of leader
+    interval: 1m
+    input_series:
+      - { series: 'dengine_member_is_well{job="dengine",instance="a",member="3"}', values: '0 0 stale' }
+      - { series: 'dengine_member_is_well{job="dengine",instance="b",member="3"}', values: '_ _ 0x5' }
+    promql_expr_test:
+      - eval_time: 2m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineMemberUnwell"}', value: 1 }
+
+  - name: A slow disk causes elections
+    interval: 1m
+    input_series:
+      - { series: 'dengine_leader_changes_total{job="dengine",instance="a"}', values: '0+1x20' }
+      - { series: 'dengine_disk_sync_seconds_bucket{job="dengine",instance="a",le="0.25"}', values: '0+90x20' }
+      - { series: 'dengine_disk_sync_seconds_bucket{job="dengine",instance="a",le="1"}', values: '0+100x20' }
+      - { series: 'dengine_disk_sync_seconds_bucket{job="dengine",instance="a",le="+Inf"}', values: '0+100x20' }
+    promql_expr_test:
+      - eval_time: 2m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 15m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineSlowDisk"}', value: 1 }
+          - { labels: '{alertname="DEngineFrequentElections"}', value: 1 }
+
+  - name: A store without a quota is never near it
+    interval: 1m
+    input_series:
+      - { series: 'dengine_store_live_bytes{job="dengine",instance="a"}', values: '95x10' }
+      - { series: 'dengine_store_quota_bytes{job="dengine",instance="a"}', values: '0x10' }
+    promql_expr_test:
+      - eval_time: 10m
+        expr: *firing
+        exp_samples: []
+
+  - name: Room and time run out
+    interval: 1m
+    input_series:
+      - { series: 'dengine_store_live_bytes{job="dengine",instance="a"}', values: '95x10' }
+      - { series: 'dengine_store_quota_bytes{job="dengine",instance="a"}', values: '100x10' }
+      - { series: 'dengine_client_connections{job="dengine",instance="a"}', values: '99x10' }
+      - { series: 'dengine_client_connections_max{job="dengine",instance="a"}', values: '100x10' }
+      - { series: 'dengine_storage_full{job="dengine",instance="a"}', values: '0 1x10' }
+      - { series: 'dengine_tls_expiry_seconds{job="dengine",instance="a"}', values: '1209660-60x10' }
+    promql_expr_test:
+      - eval_time: 0m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 10m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineQuotaNearlyUsed"}', value: 1 }
+          - { labels: '{alertname="DEngineConnectionsNearlyUsed"}', value: 1 }
+          - { labels: '{alertname="DEngineDiskFull"}', value: 1 }
+          - { labels: '{alertname="DEngineCertificateExpires"}', value: 1 }
+
+  - name: Damage and a loss before the first scrape alert for an hour
+    interval: 1m
+    input_series:
+      - { series: 'process_start_time_seconds{job="dengine",instance="a"}', values: '0x90' }
+      - { series: 'dengine_was_damaged{job="dengine",instance="a"}', values: '1x90' }
+      - { series: 'dengine_log_repairs_total{job="dengine",instance="a"}', values: '0x90' }
+      - { series: 'dengine_losses_accepted_total{job="dengine",instance="a"}', values: '1x90' }
+    promql_expr_test:
+      - eval_time: 5m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineDamageAtStart"}', value: 1 }
+          - { labels: '{alertname="DEngineLossAccepted"}', value: 1 }
+      - eval_time: 70m
+        expr: *firing
+        exp_samples: []
+
+  - name: So do damage and a loss at a node that has long run
+    interval: 1m
+    input_series:
+      - { series: 'process_start_time_seconds{job="dengine",instance="a"}', values: '0x200' }
+      - { series: 'dengine_scrub_repairs_total{job="dengine",instance="a"}', values: '0x90 1x110' }
+      - { series: 'dengine_losses_accepted_total{job="dengine",instance="a"}', values: '0x90 1x110' }
+    promql_expr_test:
+      - eval_time: 80m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 100m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineDamageFound"}', value: 1 }
+          - { labels: '{alertname="DEngineLossAccepted"}', value: 1 }
+      - eval_time: 170m
+        expr: *firing
+        exp_samples: []
+
+  - name: A wrong state alerts at once, and a recovery only if it lasts
+    interval: 1m
+    input_series:
+      - { series: 'dengine_state_doubt_index{job="dengine",instance="a"}', values: '7 0x10' }
+      - { series: 'dengine_halted_state_machines{job="dengine",instance="a"}', values: '1 0x10' }
+      - { series: 'dengine_is_recovering{job="dengine",instance="a"}', values: '1x10' }
+    promql_expr_test:
+      - eval_time: 0m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineStatesDiffer"}', value: 1 }
+          - { labels: '{alertname="DEngineStateMachineHalted"}', value: 1 }
+      - eval_time: 6m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineRecovering"}', value: 1 }

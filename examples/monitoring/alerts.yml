@@ -1,0 +1,124 @@
+# Alerts for Prometheus. One job is one cluster.
+groups:
+  - name: dengine
+    rules:
+      - alert: DEngineNodeDown
+        expr: up{job=~"dengine.*"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not answer Prometheus."
+          description: "Start the node, or check the way to its monitoring port."
+
+      - alert: DEngineNoLeader
+        expr: max by (job) (dengine_is_leader or 0 * up{job=~"dengine.*"}) == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "No node of {{ $labels.job }} reports that it leads."
+          description: "Writes need a majority of the voters. The page /ui of any running node says what is missing."
+
+      - alert: DEngineNotReady
+        expr: dengine_is_ready == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} serves no requests."
+          description: "Its /readyz gives the reason."
+
+      - alert: DEngineMemberUnwell
+        expr: min by (job, member) (dengine_member_is_well) == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.member }} of {{ $labels.job }} is unreachable, behind or without its data."
+          description: "`dengine cluster` names the problem."
+
+      - alert: DEngineFrequentElections
+        expr: max by (job) (increase(dengine_leader_changes_total[15m])) > 4
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} has had more than four elections in 15 minutes."
+          description: "Look for slow disks, pauses and lost packets."
+
+      - alert: DEngineSlowDisk
+        expr: histogram_quantile(0.99, rate(dengine_disk_sync_seconds_bucket[5m])) > 0.25
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "One sync in a hundred takes over 250 ms at {{ $labels.instance }}."
+          description: "Give the data directory a faster disk, or one of its own."
+
+      - alert: DEngineDiskFull
+        expr: dengine_storage_full == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has no room for its log."
+          description: "Free some space. The node needs no restart."
+
+      - alert: DEngineQuotaNearlyUsed
+        expr: max by (job) (dengine_store_live_bytes / (dengine_store_quota_bytes > 0)) > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} has used over 90% of its quota."
+          description: "Delete keys, or raise store.max_bytes."
+
+      - alert: DEngineConnectionsNearlyUsed
+        expr: dengine_client_connections / dengine_client_connections_max > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has used over 90% of its connections."
+          description: "Look for a client that leaks them, or raise the limit."
+
+      - alert: DEngineRecovering
+        expr: dengine_is_recovering == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} lacks data that it has acknowledged."
+          description: "It waits for a leader. See docs/recovery.md."
+
+      - alert: DEngineDamageFound
+        expr: increase(dengine_scrub_damage_total[1h]) > 0 or increase(dengine_scrub_repairs_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has returned wrong data."
+          description: "Check the disk, and replace it if this returns."
+
+      - alert: DEngineDamageAtStart
+        expr: dengine_was_damaged + dengine_log_repairs_total > 0 and on (job, instance) time() - process_start_time_seconds < 3600
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} found damaged files when it started."
+          description: "Check the disk, and replace it if this returns."
+
+      - alert: DEngineStatesDiffer
+        expr: dengine_state_doubt_index > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} and another node have different states."
+          description: "Start all nodes, so that a majority can decide."
+
+      # A loss may be accepted before the first scrape, where increase() would miss it.
+      - alert: DEngineLossAccepted
+        expr: dengine_losses_accepted_total > 0 unless (changes(dengine_losses_accepted_total[1h]) == 0 and on (job, instance) time() - process_start_time_seconds > 3600)
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has gone on although acknowledged writes may be lost."
+          description: "Read its log, and docs/recovery.md."
+
+      - alert: DEngineStateMachineHalted
+        expr: dengine_halted_state_machines > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "A state machine has halted at {{ $labels.instance }}."
+          description: "GET /machines names it and the cause. See docs/releases.md."
+
+      - alert: DEngineCertificateExpires
+        expr: dengine_tls_expiry_seconds < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires within two weeks."
+          description: "Replace the files. The node needs no restart."

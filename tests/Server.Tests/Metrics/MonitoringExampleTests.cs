@@ -1,0 +1,86 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using DEngine.Server.Tests.Processes;
+using DEngine.Server.Tests.Tls;
+
+namespace DEngine.Server.Tests.Metrics;
+
+/// <summary>The dashboard and the alert rules of examples/monitoring.</summary>
+public sealed class MonitoringExampleTests
+{
+    [Fact]
+    public async Task A_leader_has_every_metric_and_label_that_the_dashboard_and_the_rules_use()
+    {
+        await using TlsCluster cluster = new() { Configure = (_, tls) => tls.AllowClearText = true };
+        await cluster.StartAsync(2);
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
+        string metrics = "";
+        await RealCluster.UntilAsync(async () =>
+        {
+            // These two appear with their first measurement.
+            metrics = await http.GetStringAsync(new Uri($"http://{cluster.Nodes.Endpoints[(int)(await cluster.Nodes.WaitForLeaderAsync()).NodeId - 1]}/metrics"));
+            return metrics.Contains("round_trip_seconds{", StringComparison.Ordinal) && metrics.Contains("_bucket{", StringComparison.Ordinal);
+        });
+
+        string[] rules = File.ReadAllText(PathOf("alerts.yml")).Split("- alert:")[1..];
+        foreach (string use in DashboardQueries().Select(query => query.GetRawText()).Concat(rules))
+        {
+            string[] names = Found(use, @"\b((?:dengine|process|dotnet)_\w+)");
+            Assert.True(names.Length > 0 || use.Contains("up{", StringComparison.Ordinal), $"no metric in {use}");
+            foreach (string name in names)
+            {
+                Match series = Regex.Match(metrics, $"^{name}[{{ ].*", RegexOptions.Multiline);
+                Assert.True(series.Success, $"the node has no {name}");
+                foreach (string label in Found(use, @"(?:\{\{|\$labels\.|by \((?:job, )?)(\w+)").Except(["job", "instance"]))
+                    Assert.Contains($"{label}=", series.Value, StringComparison.Ordinal);
+            }
+
+            foreach (string name in Found(use, @"(?:rate|increase)\((\w+?)(?:_bucket)?\b")) Assert.Matches($"# TYPE {name} (counter|histogram)", metrics);
+        }
+    }
+
+    [PromtoolFact]
+    public async Task Each_alert_fires_when_it_should()
+    {
+        await PromtoolAsync("check", "config", PathOf("prometheus.yml"));
+        await PromtoolAsync("test", "rules", PathOf("alerts.test.yml"));
+        Assert.Empty(Found(File.ReadAllText(PathOf("alerts.yml")), @"alert: (\w+)").Except(Found(File.ReadAllText(PathOf("alerts.test.yml")), @"(DEngine\w+)")));
+    }
+
+    [PromtoolFact]
+    public async Task Each_query_of_the_dashboard_is_PromQL()
+    {
+        var rules = DashboardQueries().Select((query, at) => new
+        {
+            record = $"query{at}",
+            expr = query.GetProperty("expr").GetString()!.Replace("$__rate_interval", "1m", StringComparison.Ordinal),
+        });
+        string file = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllTextAsync(file, JsonSerializer.Serialize(new { groups = new[] { new { name = "dashboard", rules } } }));
+            await PromtoolAsync("check", "rules", file);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    private static string PathOf(string name) => Path.Combine(AppContext.BaseDirectory, "monitoring", name);
+
+    private static string[] Found(string text, string pattern) => [.. Regex.Matches(text, pattern).Select(match => match.Groups[1].Value)];
+
+    private static IEnumerable<JsonElement> DashboardQueries()
+    {
+        JsonElement dashboard = JsonElement.Parse(File.ReadAllText(PathOf("dashboard.json")));
+        return dashboard.GetProperty("panels").EnumerateArray().SelectMany(panel => panel.GetProperty("targets").EnumerateArray())
+            .Concat(dashboard.GetProperty("annotations").GetProperty("list").EnumerateArray());
+    }
+
+    private static async Task PromtoolAsync(params string[] arguments)
+    {
+        using RealNode promtool = RealNode.Run(["promtool", .. arguments]);
+        Assert.True(await promtool.WaitForExitAsync() == 0, promtool.Said);
+    }
+}
