@@ -102,6 +102,7 @@ public sealed partial class Node
         if ((copy == ForwardedCopy.Barred ? CommandStatus.Unknown : RefusalOf(payload, waited)) is not { } refusal)
         {
             Propose(target, kind, payload.ToArray(), now);
+            if (copy == ForwardedCopy.Later) _copies.OnLaterCopyProposed(_raft.Log.LastIndex);
         }
         else if (copy == ForwardedCopy.First)
         {
@@ -224,7 +225,7 @@ public sealed partial class Node
             RemoveOldestProposal();
             Invariant.Holds(proposal.Position == entry.Position, "a proposal is answered by its own entry (X1)", proposal.Position, entry.Position);
             // The state may be wrong, and then the reply is too.
-            if (IsInDoubt) _appliedReplies.Add(new AppliedReply(proposal.Target, CommandStatus.Unknown, default));
+            if (IsInDoubt || IsRefusalOfOneCopy(status, proposal)) _appliedReplies.Add(new AppliedReply(proposal.Target, CommandStatus.Unknown, default));
             else _appliedReplies.Add(new AppliedReply(proposal.Target, ToCommandStatus(status), _replyBytes.Add(reply)));
         }
 

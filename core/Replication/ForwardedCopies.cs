@@ -27,11 +27,18 @@ internal sealed class ForwardedCopies
     private readonly Dictionary<(NodeId From, ulong Range), (long Seen, long Refused)> _ranges = [];
     private long _term;
 
+    /// <summary>Index of the newest entry of this term that a later copy has made.</summary>
+    private long _laterCopyIndex;
+
     /// <summary>A command has come that is meant for this term, which this node leads.</summary>
     public ForwardedCopy Note(NodeId from, ulong id, long term)
     {
-        if (term != _term) _ranges.Clear();
-        _term = term;
+        if (term != _term)
+        {
+            _ranges.Clear();
+            (_term, _laterCopyIndex) = (term, 0);
+        }
+
         if (!_ranges.TryGetValue((from, id >> 32), out (long Seen, long Refused) range))
         {
             if (_ranges.Count == RangesMax) return ForwardedCopy.Later;
@@ -46,4 +53,14 @@ internal sealed class ForwardedCopies
 
     /// <summary>The command that was just noted as the first copy is refused.</summary>
     public void Bar(NodeId from, ulong id) => _ranges[(from, id >> 32)] = ((uint)id, (uint)id);
+
+    public void OnLaterCopyProposed(long index) => _laterCopyIndex = index;
+
+    /// <summary>The command's entry at this index is refused. False: another copy may follow it in the log.</summary>
+    public bool TryBarBehind(long index, NodeId from, ulong id)
+    {
+        if (index < _laterCopyIndex || !_ranges.TryGetValue((from, id >> 32), out (long Seen, long Refused) range)) return false;
+        _ranges[(from, id >> 32)] = (range.Seen, Math.Max(range.Refused, (uint)id));
+        return true;
+    }
 }

@@ -261,13 +261,15 @@ public sealed class Applier
             return ApplyStatus.SessionExpired;
         }
 
+        if (Access.IsUnchecked(caller, command) && _sessions.Find(envelope.SessionId) is { } named) return AnswerUnchecked(named.Replies, envelope, out reply);
         if (envelope.Sequence == SessionEnvelope.ClosingSequence && command.IsEmpty)
         {
             _sessions.Close(envelope.SessionId);
             return ApplyStatus.Applied;
         }
 
-        var fingerprint = CommandFingerprint.Of(command);
+        // Each attempt of a native client is marked anew. A node marks its own command once, and only that mark gets the reply again.
+        var fingerprint = CommandFingerprint.Of(caller.Kind == CallerKind.SessionOwner ? command : envelope.Command);
         ApplyStatus status = _sessions.Admit(index, in envelope, fingerprint, out Session? session, out ReadOnlySpan<byte> remembered);
         if (status == ApplyStatus.SessionExpired)
         {
@@ -294,6 +296,20 @@ public sealed class Applier
         CallerKind.Anonymous => Access.State.IsEnabled && _sessions.Find(id) is { Owner: not 0 },
         _ => false,
     };
+
+    /// <summary>
+    /// Anyone may have sent the command, so it changes nothing in the session that it names. Its refusal is therefore not remembered, and speaks of this attempt
+    /// only. A repeat from before authentication was on gets its reply.
+    /// </summary>
+    private ApplyStatus AnswerUnchecked(RememberedReplies replies, scoped in SessionEnvelope envelope, out ReadOnlySpan<byte> reply)
+    {
+        bool mayBeRepeat = envelope.Sequence >= replies.AcknowledgedBelow && replies.Fits(envelope.Sequence);
+        if (mayBeRepeat && replies.TryGet(envelope.Sequence, out CommandFingerprint first, out reply) && first == CommandFingerprint.Of(envelope.Command))
+            return ApplyStatus.Duplicate;
+        AccessVerdict.Unauthenticated.ToReply(Applied.Index).Write(_reply);
+        reply = _reply.WrittenSpan;
+        return ApplyStatus.Malformed;
+    }
 
     private void Run(CallerMark caller, ReadOnlySpan<byte> command)
     {

@@ -25,6 +25,6 @@ public enum ApplyStatus
     /// <summary>Not applied: too far ahead of the first sequence that the client has not acknowledged. May be sent again after acknowledging more.</summary>
     SessionWindowExceeded,
 
-    /// <summary>Not applied: the payload is no <see cref="SessionEnvelope"/>.</summary>
+    /// <summary>Not applied: the payload is no <see cref="SessionEnvelope"/>, or lacks the caller that authentication requires.</summary>
     Malformed,
 }

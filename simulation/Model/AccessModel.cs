@@ -35,11 +35,14 @@ internal sealed class AccessModel
 
     public bool HasRole(string role) => _roles.Contains(role);
 
+    /// <summary>Whether a command needs a caller, and names none.</summary>
+    public bool LacksCaller(ReadOnlySpan<byte> command) => IsEnabled && !CallerMark.IsIn(command) && !IsOfNode(command);
+
     /// <summary>The reply to a command that is refused or changes users and roles; null: it is the store's. Takes the caller off the command.</summary>
     public byte[]? Apply(ModelState store, ref ReadOnlySpan<byte> command)
     {
         CallerMark caller = CallerMark.Take(ref command);
-        bool isOfNode = caller == default && command is [9, ..] or [0xFF, 0xFF, 0xFF, 0xFF, ..];
+        bool isOfNode = caller == default && IsOfNode(command);
         if (IsEnabled && !isOfNode && caller.Kind != CallerKind.Trusted)
         {
             string? user = Logins.FirstOrDefault(login => login.Value == caller.Login).Key;
@@ -52,6 +55,8 @@ internal sealed class AccessModel
         new StoreReply(StoreStatus.Ok, status == AccessStatus.Ok, store.Index, 0, [(long)status]).Write(new FieldWriter(bytes));
         return bytes.WrittenSpan.ToArray();
     }
+
+    private static bool IsOfNode(ReadOnlySpan<byte> command) => command is [9, ..] or [0xFF, 0xFF, 0xFF, 0xFF, ..];
 
     private static (string Start, string End) BoundsOf(KeyRange keys) => (
         StoreModel.Text(keys.Start.Span), keys.IsSingleKey ? $"{StoreModel.Text(keys.Start.Span)}\0" : keys.End.IsEmpty ? NoEnd : StoreModel.Text(keys.End.Span));

@@ -38,6 +38,14 @@ internal sealed class SessionModel(StoreModel store, int sessionsMax, int window
         if (id == 0) return new(ModelOutcome.Applied, store.Apply(index, command.Span));
 
         Session? session = _byUse.Find(known => known.Id == id);
+        if (session is not null && store.Access.LacksCaller(command.Span))
+        {
+            // It may be a stranger's, and leaves the session as it is.
+            return sequence >= session.First && session.Done.TryGetValue(sequence, out Done? before) && before.Command.Span.SequenceEqual(command.Span)
+                ? new("Duplicate", before.Reply)
+                : new("Malformed", store.Apply(index, command.Span));
+        }
+
         _byUse.RemoveAll(known => known.Id == id);
         if (sequence == ulong.MaxValue && command.IsEmpty) return new(ModelOutcome.Applied, []);
         if (session is null) return new("SessionExpired", BitConverter.GetBytes(Count == 0 ? index : _byUse[0].LastUse));

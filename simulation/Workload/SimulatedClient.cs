@@ -380,6 +380,7 @@ internal sealed class SimulatedClient : ISessionPort
             case OperationOutcome.NoLeader:
             case OperationOutcome.Overloaded:
             case OperationOutcome.StorageFull:
+            case OperationOutcome.Malformed when AccessRefusal.In(reply) == AccessVerdict.Unauthenticated:
             case OperationOutcome.Malformed when _plan.Machine?.CreateOld is not null:
             case OperationOutcome.Malformed when operation.Step.Store != StoreAction.None || CallerMark.IsIn(operation.Command):
                 MoveOn();

@@ -29,7 +29,7 @@ public sealed partial class DEngineClient
     private async Task<WriteResult> SubmitAgainAsync(WriteResult refused, CommandBuffer command, CancellationToken cancellationToken)
     {
         // A refusal by the log may only mean that the node had not heard of authentication, and has left out the name of the client's certificate.
-        if (refused.Refusal == AccessVerdict.Unauthenticated && (_options.User is not null || refused.Outcome == OperationOutcome.Applied) && TryLoginAgain())
+        if (refused.Refusal == AccessVerdict.Unauthenticated && (_options.User is not null || refused.Reply.Revision > 0) && TryLoginAgain())
             refused = await SubmitOnceAsync(CommandBuffer.Copy(command.Span), cancellationToken).ConfigureAwait(false);
         return refused.Refusal == AccessVerdict.Allowed ? refused : throw ErrorOf(refused.Refusal);
     }

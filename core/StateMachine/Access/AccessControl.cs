@@ -52,10 +52,15 @@ internal sealed class AccessControl(IStore? store)
         return true;
     }
 
+    /// <summary>The command has come through a node that did not know that authentication is on.</summary>
+    public bool IsUnchecked(CallerMark caller, ReadOnlySpan<byte> command) => State.IsEnabled && caller.Kind == CallerKind.Anonymous && !IsOfNode(command);
+
+    /// <summary>Only a node or the application that embeds it can propose these: no request from the network may hold one.</summary>
+    private static bool IsOfNode(ReadOnlySpan<byte> command) => MachineName.IsIn(command) || StoreCommand.IsMaintenance(command);
+
     private AccessVerdict Judge(CallerMark caller, ReadOnlySpan<byte> command)
     {
-        // Only a node or the application that embeds it can propose these: no request from the network may hold one.
-        if (caller.Kind == CallerKind.Anonymous && (MachineName.IsIn(command) || StoreCommand.IsMaintenance(command))) return AccessVerdict.Allowed;
+        if (caller.Kind == CallerKind.Anonymous && IsOfNode(command)) return AccessVerdict.Allowed;
         if (State.RightsOf(caller) is not { } rights) return AccessVerdict.Unauthenticated;
         return rights.MayRun(command, store?.Engine.Leases) ? AccessVerdict.Allowed : AccessVerdict.Denied;
     }

@@ -34,7 +34,7 @@ internal sealed partial class EngineClient : IStoreClient, IStoreChannel
         using Activity? activity = EngineActivities.Start("dengine.write");
         if (Access.IsEnabled) command = await Access.AdmitAsync(_caller, command, cancellationToken).ConfigureAwait(false);
         (OperationOutcome outcome, byte[]? reply) = await SubmitAsync(command, activity, cancellationToken).ConfigureAwait(false);
-        while (AccessRefusal.In(reply) is not AccessVerdict.Allowed and var verdict)
+        while (outcome != OperationOutcome.Unknown && AccessRefusal.In(reply) is not AccessVerdict.Allowed and var verdict)
         {
             command = await Access.ReadmitAsync(_caller, command, verdict, cancellationToken).ConfigureAwait(false);
             (outcome, reply) = await SubmitAsync(command, activity, cancellationToken).ConfigureAwait(false);

@@ -221,7 +221,7 @@ internal sealed partial class EngineClient : IKeyValueClient
         EngineActivities.End(activity, result.Outcome, OperationOutcome.Applied);
         if (result is { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.Ok }) return result.Reply;
         if (result.Reply.Status == KeyValueStatus.QuotaExceeded) throw StoreErrors.QuotaExceeded();
-        if (AccessRefusal.In(result.Reply) is not AccessVerdict.Allowed and var verdict) return await WriteAgainAsync(command, verdict, cancellationToken).ConfigureAwait(false);
+        if (result.Refusal is not AccessVerdict.Allowed and var verdict) return await WriteAgainAsync(command, verdict, cancellationToken).ConfigureAwait(false);
         throw ErrorOf(result.Outcome, "the key-value store", cancellationToken);
     }
 

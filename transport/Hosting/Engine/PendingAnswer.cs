@@ -118,12 +118,8 @@ internal sealed class PendingWrite : PendingAnswer<PendingWrite, WriteResult, Re
 
     void IOperationReceiver.OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
-        var read = default(KeyValueReply);
-        if (outcome == OperationOutcome.Applied)
-        {
-            bool isReply = KeyValueReply.TryRead(reply, out read);
-            Invariant.Holds(isReply, "the store answers with a reply");
-        }
+        bool isReply = KeyValueReply.TryRead(reply, out KeyValueReply read);
+        Invariant.Holds(isReply || outcome != OperationOutcome.Applied, "the store answers with a reply");
 
         Decide(new WriteResult(outcome, read));
     }

@@ -93,10 +93,10 @@ internal sealed partial class ClientConnection
     private static bool NamesNoSession(ReadOnlySpan<byte> payload) => BinaryPrimitives.TryReadUInt64LittleEndian(payload, out ulong session) && session == NoSession;
 
     /// <summary>The log has refused a command. On the loop's thread.</summary>
-    private CommandStatus OnRefusedByLog(AccessVerdict verdict)
+    private CommandStatus OnRefusedByLog(AccessVerdict verdict, CommandStatus status)
     {
         _ = Access?.Refuse(Caller, verdict, "write");
-        return Store is null ? CommandStatus.Malformed : CommandStatus.Applied;
+        return Store is null ? CommandStatus.Malformed : status;
     }
 
     private AccessVerdict Judge(ClientRead read, StoreAnswer? answer) =>

@@ -182,7 +182,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     /// <summary>On the loop's thread.</summary>
     void ICommandReceiver.OnCommandResult(ulong id, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
-        if (AccessRefusal.In(reply) is not AccessVerdict.Allowed and var verdict) status = OnRefusedByLog(verdict);
+        if (AccessRefusal.In(reply) is not AccessVerdict.Allowed and var verdict) status = OnRefusedByLog(verdict, status);
 
         // A transaction's reply can exceed the smallest frame that a client may name, and the loop must not fail over that.
         bool fits = reply.Length <= _frameBytesMax - ResultOverheadBytes;

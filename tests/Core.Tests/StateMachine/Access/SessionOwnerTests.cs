@@ -14,7 +14,7 @@ public sealed class SessionOwnerTests
 {
     private readonly Applier _applier = new(new KeyValueStore(), new());
     private readonly CallerMark _owner, _other;
-    private readonly ulong _session;
+    private ulong _session;
     private byte[] _reply = [];
 
     public SessionOwnerTests()
@@ -57,6 +57,43 @@ public sealed class SessionOwnerTests
         Assert.Equal(AccessVerdict.Allowed, AccessRefusal.In(_reply));
         Send(_owner, 2, Put());
         Assert.Equal(AccessVerdict.Denied, AccessRefusal.In(_reply));
+    }
+
+    [Theory]
+    [InlineData(1ul, 0ul)]
+    [InlineData(2ul, 0ul)]
+    [InlineData(900ul, 900ul)]
+    [InlineData(SessionEnvelope.ClosingSequence, 0ul)]
+    public void A_caller_that_no_node_has_checked_neither_reads_nor_changes_a_nodes_session(ulong sequence, ulong acknowledgedBelow)
+    {
+        OpenAsNode();
+        Send(CallerMark.Trusted, 1, Put());
+        byte[] first = _reply;
+
+        Send(default, sequence, sequence == SessionEnvelope.ClosingSequence ? [] : Put(), acknowledgedBelow);
+
+        Assert.NotEqual(first, _reply);
+        Assert.Equal(ApplyStatus.Duplicate, Send(CallerMark.Trusted, 1, Put()));
+        Assert.Equal(ApplyStatus.Applied, Send(CallerMark.Trusted, 2, Put()));
+        Assert.Equal(AccessVerdict.Allowed, AccessRefusal.In(_reply));
+    }
+
+    [Fact]
+    public void A_write_from_before_authentication_gets_its_reply_when_it_is_repeated()
+    {
+        Change(new(AccessAction.Disable));
+        OpenAsNode();
+        Send(default, 1, Put());
+        byte[] first = _reply;
+        Change(new(AccessAction.Enable));
+        Assert.Equal(ApplyStatus.Duplicate, Send(default, 1, Put()));
+        Assert.Equal(first, _reply);
+    }
+
+    private void OpenAsNode()
+    {
+        Apply(EntryKind.RegisterSession, default);
+        Assert.True(SessionReply.TryReadSessionId(_reply, out _session));
     }
 
     private static byte[] Put()
