@@ -2,6 +2,8 @@ using System.Text;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
+using DEngine.Store;
+using DEngine.Tls;
 
 namespace DEngine;
 
@@ -31,7 +33,7 @@ public sealed partial class DEngineClient
         // A refusal by the log may only mean that the node had not heard of authentication, and has left out the name of the client's certificate.
         if (refused.Refusal == AccessVerdict.Unauthenticated && (_options.User is not null || refused.Reply.Revision > 0) && TryLoginAgain())
             refused = await SubmitOnceAsync(CommandBuffer.Copy(command.Span), cancellationToken).ConfigureAwait(false);
-        return refused.Refusal == AccessVerdict.Allowed ? refused : throw ErrorOf(refused.Refusal);
+        return refused.Refusal == AccessVerdict.Allowed ? refused : throw ErrorOf(refused.Refusal, RequestSummary.Of(command.Span));
     }
 
     private ValueTask<ScanPage> ReadAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken) =>
@@ -64,13 +66,14 @@ public sealed partial class DEngineClient
         }
     }
 
-    private DEngineException ErrorOf(AccessVerdict verdict)
+    private DEngineException ErrorOf(AccessVerdict verdict, RequestSummary request)
     {
+        string? user = _options.User ?? (_transport.Tls?.Certificates.Current.Own is { } own ? CertificateChecks.CommonNameOf(own.TargetCertificate) : null);
         lock (_gate)
         {
             return verdict == AccessVerdict.Unauthenticated && _wires.GetValueOrDefault(_router.Connection)?.LoginFailure is { } failure
                 ? new UnauthenticatedException($"Nothing was done. {failure}")
-                : verdict.ToException();
+                : request.ToRefusal(verdict, user);
         }
     }
 

@@ -148,6 +148,8 @@ public sealed partial class DEngineClient
 
         public ulong Id => id;
 
+        public RequestSummary Summary => new("watch", StoreCodec.TryReadWatch(request)!.Keys);
+
         /// <summary>A batch, or the node's history. The node's window bounds it.</summary>
         public Channel<(WatchBatch? Batch, HistoryId History)> Items { get; } = Channel.CreateUnbounded<(WatchBatch?, HistoryId)>();
 
@@ -205,6 +207,7 @@ public sealed partial class DEngineClient
 
         public void OnWatchEnd(in ClientWatchEnd message, ReadOnlySpan<byte> text)
         {
+            if (StreamOf(message.Id) is not { } stream) return;
             DEngineException? error = message.Reason switch
             {
                 WatchEnd.Again or WatchEnd.Elsewhere => null,
@@ -212,15 +215,15 @@ public sealed partial class DEngineClient
                 WatchEnd.Overloaded => new OverloadedException(Encoding.UTF8.GetString(text)),
                 WatchEnd.UpgradeRequired => StoreErrors.UpgradeRequired(),
                 WatchEnd.HistoryChanged => StoreErrors.HistoryChanged(),
-                WatchEnd.Unauthenticated => client.ErrorOf(AccessVerdict.Unauthenticated),
-                WatchEnd.PermissionDenied => client.ErrorOf(AccessVerdict.Denied),
+                WatchEnd.Unauthenticated => client.ErrorOf(AccessVerdict.Unauthenticated, stream.Summary),
+                WatchEnd.PermissionDenied => client.ErrorOf(AccessVerdict.Denied, stream.Summary),
                 WatchEnd.TooLarge => BeyondLimits(),
                 WatchEnd.Invalid => new InvalidRequestException(Encoding.UTF8.GetString(text)),
                 _ => throw new InvariantViolationException($"unknown end of a watch {message.Reason}"),
             };
             lock (client._gate)
             {
-                if (!client._streams.Remove(message.Id, out WatchStream? stream)) return;
+                if (!client._streams.Remove(message.Id)) return;
                 stream.End(error, wasRefused: true);
                 if (message.Reason == WatchEnd.Elsewhere) client._router.OnUnfit(Id, client._clock.Now);
             }

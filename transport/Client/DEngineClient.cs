@@ -4,6 +4,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Store;
 using DEngine.Threads;
@@ -251,6 +252,9 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         public StoreAnswer? Answer { get; set; }
 
         public ReadConsistency Consistency { get; init; }
+
+        public RequestSummary Summary =>
+            !Query.IsEmpty ? RequestSummary.Of(StoreCodec.TryReadQuery(Query)) : Limit > 0 ? new("scan", KeyRange.Prefix(Key)) : new("get", KeyRange.Key(Key));
 
         public TaskCompletionSource<ScanPage> Result { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

@@ -10,7 +10,7 @@ internal enum AccessVerdict : byte
     Denied = 2,
 }
 
-/// <summary>A refusal as a reply and as an exception. Every kind of command is refused by a <see cref="KeyValueReply"/>.</summary>
+/// <summary>A refusal as a reply. Every kind of command is refused by a <see cref="KeyValueReply"/>.</summary>
 internal static class AccessRefusal
 {
     public static KeyValueReply ToReply(this AccessVerdict verdict, long index) =>
@@ -24,8 +24,4 @@ internal static class AccessRefusal
         KeyValueStatus.PermissionDenied => AccessVerdict.Denied,
         _ => AccessVerdict.Allowed,
     };
-
-    public static DEngineException ToException(this AccessVerdict verdict) => verdict == AccessVerdict.Denied
-        ? new PermissionDeniedException("Nothing was done: the user's roles do not allow this request. Keys need `dengine role grant-permission`; administration needs the role root.")
-        : new UnauthenticatedException("Nothing was done: the cluster requires a login, and this request has none that is valid. Give a user and its password, or log in again.");
 }

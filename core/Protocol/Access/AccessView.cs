@@ -2,6 +2,16 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Protocol.Access;
 
+/// <summary>What a caller wants to know of users and roles. On the wire: never renumber.</summary>
+internal enum AccessQuestion : byte
+{
+    AuthStatus = 0,
+    ListUsers = 1,
+    ListRoles = 2,
+    GetUser = 3,
+    GetRole = 4,
+}
+
 /// <summary>The users and roles that one caller may see. It holds nothing of a password.</summary>
 internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUser> Users, IReadOnlyList<StoreRole> Roles)
 {
@@ -13,6 +23,14 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
         fields.List(int.MaxValue, static fields => new StoreUser(fields.Name(), fields.Names(), fields.Flags(1)[0])), fields.Roles())
     {
         Whole = (AccessVerdict)fields.Byte((byte)AccessVerdict.Denied),
+    };
+
+    public AccessVerdict VerdictOn(StoreQuery.Users query) => query.Question switch
+    {
+        AccessQuestion.AuthStatus => AccessVerdict.Allowed,
+        AccessQuestion.GetUser when Users.Any(user => user.Name == query.Name) => AccessVerdict.Allowed,
+        AccessQuestion.GetRole when Roles.Any(role => role.Name == query.Name) => AccessVerdict.Allowed,
+        _ => Whole,
     };
 
     public void Write(FieldWriter fields)

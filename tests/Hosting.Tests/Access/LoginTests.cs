@@ -131,6 +131,8 @@ public sealed class LoginTests
         await engine.ClientWith(token).Auth.AddRoleAsync("a \"quoted\" role");
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.TokenOfAsync(user: "secret in the wrong field"));
         await using (DEngineClient app = cluster.Connect("app")) await Assert.ThrowsAsync<PermissionDeniedException>(() => app.PutAsync("other/k", "secret value").AsTask());
+        await using (DEngineClient app = cluster.Connect("app")) await Assert.ThrowsAsync<PermissionDeniedException>(() => app.Auth.ListUsersAsync());
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(null).Auth.GetRoleAsync("narrow"));
         for (int i = 0; i < 100_000; i++) engine.Access.Audit.OnRefusal(SecuredCluster.Origin, user: null, "flood", ErrorCodes.Unauthenticated);
         await engine.ClientWith(token).Auth.DisableAsync();
         await cluster.StopNodeAsync(1);
@@ -144,11 +146,33 @@ public sealed class LoginTests
         Assert.Contains("change root add_role a \"quoted\" role ok", told);
         Assert.Contains("login 192.0.2.1 unauthenticated", told);
         Assert.Contains("refusal app 127.0.0.1 put permission_denied", told);
+        Assert.Contains("refusal app 127.0.0.1 list_users permission_denied", told);
+        Assert.Contains("refusal 192.0.2.1 get_role unauthenticated", told);
         Assert.Contains("change root disable ok", told);
         Assert.DoesNotContain("secret", text, StringComparison.Ordinal);
         Assert.DoesNotContain(token, text, StringComparison.Ordinal);
         int flood = told.Count(line => line.Contains("flood", StringComparison.Ordinal));
         Assert.InRange(flood, 1, 10_000);
         Assert.Equal(100_000 - flood, lines.Sum(line => line.TryGetProperty("dropped", out JsonElement dropped) ? dropped.GetInt32() : 0));
+    }
+
+    [Fact]
+    public async Task A_refusal_names_the_user_and_the_keys_as_text()
+    {
+        await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
+        await using DEngineClient native = cluster.Connect("app");
+        foreach (IKeyValueClient app in new[] { native, cluster.Any.ClientWith(await cluster.Any.TokenOfAsync("app")) })
+        {
+            await SaysAsync("put on the key \"a?[2J\".", async () => await app.PutAsync("a\e[2J", "v"));
+            await SaysAsync("get on the key \"b\".", async () => await app.GetAsync("b"));
+            await SaysAsync("scan on the prefix \"c/\".", async () => await app.ScanAsync("c/"));
+            await SaysAsync("range on the keys from \"d\" to \"f\".", async () => await app.GetRangeAsync(KeyRange.Between("d", "f")));
+            await SaysAsync("watch on all keys.", async () => await app.WatchAsync(KeyRange.All).FirstAsync());
+            await SaysAsync("txn on the key \"g\", the key \"h\".", async () => await app.CommitAsync(Txn.If(Txn.Absent("g")).Then(Txn.Put("g", "v"), Txn.Delete("h"))));
+            await SaysAsync("get_user. It needs the role root.", () => app.Auth.GetUserAsync(new string('x', 300)));
+        }
+
+        static async Task SaysAsync(string text, Func<Task> request) =>
+            Assert.Contains($"the user \"app\" do not allow {text}", (await Assert.ThrowsAsync<PermissionDeniedException>(request)).Message, StringComparison.Ordinal);
     }
 }

@@ -28,7 +28,7 @@ public sealed class StoreAuth
 
     /// <summary>Whether logins are required. Any caller may ask.</summary>
     public async Task<StoreAuthStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
-        (await _calls.GetAccessAsync(cancellationToken).ConfigureAwait(false)).Status;
+        (await _calls.GetAccessAsync(AccessQuestion.AuthStatus, "", cancellationToken).ConfigureAwait(false)).Status;
 
     /// <summary>Adds a user without a role.</summary>
     /// <param name="name">1 to 255 bytes.</param>
@@ -66,27 +66,25 @@ public sealed class StoreAuth
 
     /// <summary>All users, in ascending order of name.</summary>
     public async Task<IReadOnlyList<StoreUser>> ListUsersAsync(CancellationToken cancellationToken = default) =>
-        Whole(await _calls.GetAccessAsync(cancellationToken).ConfigureAwait(false)).Users;
+        (await _calls.GetAccessAsync(AccessQuestion.ListUsers, "", cancellationToken).ConfigureAwait(false)).Users;
 
     /// <summary>All roles, in ascending order of name.</summary>
     public async Task<IReadOnlyList<StoreRole>> ListRolesAsync(CancellationToken cancellationToken = default) =>
-        Whole(await _calls.GetAccessAsync(cancellationToken).ConfigureAwait(false)).Roles;
+        (await _calls.GetAccessAsync(AccessQuestion.ListRoles, "", cancellationToken).ConfigureAwait(false)).Roles;
 
     /// <summary>A user; null if there is none of that name. Every user may ask for itself.</summary>
     public async Task<StoreUser?> GetUserAsync(string name, CancellationToken cancellationToken = default)
     {
-        AccessView view = await _calls.GetAccessAsync(cancellationToken).ConfigureAwait(false);
-        return (view.Users.Any(user => user.Name == name) ? view : Whole(view)).Users.FirstOrDefault(user => user.Name == name);
+        AccessView view = await _calls.GetAccessAsync(AccessQuestion.GetUser, name, cancellationToken).ConfigureAwait(false);
+        return view.Users.FirstOrDefault(user => user.Name == name);
     }
 
     /// <summary>A role; null if there is none of that name. Every user may ask for its own roles.</summary>
     public async Task<StoreRole?> GetRoleAsync(string name, CancellationToken cancellationToken = default)
     {
-        AccessView view = await _calls.GetAccessAsync(cancellationToken).ConfigureAwait(false);
-        return (view.Roles.Any(role => role.Name == name) ? view : Whole(view)).Roles.FirstOrDefault(role => role.Name == name);
+        AccessView view = await _calls.GetAccessAsync(AccessQuestion.GetRole, name, cancellationToken).ConfigureAwait(false);
+        return view.Roles.FirstOrDefault(role => role.Name == name);
     }
-
-    private static AccessView Whole(AccessView view) => view.Whole == AccessVerdict.Allowed ? view : throw view.Whole.ToException();
 
     private static InvalidRequestException ErrorOf(AccessStatus status, AccessCommand command) => status switch
     {

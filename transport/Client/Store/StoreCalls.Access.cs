@@ -9,8 +9,12 @@ internal sealed partial class StoreCalls
 {
     public StoreAuth Auth => field ??= new StoreAuth(this);
 
-    public async Task<AccessView> GetAccessAsync(CancellationToken cancellationToken) =>
-        (await QueryAsync(new StoreQuery.Users(), ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false)).Access!;
+    public async Task<AccessView> GetAccessAsync(AccessQuestion question, string name, CancellationToken cancellationToken)
+    {
+        // A name that no user or role can have would not fit on the wire.
+        var query = new StoreQuery.Users(question, AccessFields.MistakeOfName("user", name) is null ? name : "");
+        return (await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false)).Access!;
+    }
 
     public async Task<AccessStatus> ChangeAsync(AccessCommand command, CancellationToken cancellationToken)
     {

@@ -41,7 +41,7 @@ internal sealed partial class StoreService(IStore? store, EngineClient reads)
 
     private void Demand(Caller caller, StoreQuery query, StoreAnswer? answer)
     {
-        if (Access.Judge(caller, query, answer) is not AccessVerdict.Allowed and var verdict) throw Access.Refuse(caller, verdict, "query");
+        if (Access.Judge(caller, query, answer) is not AccessVerdict.Allowed and var verdict) throw Access.Refuse(caller, verdict, RequestSummary.Of(query));
     }
 
     /// <summary>The answer still has to be checked.</summary>

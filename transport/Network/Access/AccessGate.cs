@@ -2,6 +2,7 @@ using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
+using DEngine.Store;
 
 namespace DEngine.Network.Access;
 
@@ -43,9 +44,9 @@ internal sealed class AccessGate(AccessControl control, Func<CancellationToken, 
         return Judge(state, mark, command, static (rights, command) => command.IsEmpty || rights.MayRun(command, leases: null));
     }
 
-    /// <summary>Any caller may ask for users and roles, and gets what it may see.</summary>
-    public AccessVerdict Judge(Caller caller, StoreQuery query, StoreAnswer? answer) => query is StoreQuery.Users
-        ? AccessVerdict.Allowed
+    /// <summary>Before the query is answered, and again with its answer.</summary>
+    public AccessVerdict Judge(Caller caller, StoreQuery query, StoreAnswer? answer) => query is StoreQuery.Users users
+        ? (answer ?? AnswerUsers(caller)).Access!.VerdictOn(users)
         : Judge(caller, (query, answer), static (rights, read) => rights.MayAsk(read.query, read.answer));
 
     public StoreAnswer AnswerUsers(Caller caller)
@@ -56,17 +57,18 @@ internal sealed class AccessGate(AccessControl control, Func<CancellationToken, 
 
     /// <summary>Writes the refusal into the audit log.</summary>
     /// <returns>What the caller is told.</returns>
-    public DEngineException Refuse(Caller caller, AccessVerdict verdict, string operation)
+    public DEngineException Refuse(Caller caller, AccessVerdict verdict, RequestSummary request)
     {
-        DEngineException refusal = verdict.ToException();
-        audit.OnRefusal(caller.Origin, caller.UserIn(State)?.Name, operation, refusal.Code);
+        DEngineException refusal = request.ToRefusal(verdict, caller.ClaimedName);
+        audit.OnRefusal(caller.Origin, caller.UserIn(State)?.Name, request.Operation, refusal.Code);
         return refusal;
     }
 
     /// <summary>The check behind a read.</summary>
     public void Demand<T>(Caller caller, string operation, T request, Func<Rights, T, bool> isAllowed)
     {
-        if (Judge(caller, request, isAllowed) is not AccessVerdict.Allowed and var verdict) throw Refuse(caller, verdict, operation);
+        if (Judge(caller, request, isAllowed) is not AccessVerdict.Allowed and var verdict)
+            throw Refuse(caller, verdict, request is KeyRange keys ? new(operation, keys) : new(operation));
     }
 
     /// <summary>The check before a read.</summary>
@@ -110,7 +112,7 @@ internal sealed class AccessGate(AccessControl control, Func<CancellationToken, 
     /// authentication is on. Null: the present request is no administration.
     /// </summary>
     public Func<DEngineException?>? RecheckOfRequest() => _administration.Value is not var (caller, operation) ? null
-        : () => Judge(caller, 0, static (rights, _) => rights.IsRoot) is not AccessVerdict.Allowed and var verdict ? Refuse(caller, verdict, operation) : null;
+        : () => Judge(caller, 0, static (rights, _) => rights.IsRoot) is not AccessVerdict.Allowed and var verdict ? Refuse(caller, verdict, new(operation)) : null;
 
     /// <summary>The command as it enters the log: with its caller, if authentication is on.</summary>
     public ValueTask<CommandBuffer> AdmitAsync(Caller caller, CommandBuffer command, CancellationToken cancellationToken) =>
@@ -121,10 +123,10 @@ internal sealed class AccessGate(AccessControl control, Func<CancellationToken, 
     /// <summary>The log has refused a command. If this node had not heard that authentication is on, the result is the command with its caller, to be sent again.</summary>
     public async Task<CommandBuffer> ReadmitAsync(Caller caller, CommandBuffer command, AccessVerdict verdict, CancellationToken cancellationToken)
     {
-        if (CallerMark.IsIn(command.Span)) throw Refuse(caller, verdict, OperationOf(command.Span));
+        if (CallerMark.IsIn(command.Span)) throw Refuse(caller, verdict, RequestSummary.Of(command.Span));
         if (caller == Caller.Trusted) return CallerMark.Trusted.Before(command.Span);
         CommandBuffer marked = await MarkAfterCatchUpAsync(caller, command, cancellationToken).ConfigureAwait(false);
-        return CallerMark.IsIn(marked.Span) ? marked : throw Refuse(caller, verdict, OperationOf(command.Span));
+        return CallerMark.IsIn(marked.Span) ? marked : throw Refuse(caller, verdict, RequestSummary.Of(command.Span));
     }
 
     /// <summary>Logs a user in for as long as the caller is kept.</summary>
@@ -142,21 +144,6 @@ internal sealed class AccessGate(AccessControl control, Func<CancellationToken, 
         return LoginToken.Issue(user, state, DateTimeOffset.UtcNow + tokenLifetime);
     }
 
-    /// <summary>For the audit log.</summary>
-    public static string OperationOf(ReadOnlySpan<byte> command)
-    {
-        _ = CallerMark.Take(ref command);
-        return KeyValueCommand.TryRead(command, out KeyValueCommand simple) ? AuditLog.NameOf(simple.Operation)
-            : AccessCommand.TryRead(command) is { } change ? AuditLog.NameOf(change.Action)
-            : StoreCommand.TryRead(command) switch
-            {
-                StoreCommand.Transact => "txn",
-                StoreCommand.Compact => "compact",
-                null => "write",
-                _ => "lease",
-            };
-    }
-
     private static AccessVerdict Judge<T>(AccessState state, CallerMark caller, T request, Func<Rights, T, bool> isAllowed)
         where T : allows ref struct =>
         state.RightsOf(caller) is not { } rights ? AccessVerdict.Unauthenticated : isAllowed(rights, request) ? AccessVerdict.Allowed : AccessVerdict.Denied;
@@ -164,7 +151,7 @@ internal sealed class AccessGate(AccessControl control, Func<CancellationToken, 
     private async Task<CommandBuffer> MarkAfterCatchUpAsync(Caller caller, CommandBuffer command, CancellationToken cancellationToken)
     {
         await catchUp(cancellationToken).ConfigureAwait(false);
-        if (Judge(caller, command.Span, out CallerMark mark) is not AccessVerdict.Allowed and var verdict) throw Refuse(caller, verdict, OperationOf(command.Span));
+        if (Judge(caller, command.Span, out CallerMark mark) is not AccessVerdict.Allowed and var verdict) throw Refuse(caller, verdict, RequestSummary.Of(command.Span));
         return mark == default ? command : mark.Before(command.Span);
     }
 

@@ -5,6 +5,7 @@ using System.Threading.Channels;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
 using DEngine.Threads;
+using static DEngine.Store.RequestSummary;
 
 namespace DEngine.Network.Access;
 
@@ -64,9 +65,6 @@ internal sealed class AuditLog(uint node)
         if (Interlocked.Read(ref _dropped) > 0) Add("end", user: null, "ok", static _ => { });
         _lines.Writer.TryComplete();
     }
-
-    public static string NameOf<T>(T value)
-        where T : struct, Enum => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
 
     private static string Shown(ReadOnlySpan<byte> key) => Encoding.UTF8.GetString(key[..Math.Min(key.Length, KeyBytesShown)]);
 

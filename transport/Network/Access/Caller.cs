@@ -26,6 +26,9 @@ internal sealed class Caller
     /// <summary>Where the request comes from, without a port. For the audit log.</summary>
     public string Origin { get; }
 
+    /// <summary>The user that it says it is; null: none.</summary>
+    public string? ClaimedName => _name;
+
     /// <summary>It has given a token, whether or not that is valid.</summary>
     public bool HasToken { get; private init; }
 

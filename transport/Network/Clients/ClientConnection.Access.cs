@@ -8,6 +8,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
+using DEngine.Store;
 
 namespace DEngine.Network.Clients;
 
@@ -72,7 +73,7 @@ internal sealed partial class ClientConnection
         else if (envelope.Closes) AnswerHere(id, CommandStatus.Applied);
         else if (!hasCaughtUp) _pause = AdmitAfterCatchUpAsync(access, id, kind, payload.ToArray());
         else if (opensSession) AnswerHere(id, CommandStatus.Applied, BitConverter.GetBytes(NoSession));
-        else RefuseCommand(id, verdict, AccessGate.OperationOf(envelope.Command));
+        else RefuseCommand(id, verdict, RequestSummary.Of(envelope.Command));
     }
 
     private async Task AdmitAfterCatchUpAsync(AccessGate access, ulong id, EntryKind kind, byte[] payload)
@@ -82,9 +83,9 @@ internal sealed partial class ClientConnection
     }
 
     /// <summary>The status speaks of this attempt only: an earlier one may have been applied while the right was there.</summary>
-    private void RefuseCommand(ulong id, AccessVerdict verdict, string operation)
+    private void RefuseCommand(ulong id, AccessVerdict verdict, RequestSummary request)
     {
-        _ = Access!.Refuse(Caller, verdict, operation);
+        _ = Access!.Refuse(Caller, verdict, request);
         Span<byte> reply = stackalloc byte[KeyValueReply.Size];
         verdict.ToReply(index: 0).Write(reply);
         AnswerHere(id, CommandStatus.Malformed, reply);
@@ -95,7 +96,7 @@ internal sealed partial class ClientConnection
     /// <summary>The log has refused a command. On the loop's thread.</summary>
     private CommandStatus OnRefusedByLog(AccessVerdict verdict, CommandStatus status)
     {
-        _ = Access?.Refuse(Caller, verdict, "write");
+        _ = Access?.Refuse(Caller, verdict, new("write"));
         return Store is null ? CommandStatus.Malformed : status;
     }
 
@@ -109,7 +110,7 @@ internal sealed partial class ClientConnection
 
     private ReadStatus Refuse(ClientRead read, AccessVerdict verdict)
     {
-        _ = Access!.Refuse(Caller, verdict, read.IsQuery ? "query" : read.IsScan ? "scan" : "get");
+        _ = Access!.Refuse(Caller, verdict, read.IsQuery ? RequestSummary.Of(StoreCodec.TryReadQuery(read.Query)) : new(read.IsScan ? "scan" : "get"));
         return Store is null ? ReadStatus.NoStore : verdict == AccessVerdict.Denied ? ReadStatus.PermissionDenied : ReadStatus.Unauthenticated;
     }
 

@@ -28,8 +28,8 @@ internal abstract record StoreQuery
     /// <summary>The answer has a page of leases in ascending order of id.</summary>
     internal sealed record Leases(long FromId) : StoreQuery;
 
-    /// <summary>The answer has the users and roles that the caller may see.</summary>
-    internal sealed record Users : StoreQuery;
+    /// <summary>The answer has the users and roles that the caller may see. The node refuses a question that these do not answer.</summary>
+    internal sealed record Users(AccessQuestion Question, string Name = "") : StoreQuery;
 }
 
 /// <summary>The answer to a <see cref="StoreQuery"/>. Whatever was asked, it has at most the bytes of one page and one entry.</summary>

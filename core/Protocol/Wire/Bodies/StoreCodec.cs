@@ -30,8 +30,8 @@ internal static class StoreCodec
             case StoreQuery.Leases leases:
                 fields.Byte(LeasesKind).Number(leases.FromId);
                 break;
-            case StoreQuery.Users:
-                fields.Byte(UsersKind);
+            case StoreQuery.Users users:
+                fields.Byte(UsersKind).Byte((byte)users.Question).Name(users.Name);
                 break;
             default:
                 throw new InvariantViolationException($"unknown query {query}");
@@ -50,7 +50,7 @@ internal static class StoreCodec
             EvaluateKind => new StoreQuery.Evaluate(TxnCodec.Read(fields)),
             LeaseKind => new StoreQuery.Lease(fields.Number(), fields.Flags(1)[0] ? fields.Bytes() : default(ReadOnlyMemory<byte>?)),
             LeasesKind => new StoreQuery.Leases(fields.Number()),
-            _ => new StoreQuery.Users(),
+            _ => new StoreQuery.Users((AccessQuestion)fields.Byte((byte)AccessQuestion.GetRole), fields.Name()),
         };
         return fields.IsComplete && query is not StoreQuery.Evaluate { Transaction.IsReadOnly: false } ? query : null;
     }

@@ -1,0 +1,78 @@
+using System.Text;
+using System.Text.Json;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.KeyValue;
+using DEngine.Tls;
+
+namespace DEngine.Store;
+
+/// <summary>What a request asks for, without its values. Logs and spans get the operation; only the caller is told the keys.</summary>
+internal sealed record RequestSummary(string Operation, params IReadOnlyList<KeyRange> Keys)
+{
+    private const int KeysShownMax = 4;
+
+    public static RequestSummary Of(ReadOnlySpan<byte> command)
+    {
+        _ = CallerMark.Take(ref command);
+        return KeyValueCommand.TryRead(command, out KeyValueCommand simple) ? new(NameOf(simple.Operation), KeyRange.Key(simple.Key.ToArray()))
+            : AccessCommand.TryRead(command) is { } change ? new(NameOf(change.Action))
+            : StoreCommand.TryRead(command) switch
+            {
+                StoreCommand.Transact transact => new("txn", [.. KeysOf(transact.Transaction)]),
+                StoreCommand.Compact => new("compact"),
+                null => new("write"),
+                _ => new RequestSummary("lease"),
+            };
+    }
+
+    public static RequestSummary Of(StoreQuery? query) => query switch
+    {
+        StoreQuery.Ranges ranges => new("range", [.. ranges.Queries.Select(static range => range.Keys)]),
+        StoreQuery.Evaluate evaluate => new("txn", [.. KeysOf(evaluate.Transaction)]),
+        StoreQuery.Users users => new(NameOf(users.Question)),
+        StoreQuery.Leases => new("list_leases", KeyRange.All),
+        StoreQuery.Lease => new("lease"),
+        _ => new("query"),
+    };
+
+    public static string NameOf<T>(T value)
+        where T : struct, Enum => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
+
+    /// <param name="verdict">A refusal.</param>
+    /// <param name="user">The name that the caller has given; null: none.</param>
+    public DEngineException ToRefusal(AccessVerdict verdict, string? user)
+    {
+        string caller = user is null ? "this caller" : $"the user \"{CertificateChecks.Show(user)}\"";
+        if (verdict == AccessVerdict.Denied) return new PermissionDeniedException($"Nothing was done: the roles of {caller} do not allow {this}. {Remedy}");
+        return new UnauthenticatedException($"Nothing was done: the cluster requires a login for {this}, and " + (user is null
+            ? "this request has none that is valid. Give a user and its password, or log in again."
+            : $"{caller} does not exist, or its login has ended. Log in again."));
+    }
+
+    public override string ToString()
+    {
+        string[] keys = [.. Keys.Select(Show).Distinct().Take(KeysShownMax + 1)];
+        return keys.Length == 0 ? Operation : $"{Operation} on {string.Join(", ", keys.Take(KeysShownMax))}{(keys.Length > KeysShownMax ? " and more" : "")}";
+    }
+
+    private string Remedy => Operation == "lease" ? "A lease needs the permission for all its keys."
+        : Keys.Count == 0 ? "It needs the role root."
+        : "`dengine role grant-permission` grants keys.";
+
+    private static IEnumerable<KeyRange> KeysOf(TxnOperation operation) => operation switch
+    {
+        GetOperation get => [get.Keys],
+        PutOperation put => [put.Key],
+        DeleteOperation delete => [delete.Keys],
+        Txn nested => nested.Conditions.Select(static condition => condition.Keys).Concat(nested.Success.Concat(nested.Failure).SelectMany(KeysOf)),
+        _ => [],
+    };
+
+    private static string Show(KeyRange keys) =>
+        keys.IsSingleKey ? $"the key {Quote(keys.Start)}"
+        : keys.End.IsEmpty ? (keys.Start.IsEmpty ? "all keys" : $"the keys from {Quote(keys.Start)}")
+        : keys.End.Span.SequenceEqual(KeyRange.Prefix(keys.Start).End.Span) ? $"the prefix {Quote(keys.Start)}"
+        : $"the keys from {Quote(keys.Start)} to {Quote(keys.End)}";
+
+    private static string Quote(ReadOnlyMemory<byte> key) => $"\"{CertificateChecks.Show(Encoding.UTF8.GetString(key.Span))}\"";
+}
