@@ -89,6 +89,7 @@ public sealed partial class DEngineClient
                 lock (_gate)
                 {
                     wire.Connection = connection;
+                    OnDialSucceeded();
 
                     // Under the gate and before any request, so that the list comes after the greeting is judged, and before the answer to a read.
                     connection.WatchMembers();
@@ -108,7 +109,11 @@ public sealed partial class DEngineClient
         catch (Exception error) when (error is not OutOfMemoryException)
         {
             // There is no answer, or what answers is no node or does not want this client: as good as closed.
-            lock (_gate) _lastWords[endpoint.Address] = TcpSockets.ReasonOf(error);
+            lock (_gate)
+            {
+                _lastWords[endpoint.Address] = TcpSockets.ReasonOf(error);
+                OnDialFailed(endpoint.Address, error);
+            }
         }
 
         lock (_gate)
@@ -226,8 +231,8 @@ public sealed partial class DEngineClient
             failed.Result.TrySetException(status switch
             {
                 ReadStatus.Overloaded => new OverloadedException("Too many reads are waiting, on the node or in this client."),
-                ReadStatus.Stopping => client._isDisposed ? Disposed() : client.NoLeader(),
-                ReadStatus.NoLeader => client.NoLeader(),
+                ReadStatus.Stopping => client._isDisposed ? Disposed() : client.NotServed(),
+                ReadStatus.NoLeader => client.NotServed(),
                 ReadStatus.Unauthenticated => client.ErrorOf(AccessVerdict.Unauthenticated, failed.Summary),
                 ReadStatus.PermissionDenied => client.ErrorOf(AccessVerdict.Denied, failed.Summary),
                 ReadStatus.TooLarge => BeyondLimits(),

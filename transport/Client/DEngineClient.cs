@@ -175,7 +175,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     {
         OperationOutcome.Applied or OperationOutcome.Malformed =>
             new InvalidRequestException("The cluster does not take this write: its key or value is beyond the cluster's limits, or the cluster has no key-value store."),
-        OperationOutcome.NoLeader => _isDisposed ? Disposed() : NoLeader(),
+        OperationOutcome.NoLeader => _isDisposed ? Disposed() : NotServed(),
         OperationOutcome.Overloaded => new OverloadedException("Too many writes are waiting in the cluster, or in this client."),
         OperationOutcome.StorageFull => new StorageFullException(StorageFullException.WhatToDo),
         OperationOutcome.Unknown => new UnknownOutcomeException(
@@ -222,13 +222,16 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
 
     private static NotReadyException Disposed() => new("The client has been disposed of.");
 
-    private NoLeaderException NoLeader()
+    private IEnumerable<string> Addresses => Enumerable.Range(0, _endpoints.Count).Select(place => _endpoints[place].Address);
+
+    private DEngineException NotServed()
     {
         lock (_gate)
         {
-            IEnumerable<string> endpoints = Enumerable.Range(0, _endpoints.Count).Select(place => _endpoints[place].Address)
-                .Select(address => $"{address}: {_lastWords.GetValueOrDefault(address, "no answer")}");
-            return new($"No leader was found within {_options.RequestTimeout.TotalSeconds:0.#} s, and nothing was done. {string.Join("; ", endpoints)}.");
+            string reasons = string.Join("; ", Addresses.Select(address => $"{address}: {_lastWords.GetValueOrDefault(address, "no answer")}"));
+            return _isRefusedByTls
+                ? new UnauthenticatedException($"Nothing was done: TLS lets this client reach no node. Check its authority, certificate and key. {reasons}.")
+                : new NoLeaderException($"No leader was found within {_options.RequestTimeout.TotalSeconds:0.#} s, and nothing was done. {reasons}.");
         }
     }
 

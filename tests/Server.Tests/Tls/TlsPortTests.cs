@@ -56,6 +56,24 @@ public sealed class TlsPortTests
     }
 
     [Fact]
+    public async Task A_native_client_says_that_its_certificate_is_refused_and_goes_on_with_a_new_one()
+    {
+        await using TlsCluster cluster = new();
+        await cluster.StartAsync(1);
+        cluster.Write("client", cluster.Authority.Issue("old", [], Now.AddDays(-9), Now.AddDays(-2)));
+        await using DEngineClient client = cluster.Connect();
+        foreach (Task request in new Task[] { client.PutAsync("k", "v").AsTask(), client.GetAsync("k").AsTask(), client.WatchAsync("k").FirstAsync().AsTask() })
+        {
+            UnauthenticatedException refusal = await Assert.ThrowsAsync<UnauthenticatedException>(() => request.WaitAsync(RealCluster.Patience / 2));
+            Assert.Contains("expired on", refusal.Message, StringComparison.Ordinal);
+        }
+
+        cluster.Write("client", Issue(cluster.Authority, "ada"));
+        await RealCluster.UntilAsync(() => Task.FromResult(client.ConnectedNode is not null));
+        Assert.Null(await client.GetAsync("k"));
+    }
+
+    [Fact]
     public async Task A_peer_needs_a_members_certificate_although_clients_need_none()
     {
         await using TlsCluster cluster = new();

@@ -58,7 +58,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
             string reason = problem is not null ? $"its certificate {problem}"
                 : error is IOException ? "it closed the connection in the TLS handshake; is TLS on there (tls.enable_tls)?"
                 : $"the TLS handshake failed: {error.GetBaseException().Message.TrimEnd('.')}";
-            throw new TlsException(reason, error) { IsUnanswered = !isAnswered };
+            throw new TlsException(reason, error) { IsUnanswered = !isAnswered, IsRefusal = problem is not null };
         }
     }
 

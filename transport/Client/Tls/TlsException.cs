@@ -5,4 +5,7 @@ internal sealed class TlsException(string reason, Exception? cause = null) : IOE
 {
     /// <summary>The other side has shown no certificate, so it may not speak TLS at all.</summary>
     public bool IsUnanswered { get; init; }
+
+    /// <summary>One side has judged the other, where otherwise the connection may only have broken.</summary>
+    public bool IsRefusal { get; init; }
 }

@@ -1,0 +1,35 @@
+using DEngine.Tls;
+
+namespace DEngine;
+
+/// <content>Waiting does not mend a certificate, so requests end early over one. The client goes on dialling, and works again when the files are right.</content>
+public sealed partial class DEngineClient
+{
+    /// <summary>The addresses that have failed in this round of dials, and whether it was over a certificate.</summary>
+    private readonly Dictionary<string, bool> _failedDials = [];
+
+    private bool _isRefusedByTls;
+
+    /// <summary>Under the gate. A minority may only be wrongly set up, and the others may be back in time.</summary>
+    private void OnDialFailed(string address, Exception error)
+    {
+        if (_router.Connection != 0) return;
+        _failedDials[address] = error is TlsException { IsRefusal: true };
+        if (!Addresses.All(_failedDials.ContainsKey)) return;
+        _isRefusedByTls = 2 * _failedDials.Count(static dial => dial.Value) > _failedDials.Count;
+        _failedDials.Clear();
+        if (!_isRefusedByTls) return;
+
+        // The router knows whether a write may have happened over an earlier connection.
+        foreach (ulong write in _writes.Keys) _router.Cancel(write);
+        foreach (RemoteRead read in _reads.Values) read.Result.TrySetException(NotServed());
+        FailStreams(NotServed);
+    }
+
+    /// <summary>Under the gate.</summary>
+    private void OnDialSucceeded()
+    {
+        _failedDials.Clear();
+        _isRefusedByTls = false;
+    }
+}
