@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine.Access;
 using DEngine.Engine;
 using DEngine.Network.Access;
 using DEngine.Protocol.Access;
@@ -33,7 +34,7 @@ public sealed partial class EmbeddedEngine
             if (change is { Command.Action: AccessAction.Enable, Status: AccessStatus.Ok }) WarnOfClearText();
         };
         if (_loop.Access.Published.IsEnabled) WarnOfClearText();
-        _client.Access = new AccessGate(_loop.Access, CatchUpForCheckAsync, audit, TimeSpan.FromSeconds(_options.Auth.TokenTtlSecs));
+        _client.Access = new AccessGate(_loop.Access, CatchUpForCheckAsync, ForeseeAccessAsync, audit, TimeSpan.FromSeconds(_options.Auth.TokenTtlSecs));
         _auditing = VitalTask.RunAsync(() => AuditWriter.RunAsync(audit.Lines, _options.Auth.AuditLogPath, _services.LoggerFactory, NodeId), OnFatal);
     }
 
@@ -62,6 +63,18 @@ public sealed partial class EmbeddedEngine
         {
             // The node's own state decides.
             cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    private async Task<AccessState> ForeseeAccessAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _loop.CallAsync(static (node, _) => node.ForeseeAccess(), cancellationToken).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException)
+        {
+            throw new NotReadyException(NodeCondition.Stopped);
         }
     }
 

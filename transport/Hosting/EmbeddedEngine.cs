@@ -6,6 +6,7 @@ using DEngine.Core.Raft;
 using DEngine.Core.Recovery;
 using DEngine.Core.Replication;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Access;
 using DEngine.Engine;
 using DEngine.Engine.Texts;
 using DEngine.Network;
@@ -130,9 +131,10 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     {
         try
         {
-            Func<DEngineException?>? recheck = Access.RecheckOfRequest();
+            Func<AccessState, DEngineException?>? recheck = Access.RecheckOfRequest();
             DEngineException? refusal = null;
-            TResult? answer = await _loop.CallAsync((node, now) => (refusal = recheck?.Invoke()) is null ? ask(node, now) : default, cancellationToken).ConfigureAwait(false);
+            TResult? answer = await _loop.CallAsync((node, now) => (refusal = recheck?.Invoke(node.ForeseeAccess())) is null ? ask(node, now) : default, cancellationToken)
+                .ConfigureAwait(false);
             return refusal is null ? answer! : throw refusal;
         }
         catch (ObjectDisposedException)

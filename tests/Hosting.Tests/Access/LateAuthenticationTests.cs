@@ -32,4 +32,24 @@ public sealed class LateAuthenticationTests
         Assert.Equal([ErrorCodes.Unauthenticated, ErrorCodes.Unauthenticated], await request);
         Assert.Equal(0, backup.Length);
     }
+
+    [Fact]
+    [Trait("Size", "Long")]
+    public async Task A_node_without_a_leader_administers_by_the_users_in_its_log()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(2);
+        await SecuredCluster.SecureAsync(cluster.Any);
+
+        // The files as a kill leaves them: a clean stop would note what is committed.
+        Dictionary<string, byte[]> killed = RecoveryTests.FilesOf(cluster, 1);
+        for (int node = 1; node <= 2; node++) await cluster.StopNodeAsync(node);
+        RecoveryTests.PutBack(cluster, 1, killed);
+        EmbeddedEngine alone = await cluster.StartNodeAsync(1);
+        Assert.False(alone.Access.IsEnabled);
+
+        Assert.Equal([ErrorCodes.Unauthenticated, ErrorCodes.PermissionDenied, "ok"], await Task.WhenAll(OutcomeAsync(null), OutcomeAsync("app"), OutcomeAsync("root")));
+
+        Task<string> OutcomeAsync(string? user) => SecuredCluster.OutcomeOfAsync(async () =>
+            await alone.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, user is null ? null : await alone.TokenOfAsync(user)), "/accept-loss", CancellationToken.None));
+    }
 }

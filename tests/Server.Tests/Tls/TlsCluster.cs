@@ -50,7 +50,7 @@ internal sealed class TlsCluster : IAsyncDisposable
     public void Trust(params CertificateAuthority[] authorities) =>
         File.WriteAllText(PathOf("ca.pem"), string.Concat(authorities.Select(authority => authority.Root.Certificate)));
 
-    public async Task StartAsync(int nodes)
+    public async Task StartAsync(int nodes, bool lastIsWitness = false)
     {
         Trust(Authority);
         Write("client", Issue(Authority, "ada"));
@@ -59,6 +59,7 @@ internal sealed class TlsCluster : IAsyncDisposable
         _nodes = await EmbeddedTestCluster.StartAsync(nodes, services.WithHttpApi(), options =>
         {
             uint node = options.Cluster.NodeId;
+            options.Cluster.InitialCluster[^1].Witness = lastIsWitness;
             options.Tls = new TlsOptions
             {
                 EnableTls = true,

@@ -74,6 +74,22 @@ public sealed class TlsPortTests
     }
 
     [Fact]
+    public async Task A_witness_accepts_a_loss_only_from_a_member_or_root()
+    {
+        await using TlsCluster cluster = new();
+        await cluster.StartAsync(3, lastIsWitness: true);
+        Assert.Contains("a witness knows no users", await AnswerToAsync(Issue(cluster.Authority, "ada")), StringComparison.Ordinal);
+        Assert.Contains("no loss to accept", await AnswerToAsync(Issue(cluster.Authority, "root")), StringComparison.Ordinal);
+        Assert.Contains("no loss to accept", await AnswerToAsync(Issue(cluster.Authority, "node", Loopback)), StringComparison.Ordinal);
+
+        async Task<string> AnswerToAsync(IssuedCertificate shown)
+        {
+            cluster.Write("client", shown);
+            return (await Session.Run(["accept-loss", "--yes", .. cluster.ArgumentsFor(3)])).Error;
+        }
+    }
+
+    [Fact]
     public async Task A_peer_needs_a_members_certificate_although_clients_need_none()
     {
         await using TlsCluster cluster = new();

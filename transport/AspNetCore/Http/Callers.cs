@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using DEngine.Network.Access;
+using DEngine.Protocol.Access;
 using DEngine.Tls;
 
 namespace DEngine.Server.Http;
@@ -36,6 +37,22 @@ internal static class Callers
         // A token that cannot be sent is none of ours, and must not give way to the certificate.
         if (TokenOf(context) is { } token) request.Headers.TryAddWithoutValidation("Authorization", System.Text.Ascii.IsValid(token) ? token : "invalid");
         request.Headers.Add(RelayedHeader, NamePrefix + Uri.EscapeDataString(CertificateNameOf(context) ?? ""));
+    }
+
+    /// <summary>A witness knows neither users nor whether logins are required, so it goes by the certificate. In clear text anyone can pose as a member anyway.</summary>
+    public static void DemandOperatorAtWitness(HttpContext context, EmbeddedEngine engine)
+    {
+        if (!engine.Metrics.IsWitness || engine.Options.Tls is not { EnableTls: true, AllowClearText: false }) return;
+        (string path, string? name) = (context.Request.Path.Value ?? "", CertificateNameOf(context));
+        bool isMember = context.Connection.ClientCertificate is { } shown && CertificateChecks.IsMember(shown) && !context.Request.Headers.ContainsKey(RelayedHeader);
+        if (isMember || name == AccessFields.Root)
+        {
+            engine.Access.Audit.OnAdministration(OriginOf(context), name, path);
+            return;
+        }
+
+        engine.Access.Audit.OnRefusal(OriginOf(context), name, path, ErrorCodes.PermissionDenied);
+        throw new PermissionDeniedException($"Nothing was done: a witness knows no users, so {path} needs a member's certificate, or one for root. Give it with --cert and --key.");
     }
 
     private static string? CertificateNameOf(HttpContext context)

@@ -71,6 +71,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     /// <summary>An operator's order: this node goes on although acknowledged writes may be lost.</summary>
     public async Task AcceptLossAsync(HttpContext context)
     {
+        Callers.DemandOperatorAtWitness(context, node.Require());
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.GiveUp, limits, limits.BodyBytesMax).ConfigureAwait(false);
         LossAcceptance accepted = await node.Require().AcceptLossAsync(body.GiveUp, context.RequestAborted).ConfigureAwait(false);

@@ -13,9 +13,11 @@ namespace DEngine.Network.Access;
 /// </summary>
 /// <param name="control">The node's.</param>
 /// <param name="catchUp">Completes when the node has applied what is committed, or has given that up.</param>
+/// <param name="foresee">Asks the loop for the users that decide on logins and administration, which may be ahead of the published ones.</param>
 /// <param name="audit">Is told of every login and refusal.</param>
 /// <param name="tokenLifetime">Of the tokens that this node issues.</param>
-internal sealed class AccessGate(AccessControl control, Func<CancellationToken, Task> catchUp, AuditLog audit, TimeSpan tokenLifetime)
+internal sealed class AccessGate(
+    AccessControl control, Func<CancellationToken, Task> catchUp, Func<CancellationToken, Task<AccessState>> foresee, AuditLog audit, TimeSpan tokenLifetime)
 {
     private readonly PasswordLogins _logins = new();
     private readonly AsyncLocal<(Caller Caller, string Operation)?> _administration = new();
@@ -90,7 +92,7 @@ internal sealed class AccessGate(AccessControl control, Func<CancellationToken, 
 
     /// <summary>
     /// For backups, changes of members and all other administration that the log does not check. The node catches up first; without a leader, as in a recovery, its
-    /// own state decides.
+    /// own log decides.
     /// </summary>
     /// <exception cref="DEngineException">Authentication is on, and the caller has no valid login or lacks the root role.</exception>
     public Task DemandRootAsync(Caller caller, string operation, CancellationToken cancellationToken)
@@ -101,9 +103,9 @@ internal sealed class AccessGate(AccessControl control, Func<CancellationToken, 
 
         async Task JudgeAsync()
         {
-            await catchUp(cancellationToken).ConfigureAwait(false);
-            Demand(caller, operation, 0, static (rights, _) => rights.IsRoot);
-            if (IsEnabled) audit.OnAdministration(caller.Origin, caller.UserIn(State)?.Name, operation);
+            AccessState state = await NewestAsync(cancellationToken).ConfigureAwait(false);
+            if (RefuseUnlessRoot(state, caller, operation) is { } refusal) throw refusal;
+            if (state.IsEnabled) audit.OnAdministration(caller.Origin, caller.UserIn(state)?.Name, operation);
         }
     }
 
@@ -111,8 +113,8 @@ internal sealed class AccessGate(AccessControl control, Func<CancellationToken, 
     /// The check of <see cref="DemandRootAsync"/> once more, to be run on the loop with the step that it guards: a node that lagged may since have learnt that
     /// authentication is on. Null: the present request is no administration.
     /// </summary>
-    public Func<DEngineException?>? RecheckOfRequest() => _administration.Value is not var (caller, operation) ? null
-        : () => Judge(caller, 0, static (rights, _) => rights.IsRoot) is not AccessVerdict.Allowed and var verdict ? Refuse(caller, verdict, new(operation)) : null;
+    public Func<AccessState, DEngineException?>? RecheckOfRequest() =>
+        _administration.Value is var (caller, operation) ? state => RefuseUnlessRoot(state, caller, operation) : null;
 
     /// <summary>The command as it enters the log: with its caller, if authentication is on.</summary>
     public ValueTask<CommandBuffer> AdmitAsync(Caller caller, CommandBuffer command, CancellationToken cancellationToken) =>
@@ -148,6 +150,15 @@ internal sealed class AccessGate(AccessControl control, Func<CancellationToken, 
         where T : allows ref struct =>
         state.RightsOf(caller) is not { } rights ? AccessVerdict.Unauthenticated : isAllowed(rights, request) ? AccessVerdict.Allowed : AccessVerdict.Denied;
 
+    private DEngineException? RefuseUnlessRoot(AccessState state, Caller caller, string operation) =>
+        Judge(state, caller.MarkIn(state), 0, static (rights, _) => rights.IsRoot) is not AccessVerdict.Allowed and var verdict ? Refuse(caller, verdict, new(operation)) : null;
+
+    private async Task<AccessState> NewestAsync(CancellationToken cancellationToken)
+    {
+        await catchUp(cancellationToken).ConfigureAwait(false);
+        return State is { IsEnabled: true } state ? state : await foresee(cancellationToken).ConfigureAwait(false);
+    }
+
     private async Task<CommandBuffer> MarkAfterCatchUpAsync(Caller caller, CommandBuffer command, CancellationToken cancellationToken)
     {
         await catchUp(cancellationToken).ConfigureAwait(false);
@@ -157,8 +168,7 @@ internal sealed class AccessGate(AccessControl control, Func<CancellationToken, 
 
     private async Task<(Account User, AccessState State)> VerifyAsync(string name, string password, string origin, CancellationToken cancellationToken)
     {
-        await catchUp(cancellationToken).ConfigureAwait(false);
-        AccessState state = State;
+        AccessState state = await NewestAsync(cancellationToken).ConfigureAwait(false);
         if (!state.IsEnabled) throw new InvalidRequestException("Authentication is off, so there is no login. `dengine auth enable` turns it on.", ErrorCodes.AuthNotEnabled);
         Account? user = state.FindUser(name);
         try
