@@ -33,4 +33,16 @@ public sealed class ForwardedCopiesTests
         Assert.Equal(ForwardedCopy.Later, _copies.Note(N3, 0, 1));
         Assert.Equal(ForwardedCopy.First, _copies.Note(N2, 1, 1));
     }
+
+    [Fact]
+    public void A_refusal_by_the_log_is_certain_only_for_the_last_copy_and_bars_further_ones()
+    {
+        var follower = new NodeId(2);
+        _copies.Note(follower, 5, term: 1);
+        _copies.Note(follower, 5, term: 1);
+        _copies.OnLaterCopyProposed(index: 12);
+        Assert.False(_copies.TryBarBehind(index: 10, follower, 5));
+        Assert.True(_copies.TryBarBehind(index: 12, follower, 5));
+        Assert.Equal([ForwardedCopy.Barred, ForwardedCopy.First], [_copies.Note(follower, 5, term: 1), _copies.Note(follower, 6, term: 1)]);
+    }
 }
