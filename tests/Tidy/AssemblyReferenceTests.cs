@@ -39,7 +39,7 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Hosting"] = ["System.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Tomlyn"],
         ["DEngine.AspNetCore"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives"],
         ["DEngine.Etcd"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Google.Protobuf", "Grpc."],
-        ["dengine"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Spectre.Console", "Google.Protobuf", "Grpc."],
+        ["dengine"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Spectre.Console", "Google.Protobuf", "Grpc.", "OpenTelemetry"],
         ["dengine-sim"] = ["System.", "Spectre.Console"],
     };
 

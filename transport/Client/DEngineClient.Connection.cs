@@ -7,6 +7,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
+using DEngine.Tracing;
 
 namespace DEngine;
 
@@ -206,12 +207,17 @@ public sealed partial class DEngineClient
             if (client._wires.TryGetValue(connection, out Wire? wire)) wire.HangUp();
         }
 
-        public bool TrySend(long connection, ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload) =>
-            ConnectionOf(connection)?.TrySendCommand(attempt, kind, payload.Span) == true;
+        public bool TrySend(long connection, ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload)
+        {
+            if (ConnectionOf(connection) is not { } open) return false;
+            if (EngineActivities.HasListeners && client.SpanOf(attempt) is { } span) open.Announce(span.ToMessage(), payload.Length);
+            return open.TrySendCommand(attempt, kind, payload.Span);
+        }
 
         public bool TrySendRead(long connection, ulong read)
         {
             if (ConnectionOf(connection) is not { } open || !client._reads.TryGetValue(read, out RemoteRead? asked)) return false;
+            if (asked.Span is { } span) open.Announce(span.ToMessage(), asked.Query.Length + asked.Key.Length + asked.After.Length);
             if (!asked.Query.IsEmpty) return TrySendQuery(open, asked);
             return asked.Limit > 0
                 ? open.TrySendScan(new ClientScan(read, asked.Consistency, asked.Limit), asked.Key.Span, asked.After.Span)
@@ -221,6 +227,8 @@ public sealed partial class DEngineClient
         public void Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
         {
             if (!client._writes.Remove(operation, out IRemoteWrite? write)) return;
+            EngineActivities.End(write.Span, outcome, OperationOutcome.Applied);
+            write.Span?.SetReply(reply);
             bool isOther = !KeyValueReply.TryRead(reply, out KeyValueReply read) && outcome == OperationOutcome.Applied;
             write.Complete(new WriteResult(outcome, read) { OtherReply = isOther ? reply.ToArray() : null });
         }
@@ -228,6 +236,7 @@ public sealed partial class DEngineClient
         public void FailRead(ulong read, ReadStatus status)
         {
             if (!client._reads.TryGetValue(read, out RemoteRead? failed)) return;
+            EngineActivities.End(failed.Span, status, ReadStatus.Ready);
             failed.Result.TrySetException(status switch
             {
                 ReadStatus.Overloaded => new OverloadedException("Too many reads are waiting, on the node or in this client."),

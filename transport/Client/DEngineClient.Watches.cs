@@ -135,7 +135,7 @@ public sealed partial class DEngineClient
                 if (_streams.Count == 0) continue;
             }
 
-            Task probe = ReadAsync(new RemoteRead { Query = nothing, Consistency = ReadConsistency.Lease }, 2 * silence, CancellationToken.None).AsTask();
+            Task probe = ReadUntracedAsync(new RemoteRead { Query = nothing, Consistency = ReadConsistency.Lease }, 2 * silence, CancellationToken.None).AsTask();
             await probe.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

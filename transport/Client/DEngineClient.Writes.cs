@@ -1,8 +1,10 @@
+using System.Diagnostics;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 using DEngine.Store;
+using DEngine.Tracing;
 
 namespace DEngine;
 
@@ -14,6 +16,8 @@ public sealed partial class DEngineClient
     /// <summary>Under the gate.</summary>
     private interface IRemoteWrite
     {
+        Activity? Span { get; }
+
         void Complete(in WriteResult written);
 
         void Fail(Exception error);
@@ -22,16 +26,18 @@ public sealed partial class DEngineClient
     private ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellationToken) =>
         SubmitAsync(command, static (client, written) => client.ReplyOf(written), cancellationToken);
 
-    private ValueTask<WriteResult> SubmitOnceAsync(CommandBuffer command, CancellationToken cancellationToken)
+    private ValueTask<WriteResult> SubmitOnceAsync(CommandBuffer command, Activity? span, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return SubmitAsync(new RemoteWrite<WriteResult>(this, command, static (_, written) => written, cancellationToken) { TakesRefusal = true });
+        return SubmitAsync(new RemoteWrite<WriteResult>(this, command, static (_, written) => written, cancellationToken) { TakesRefusal = true, Span = span });
     }
 
-    private ValueTask<T> SubmitAsync<T>(CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken) =>
-        cancellationToken.IsCancellationRequested
-            ? ValueTask.FromCanceled<T>(cancellationToken)
-            : SubmitAsync(new RemoteWrite<T>(this, command, resultOf, cancellationToken));
+    private ValueTask<T> SubmitAsync<T>(CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken)
+    {
+        if (cancellationToken.IsCancellationRequested) return ValueTask.FromCanceled<T>(cancellationToken);
+        var write = new RemoteWrite<T>(this, command, resultOf, cancellationToken);
+        return EngineActivities.HasListeners ? SubmitTracedAsync(write) : SubmitAsync(write);
+    }
 
     private ValueTask<T> SubmitAsync<T>(RemoteWrite<T> write)
     {
@@ -64,6 +70,8 @@ public sealed partial class DEngineClient
         private ulong _id;
 
         public CommandBuffer Command => command;
+
+        public Activity? Span { get; set; }
 
         /// <summary>A refusal of the caller is a result, and no reason to log in again.</summary>
         public bool TakesRefusal { get; init; }
@@ -106,7 +114,7 @@ public sealed partial class DEngineClient
         private async Task RepeatAsync(WriteResult refused)
         {
             // The router is in the middle of a call.
-            Task<WriteResult> again = System.Threading.Tasks.Task.Run(() => client.SubmitAgainAsync(refused, command, cancellationToken), CancellationToken.None);
+            Task<WriteResult> again = System.Threading.Tasks.Task.Run(() => client.SubmitAgainAsync(refused, command, Span, cancellationToken), CancellationToken.None);
             await ((Task)again).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (again.IsCanceled) SetCanceled(cancellationToken);
             else if (again.Exception is { } failure) SetException(failure.InnerExceptions);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Security.Cryptography;
 using DEngine.Connection;
 using DEngine.Protocol.Client;
@@ -255,6 +256,8 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         public StoreAnswer? Answer { get; set; }
 
         public ReadConsistency Consistency { get; init; }
+
+        public Activity? Span { get; set; }
 
         public RequestSummary Summary =>
             !Query.IsEmpty ? RequestSummary.Of(StoreCodec.TryReadQuery(Query)) : Limit > 0 ? new("scan", KeyRange.Prefix(Key)) : new("get", KeyRange.Key(Key));

@@ -69,6 +69,7 @@ public sealed partial class EmbeddedEngine
         };
         _client = new EngineClient(_loop, storage.Reader, requests, _clock, services.RequestTimeout, ConsistencyOf, () => Leader, _condition, Metrics)
         {
+            Node = options.Cluster.NodeId,
             HasStore = options.Storage.StateMachine != StateMachineKind.None,
         };
         StartAccess();

@@ -320,6 +320,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             : new ClientConnection(stream, _services.Clients, _options, _memory, _readMemory, hello.FrameBytesMax)
             {
                 Store = hello.VersionMax >= Handshake.StoreVersion ? _services.Clients.StoreService : null,
+                Node = _identity.Node,
                 Origin = source.ToString(),
                 History = () => _identity.Directory.History,
                 CertificateName = certificateName,

@@ -82,6 +82,9 @@ public sealed partial class ClientRouter
     /// <inheritdoc cref="SessionClient.Cancel"/>
     public void Cancel(ulong id) => _session.Cancel(id);
 
+    /// <inheritdoc cref="SessionClient.OperationOf"/>
+    internal ulong? OperationOf(ulong attempt) => _session.OperationOf(attempt);
+
     /// <summary>There are so many endpoints from now on.</summary>
     internal void SetEndpoints(int count)
     {

@@ -106,6 +106,9 @@ public sealed partial class SessionClient
         _port.Send(NewAttempt(), EntryKind.Command, closing, _now = now);
     }
 
+    /// <summary>The user's id of what an attempt under way is for; null: it opens or closes the session.</summary>
+    internal ulong? OperationOf(ulong attempt) => _byAttempt.GetValueOrDefault(attempt)?.Id;
+
     /// <summary>An attempt was answered. Answers to attempts that are no longer waited for are ignored.</summary>
     public void OnResult(ulong attempt, CommandStatus status, ReadOnlySpan<byte> reply, TimeSpan now)
     {

@@ -24,6 +24,9 @@ public sealed partial class MessageDecoder
             case MessageKind.ClientWatchCancel:
                 if (TryRead(ref body, out ClientWatchCancel cancel)) handler.OnWatchCancel(cancel);
                 return body.Error;
+            case MessageKind.ClientTrace:
+                if (TryRead(ref body, out ClientTrace trace)) handler.OnTrace(trace);
+                return body.Error;
             case MessageKind.ClientLogin:
                 if (TryRead(ref body, out ClientLogin login)) body.Require(handler.OnLogin(login, body.Attached));
                 return body.Error;

@@ -117,6 +117,9 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.ClientLogin"/> with name and password, client to node; from wire version 3.</summary>
     ClientLogin = 72,
 
+    /// <summary><see cref="Messages.ClientTrace"/>, client to node; from wire version 3.</summary>
+    ClientTrace = 73,
+
     /// <summary><see cref="Messages.ClientResult"/> with the reply, node to client.</summary>
     ClientResult = 80,
 

@@ -2,8 +2,14 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Protocol.Wire;
 
+/// <summary>Receives what a client says about its next request. That asks for nothing, so it needs no permission.</summary>
+internal interface ITraceHandler
+{
+    void OnTrace(in ClientTrace message);
+}
+
 /// <summary>Receives, on a node, the requests of wire version 3. Spans are valid during the call only. False: what is attached cannot be read.</summary>
-internal interface IStoreRequestHandler
+internal interface IStoreRequestHandler : ITraceHandler
 {
     bool OnQuery(in ClientQuery message, ReadOnlySpan<byte> query);
 

@@ -73,6 +73,7 @@ public sealed class GoldenFramesTests
         Sample.Of(new ClientWatchCredit(82, 131_072)),
         Sample.Of(new ClientWatchCancel(82)),
         Sample.Of(new ClientLogin(82), ClientLogin.Encode("u", "p")),
+        Sample.Of(new ClientTrace(new UInt128(upper: 2, lower: 1), 3, IsSampled: true)),
         Sample.Of(new ClientEntry(79, 44, 12, 3, -5), "value"u8.ToArray()),
         Sample.Of(new ClientAnswer(81, ReadStatus.Ready), StoreCodecTests.Bytes(StoreCodecTests.Answer)),
         Sample.Of(new ClientWatchHistory(82, new HistoryId(4, 5, 6))),

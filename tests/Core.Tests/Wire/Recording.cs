@@ -67,6 +67,8 @@ internal readonly struct RecordingHandler() : IPeerMessageHandler, IClientReques
 
     public void OnWatchCancel(in ClientWatchCancel message) => Add(message);
 
+    public void OnTrace(in ClientTrace message) => Add(message);
+
     public bool OnLogin(in ClientLogin message, ReadOnlySpan<byte> credentials) => Take(message, credentials);
 
     public void OnEntry(in ClientEntry message, ReadOnlySpan<byte> value) => Take(message, value);
@@ -97,7 +99,7 @@ internal static class AnyDecoder
     public static bool IsClientResponse(MessageKind kind) =>
         kind is MessageKind.ClientResult or MessageKind.ClientGetResult or MessageKind.ClientScanResult or MessageKind.ClientMembers;
 
-    public static bool IsStoreRequest(MessageKind kind) => kind is >= MessageKind.ClientQuery and <= MessageKind.ClientLogin;
+    public static bool IsStoreRequest(MessageKind kind) => kind is >= MessageKind.ClientQuery and <= MessageKind.ClientTrace;
 
     public static bool IsStoreResponse(MessageKind kind) => kind is >= MessageKind.ClientEntry and <= MessageKind.ClientWatchEnd;
 

@@ -232,6 +232,7 @@ internal static class SampleGenerators
         [MessageKind.ClientWatch] = from id in Id from request in Bytes select Sample.Of(new ClientWatch(id), request),
         [MessageKind.ClientWatchCredit] = from id in Id from weight in Gen.Choose(1, int.MaxValue - 1) select Sample.Of(new ClientWatchCredit(id, weight)),
         [MessageKind.ClientWatchCancel] = from id in Id select Sample.Of(new ClientWatchCancel(id)),
+        [MessageKind.ClientTrace] = from upper in Id from lower in Id from span in Id select Sample.Of(new ClientTrace(new UInt128(upper, lower), span, span % 2 == 0)),
         [MessageKind.ClientLogin] = from id in Id from request in Bytes select Sample.Of(new ClientLogin(id), request),
         [MessageKind.ClientEntry] =
             from id in Id

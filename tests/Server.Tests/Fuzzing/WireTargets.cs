@@ -5,6 +5,7 @@ using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Protocol.Wire.Greeting;
+using DEngine.Tracing;
 
 namespace DEngine.Server.Tests.Fuzzing;
 
@@ -63,6 +64,8 @@ internal static class WireTargets
         public bool OnQuery(in ClientQuery message, ReadOnlySpan<byte> query) => StoreCodec.TryReadQuery(query.ToArray()) is not null;
 
         public bool OnWatch(in ClientWatch message, ReadOnlySpan<byte> request) => StoreCodec.TryReadWatch(request.ToArray()) is not null;
+
+        public void OnTrace(in ClientTrace message) => _ = message.ToContext();
 
         public bool OnLogin(in ClientLogin message, ReadOnlySpan<byte> credentials) => ClientLogin.TryRead(credentials, out _, out _);
 

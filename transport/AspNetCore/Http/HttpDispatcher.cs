@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using DEngine.Server.Metrics;
+using DEngine.Tracing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
@@ -38,6 +39,7 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
     public async Task ProcessRequestAsync(DefaultHttpContext context)
     {
         long start = Stopwatch.GetTimestamp();
+        using Activity? span = EngineActivities.HasListeners ? StartSpan(context) : null;
         unread.OnRequest(context);
         try
         {
@@ -67,8 +69,15 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
 
         // The hours of a watch would drown the time of all other requests.
         HttpMetrics.Count(context.Response.StatusCode, HeldConnections.IsHolding(context) ? TimeSpan.Zero : Stopwatch.GetElapsedTime(start));
+        HttpSpans.End(span, context.Response.StatusCode);
         await unread.AfterAnswerAsync(context).ConfigureAwait(false);
     }
+
+    /// <summary>A path that a caller has made up does not become a span's name.</summary>
+    private Activity? StartSpan(HttpContext context) => context.Request.Path.Value is not { } path ? null
+        : routes.ContainsKey(path) ? HttpSpans.StartRoute(context, path)
+        : path.StartsWith("/v3", StringComparison.Ordinal) ? HttpSpans.StartRoute(context, "/v3/*")
+        : null;
 
     private Task HandleAsync(HttpContext context)
     {

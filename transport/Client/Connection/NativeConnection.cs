@@ -157,6 +157,16 @@ internal sealed class NativeConnection : IAsyncDisposable
         : bytes <= FrameFormat.PayloadBytesMax(FrameBytesMax) ? null
         : new InvalidRequestException($"The request has {bytes} bytes, which is beyond the limits of the node (raft.limits).", ErrorCodes.TooLarge);
 
+    /// <summary>Names the span of the request of so many bytes that the caller sends next, and leaves with that. A node of release 0.1 is told nothing.</summary>
+    public void Announce(in ClientTrace span, int payloadBytes)
+    {
+        lock (_gate)
+        {
+            if (_store is null || !MaySend(payloadBytes) || _pending.Length > PendingBytesMax / 2) return;
+            MessageEncoder.Write(_pending, span);
+        }
+    }
+
     public void WatchMembers() => Send(default(ClientWatchMembers));
 
     /// <summary>Sends a short message that must not be dropped, however much waits.</summary>

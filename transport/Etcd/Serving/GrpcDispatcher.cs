@@ -1,4 +1,8 @@
+using System.Diagnostics;
 using System.Globalization;
+using DEngine.Server.Http;
+using DEngine.Tracing;
+using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
@@ -37,7 +41,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         if (Interlocked.Increment(ref _calls) > CallsMax) return RefuseAsync(http, EtcdErrors.TooManyRequests().Status);
         if (methods.Find(http.Request.Path.Value) is not { } method) return RefuseUnknownAsync(http);
         http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http.Request.BodyReader, context.RequestMemory));
-        return ServeAsync(method, http);
+        return EngineActivities.HasListeners ? ServeTracedAsync(method, http) : ServeAsync(method, http);
     }
 
     public void DisposeContext(Slot context, Exception? exception)
@@ -45,6 +49,13 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         Interlocked.Decrement(ref _calls);
         context.RequestMemory.TryHold(0);
         context.Http.Uninitialize();
+    }
+
+    private static async Task ServeTracedAsync(RequestDelegate method, HttpContext context)
+    {
+        using Activity? span = HttpSpans.Start(context, context.Request.Path.Value![1..])?.SetTag("rpc.system", "grpc");
+        await ServeAsync(method, context).ConfigureAwait(false);
+        EngineActivities.End(span, context.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Status.StatusCode ?? StatusCode.Unknown, StatusCode.OK);
     }
 
     private static async Task ServeAsync(RequestDelegate method, HttpContext context)

@@ -5,6 +5,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
+using DEngine.Tracing;
 
 namespace DEngine.Engine;
 
@@ -31,7 +32,7 @@ internal sealed partial class EngineClient : IStoreClient, IStoreChannel
     async ValueTask<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
         ThrowUnlessStore();
-        using Activity? activity = EngineActivities.Start("dengine.write");
+        using Activity? activity = StartWrite(command);
         if (Access.IsEnabled) command = await Access.AdmitAsync(_caller, command, cancellationToken).ConfigureAwait(false);
         (OperationOutcome outcome, byte[]? reply) = await SubmitAsync(command, activity, cancellationToken).ConfigureAwait(false);
         while (outcome != OperationOutcome.Unknown && AccessRefusal.In(reply) is not AccessVerdict.Allowed and var verdict)
@@ -40,6 +41,7 @@ internal sealed partial class EngineClient : IStoreClient, IStoreChannel
             (outcome, reply) = await SubmitAsync(command, activity, cancellationToken).ConfigureAwait(false);
         }
 
+        activity?.SetReply(reply);
         return outcome switch
         {
             OperationOutcome.Applied => reply,

@@ -10,6 +10,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Runtime.EventLoop;
 using DEngine.Store;
 using DEngine.Threads;
+using DEngine.Tracing;
 
 namespace DEngine.Engine;
 
@@ -170,7 +171,7 @@ internal sealed partial class EngineClient : IKeyValueClient
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask ConfirmByLoopAsync(ReadConsistency consistency, CancellationToken cancellationToken)
     {
-        using Activity? activity = EngineActivities.Start("dengine.read")?.SetTag("dengine.consistency", consistency.ToString());
+        using Activity? activity = StartSpan(EngineActivities.Read)?.SetTag(EngineActivities.ConsistencyTag, consistency.ToString());
         TimeSpan deadline = _clock.Now + _timeout;
         while (true)
         {
@@ -208,7 +209,7 @@ internal sealed partial class EngineClient : IKeyValueClient
     private async ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
         ThrowUnlessStore();
-        using Activity? activity = EngineActivities.Start("dengine.write");
+        using Activity? activity = StartWrite(command);
         cancellationToken.ThrowIfCancellationRequested();
         if (Access.IsEnabled) command = await Access.AdmitAsync(_caller, command, cancellationToken).ConfigureAwait(false);
         ThrowIfRefused();
@@ -218,7 +219,8 @@ internal sealed partial class EngineClient : IKeyValueClient
         ThrowUnlessAccepted(posted);
         WriteResult result = await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
         if (result.IsCancelled && await TryCancelAsync(pending, pending.Late).ConfigureAwait(false)) result = await pending.Late.ConfigureAwait(false);
-        EngineActivities.End(activity, result.Outcome, OperationOutcome.Applied);
+        EndWrite(activity, result.Outcome);
+        activity?.SetReply(result.Reply);
         if (result is { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.Ok }) return result.Reply;
         if (result.Reply.Status == KeyValueStatus.QuotaExceeded) throw StoreErrors.QuotaExceeded();
         if (result.Refusal is not AccessVerdict.Allowed and var verdict) return await WriteAgainAsync(command, verdict, cancellationToken).ConfigureAwait(false);
@@ -228,7 +230,7 @@ internal sealed partial class EngineClient : IKeyValueClient
     /// <summary>The same for a named state machine.</summary>
     public async ValueTask<byte[]> ProposeAsync(string name, CommandBuffer command, CancellationToken cancellationToken)
     {
-        using Activity? activity = EngineActivities.Start("dengine.propose")?.SetTag("dengine.state_machine", name);
+        using Activity? activity = StartSpan("dengine.propose")?.SetTag("dengine.state_machine", name);
         (OperationOutcome outcome, byte[]? reply) = await SubmitAsync(command, activity, cancellationToken).ConfigureAwait(false);
         return outcome == OperationOutcome.Applied ? reply! : throw ErrorOf(outcome, $"the state machine \"{name}\"", cancellationToken);
     }
@@ -242,7 +244,7 @@ internal sealed partial class EngineClient : IKeyValueClient
         ThrowUnlessAccepted(_loop.TrySubmitFenced(pending, command, _clock.Now + _timeout, _fence));
         (OperationOutcome outcome, byte[]? reply) = await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
         if (reply is null && await TryCancelAsync(pending, pending.Late).ConfigureAwait(false)) (outcome, reply) = await pending.Late.ConfigureAwait(false);
-        EngineActivities.End(activity, outcome, OperationOutcome.Applied);
+        EndWrite(activity, outcome);
         return (outcome, reply);
     }
 

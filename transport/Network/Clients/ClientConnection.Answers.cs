@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using DEngine.Connection;
 using DEngine.Core.EventLoop;
 using DEngine.Core.StateMachine.KeyValue;
@@ -7,6 +8,7 @@ using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Runtime.Polling;
+using DEngine.Tracing;
 
 namespace DEngine.Network.Clients;
 
@@ -33,6 +35,7 @@ internal sealed partial class ClientConnection
     {
         ClientRead read = _answers.TakeSpare() ?? new ClientRead(this);
         read.Id = id;
+        read.Span = Spans?.StartRead();
         read.Set(limit, key, after);
         TryHoldReads(ReadBytes + key.Length + after.Length);
         return read;
@@ -53,6 +56,7 @@ internal sealed partial class ClientConnection
     private void Confirm(ClientRead read, ReadConsistency consistency)
     {
         read.Consistency = consistency;
+        read.Span?.SetTag(EngineActivities.ConsistencyTag, consistency.ToString());
         if (_services.Loop.Admits(consistency))
             DecideHere(read, ReadStatus.Ready);
         else if (_services.Loop.TrySubmitRead(read, consistency) is not PostResult.Accepted and var result)
@@ -128,6 +132,7 @@ internal sealed partial class ClientConnection
             else if (status != ReadStatus.Ready && read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);
             else if (status != ReadStatus.Ready) MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
             answers++;
+            if (read.Span is { } span) ClientSpans.EndRead(span, status);
             TryHoldReads(-ReadBytes - read.Clear());
             bool wasInVain = status != read.Status;
             _answers.GiveBack(read);
@@ -209,6 +214,8 @@ internal sealed partial class ClientConnection
         private int _length;
 
         public ulong Id { get; set; }
+
+        public Activity? Span { get; set; }
 
         public ReadStatus Status { get; set; }
 

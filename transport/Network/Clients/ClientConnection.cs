@@ -14,6 +14,7 @@ using DEngine.Protocol.Wire.Frames;
 using DEngine.Runtime.EventLoop;
 using DEngine.Runtime.Polling;
 using DEngine.Threads;
+using DEngine.Tracing;
 
 namespace DEngine.Network.Clients;
 
@@ -48,6 +49,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     private long _requestShare;
     private bool _isDirty;
     private volatile bool _watchesMembers;
+    private ClientSpans? _spans;
 
     /// <param name="stream">Greeted already; the caller's to dispose of.</param>
     /// <param name="services">What requests need.</param>
@@ -67,6 +69,12 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         _answerBytesMax = Math.Min(answerBytesMax, options.ClientFrameBytesMax);
         _answers = new AnswerExchange<ClientRead, RealThreads>(_frameBytesMax, options.ClientRequestsInFlightMax);
     }
+
+    /// <summary>The node that serves the connection.</summary>
+    public NodeId Node { get; init; }
+
+    /// <summary>The reading task. Null: no listener wants spans.</summary>
+    private ClientSpans? Spans => EngineActivities.HasListeners ? _spans ??= new ClientSpans(Node) : null;
 
     /// <summary>The reading task. Where memory is short, a client has fewer reads under way.</summary>
     private bool MustWait => (!_answers.HasRoom || !TryHoldReads(0)) && !_answers.IsClosed;
@@ -143,6 +151,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         else if (kind == MessageKind.ClientWatch) Watches.Refuse(id, WatchEnd.Again);
         else if (kind == MessageKind.ClientQuery) DecideHere(RentRead(id, ClientRead.QueryLimit, default, default), ReadStatus.Overloaded);
         else DecideHere(RentRead(id, limit: kind == MessageKind.ClientScan ? 1 : 0, default, default), ReadStatus.Overloaded);
+        _spans?.Next = default;
         return true;
     }
 
@@ -153,9 +162,12 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         return error == DecodeError.UnexpectedKind && Store is not null ? MessageDecoder.DecodeStoreRequest(frame, this) : error;
     }
 
+    void ITraceHandler.OnTrace(in ClientTrace message) => Spans?.Next = message;
+
     private void OnCommand(ulong id, EntryKind kind, ReadOnlySpan<byte> payload)
     {
         _answers.OnRequest();
+        Spans?.StartWrite(id, payload);
         if (!_services.MayPropose(kind, payload))
         {
             AnswerHere(id, CommandStatus.Malformed);
@@ -183,6 +195,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     void ICommandReceiver.OnCommandResult(ulong id, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
         if (AccessRefusal.In(reply) is not AccessVerdict.Allowed and var verdict) status = OnRefusedByLog(verdict, status);
+        _spans?.EndWrite(id, status, leader, reply);
 
         // A transaction's reply can exceed the smallest frame that a client may name, and the loop must not fail over that.
         bool fits = reply.Length <= _frameBytesMax - ResultOverheadBytes;
@@ -209,6 +222,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
 
     private void AnswerHere(ulong id, CommandStatus status, ReadOnlySpan<byte> reply = default)
     {
+        _spans?.EndWrite(id, status, _services.Loop.Counters.Leader, reply);
         _answers.Add(new ClientResult(id, status, _services.Loop.Counters.Leader), reply);
         _answers.Wake();
     }

@@ -55,6 +55,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
 
     private async Task<int> RunAsync(StopSignal signal, LoggerFactory loggers, ILogger log)
     {
+        using IDisposable? traces = TraceExport.Start(options.Cluster.NodeId, log);
         using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
         await using NodeHttp http = await NodeHttp.StartAsync(options, loggers, log, OnFatal, EtcdApi.Create).ConfigureAwait(false);
         using UnhandledExceptions unhandled = new(OnFatal);

@@ -1,0 +1,61 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Store;
+using DEngine.Tracing;
+
+namespace DEngine.Network.Clients;
+
+/// <summary>The node's spans for the requests of one native connection. The reading task starts them, and any thread ends them.</summary>
+internal sealed class ClientSpans(NodeId node)
+{
+    private readonly ConcurrentDictionary<ulong, Activity> _writes = new();
+
+    /// <summary>The caller's span of the next request.</summary>
+    public ClientTrace Next { get; set; }
+
+    public static void EndRead(Activity span, ReadStatus status)
+    {
+        EngineActivities.End(span, status, ReadStatus.Ready);
+        Stop(span);
+    }
+
+    public Activity? StartRead() => Start(EngineActivities.Read);
+
+    public void StartWrite(ulong id, ReadOnlySpan<byte> payload)
+    {
+        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) || envelope.Closes || Start(EngineActivities.Write) is not { } span) return;
+        if (span.IsAllDataRequested) span.SetTag(EngineActivities.OperationTag, RequestSummary.Of(envelope.Command).Operation);
+        if (!_writes.TryAdd(id, span)) Stop(span);
+    }
+
+    public void EndWrite(ulong id, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
+    {
+        if (!_writes.TryRemove(id, out Activity? span)) return;
+        EngineActivities.End(span, status, CommandStatus.Applied);
+        span.SetTag(EngineActivities.LeaderTag, (long)leader.Value).SetReply(reply);
+        Stop(span);
+    }
+
+    /// <summary>A listener may export on the spot, which the loop must not wait for.</summary>
+    private static void Stop(Activity span) => _ = Task.Run(span.SetEndTime(DateTime.UtcNow).Stop);
+
+    private Activity? Start(string name)
+    {
+        try
+        {
+            return EngineActivities.StartServing(name, Next.ToContext())?.SetTag(EngineActivities.NodeTag, (long)node.Value);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            // The application's listener must not end the node.
+            return null;
+        }
+        finally
+        {
+            (Next, Activity.Current) = (default, null);
+        }
+    }
+}
