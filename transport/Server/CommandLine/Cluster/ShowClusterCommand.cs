@@ -33,11 +33,12 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
         if (answer.DoubtIndex > 0)
             Terminal.Out.WriteLine($"IT DIFFERS from another node at entry {answer.DoubtIndex}, and serves nothing until a majority has decided which is right");
         Terminal.Out.WriteLine($"the members as node {answer.MembersSeenBy} sees them:");
-        Terminal.Out.WriteLine($"{"node",-6}{"address",-24}{"role",-14}{"status",-15}{"match",10}{"lag",8}{"last heard",12}{"round trip",12}  digest");
+        int width = answer.Members.Select(member => $"{member.Address}  ".Length).Append(24).Max();
+        Terminal.Out.WriteLine($"{"node",-6}{"address".PadRight(width)}{"role",-14}{"status",-15}{"match",10}{"lag",8}{"last heard",12}{"round trip",12}  digest");
         foreach (MemberAnswer member in answer.Members)
         {
             Terminal.Out.WriteLine(
-                $"{member.Id,-6}{member.Address,-24}{member.Role,-14}{member.Problem ?? member.Status,-15}{Number(member.MatchIndex),10}{Number(member.Lag),8}"
+                $"{member.Id,-6}{(member.Address ?? "").PadRight(width)}{member.Role,-14}{member.Problem ?? member.Status,-15}{Number(member.MatchIndex),10}{Number(member.Lag),8}"
                 + $"{Time(member.LastHeardMs),12}{Time(member.RoundTripUs / 1000.0),12}  {Digest(member)}");
         }
         Terminal.Out.Write(_troubles);
