@@ -14,6 +14,7 @@ x-node: &node
 
 # For the command line in a container.
 x-client: &client
+  DENGINE_ENDPOINTS: node1:9081,node2:9081,node3:9081
   DENGINE_CACERT: /etc/dengine-tls/ca.pem
   DENGINE_CERT: /etc/dengine-tls/client.pem
   DENGINE_KEY: /etc/dengine-tls/client-key.pem

@@ -90,6 +90,7 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" }
             # For the command line in the pod.
+            - { name: DENGINE_ENDPOINTS, value: "dengine-1.dengine-peers:9081,dengine-2.dengine-peers:9081,dengine-3.dengine-peers:9081" }
             - { name: DENGINE_CACERT, value: /etc/dengine-tls/ca.pem }
             - { name: DENGINE_CERT, value: /etc/dengine-tls/client.pem }
             - { name: DENGINE_KEY, value: /etc/dengine-tls/client-key.pem }
