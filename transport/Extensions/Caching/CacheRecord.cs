@@ -1,0 +1,24 @@
+using System.Buffers.Binary;
+
+namespace DEngine.Extensions.Caching;
+
+/// <summary>A stored entry: a byte for the format, a byte that says whether it slides, its deadline in UTC ticks, and the value.</summary>
+internal readonly record struct CacheRecord(bool Slides, long DeadlineTicks, ReadOnlyMemory<byte> Value)
+{
+    private const byte Format = 1;
+    private const int HeaderBytes = 10;
+
+    public static CacheRecord Decode(KeyValueEntry entry) => entry.Value.Span is { Length: >= HeaderBytes } and [Format, 0 or 1, ..] bytes
+        ? new CacheRecord(bytes[1] == 1, BinaryPrimitives.ReadInt64LittleEndian(bytes[2..]), entry.Value[HeaderBytes..])
+        : throw new InvalidDataException($"The key \"{entry.KeyText}\" holds no cache entry. Delete it, or give the cache a prefix of its own.");
+
+    public byte[] Encode()
+    {
+        byte[] bytes = new byte[HeaderBytes + Value.Length];
+        bytes[0] = Format;
+        bytes[1] = Slides ? (byte)1 : (byte)0;
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(2), DeadlineTicks);
+        Value.CopyTo(bytes.AsMemory(HeaderBytes));
+        return bytes;
+    }
+}

@@ -1,0 +1,83 @@
+using Microsoft.Extensions.Caching.Distributed;
+
+namespace DEngine.Extensions.Caching;
+
+/// <summary>
+/// An entry has a lease of its own, which ends when the entry is replaced or removed. Sliding renews that lease and writes no value, so it cannot undo
+/// another instance's change. Readers check the absolute deadline themselves, because a lease may end late.
+/// </summary>
+internal sealed class StoreCache(IKeyValueClient store, string folder, TimeProvider time) : IDistributedCache
+{
+    private static readonly TimeSpan LeaseMin = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LeaseMax = TimeSpan.FromSeconds(9_000_000_000);
+
+    public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
+
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => SetAsync(key, value, options).GetAwaiter().GetResult();
+
+    public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
+
+    public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
+
+    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
+    {
+        if (await ReadAsync(key, token).ConfigureAwait(false) is not var (record, lease)) return null;
+        try
+        {
+            if (record.Slides) await WriteAsync(store.RenewLeaseAsync(lease, token), token).ConfigureAwait(false);
+        }
+        catch (DEngineException)
+        {
+            // The value is right all the same: a full disk, or a role that only reads, must not fail a read.
+        }
+
+        return record.Value.ToArray();
+    }
+
+    public async Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        ArgumentNullException.ThrowIfNull(options);
+        DateTimeOffset now = time.GetUtcNow();
+        TimeSpan absolute = options.AbsoluteExpirationRelativeToNow ?? options.AbsoluteExpiration - now ?? TimeSpan.MaxValue;
+        if (absolute <= TimeSpan.Zero)
+            throw new ArgumentOutOfRangeException(nameof(options), options.AbsoluteExpiration, $"AbsoluteExpiration has passed: it is {now:O} now.");
+
+        // Beyond the longest lease an entry is permanent. HybridCache asks for centuries when it invalidates a tag.
+        bool slides = options.SlidingExpiration < absolute && options.SlidingExpiration <= LeaseMax;
+        TimeSpan life = slides ? options.SlidingExpiration!.Value : absolute;
+        var expiry = new PutOptions { TimeToLive = life > LeaseMax ? null : life < LeaseMin ? LeaseMin : life };
+        var record = new CacheRecord(slides, absolute > LeaseMax ? long.MaxValue : now.UtcTicks + absolute.Ticks, value);
+        await WriteAsync(store.PutAsync(KeyOf(key), record.Encode(), expiry, token), token).ConfigureAwait(false);
+    }
+
+    public async Task RefreshAsync(string key, CancellationToken token = default)
+    {
+        if (await ReadAsync(key, token).ConfigureAwait(false) is ({ Slides: true }, var lease))
+            await WriteAsync(store.RenewLeaseAsync(lease, token), token).ConfigureAwait(false);
+    }
+
+    public Task RemoveAsync(string key, CancellationToken token = default) => WriteAsync(store.DeleteAsync(KeyOf(key), token), token);
+
+    /// <summary>Callers such as the session middleware know a cancellation only by its own exception.</summary>
+    private static async Task WriteAsync<T>(ValueTask<T> write, CancellationToken token)
+    {
+        try
+        {
+            await write.ConfigureAwait(false);
+        }
+        catch (UnknownOutcomeException error) when (token.IsCancellationRequested)
+        {
+            throw new OperationCanceledException(error.Message, error, token);
+        }
+    }
+
+    private async ValueTask<(CacheRecord Record, long Lease)?> ReadAsync(string key, CancellationToken token)
+    {
+        if ((await store.GetRangeAsync(KeyOf(key), null, token).ConfigureAwait(false)).Entries is not [var entry]) return null;
+        var record = CacheRecord.Decode(entry);
+        return time.GetUtcNow().UtcTicks < record.DeadlineTicks ? (record, entry.Lease) : null;
+    }
+
+    private string KeyOf(string key) => folder + (key ?? throw new ArgumentNullException(nameof(key)));
+}

@@ -1,0 +1,11 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace DEngine.Extensions;
+
+/// <summary>Finds the application's client, embedded or remote.</summary>
+internal static class RegisteredClient
+{
+    public static IKeyValueClient GetStore(this IServiceProvider provider) => provider.GetService<IKeyValueClient>() ?? throw new InvalidOperationException(
+        $"{typeof(RegisteredClient).Assembly.GetName().Name} needs an IKeyValueClient, and none is registered. Call services.AddDEngine(...) for an embedded "
+        + "node, or services.AddSingleton<IKeyValueClient>(_ => DEngineClient.Connect(\"HOST:PORT\")).");
+}
