@@ -1,0 +1,68 @@
+using System.Xml;
+using System.Xml.Linq;
+using Microsoft.AspNetCore.DataProtection.Repositories;
+
+namespace DEngine.Extensions.DataProtection;
+
+/// <summary>One key for each element, so that instances never overwrite each other. The contract is synchronous.</summary>
+internal sealed class KeyRingRepository(IKeyValueClient store, string folder) : IDeletableXmlRepository
+{
+    private static readonly RangeOptions Newest = new() { Consistency = Consistency.Linearizable };
+
+    public IReadOnlyCollection<XElement> GetAllElements() => [.. Read().Select(stored => stored.Element)];
+
+    public void StoreElement(XElement element, string friendlyName)
+    {
+        ArgumentNullException.ThrowIfNull(element);
+
+        // The friendly name is optional, and need not be unique.
+        store.PutAsync($"{folder}{friendlyName}.{Guid.NewGuid():N}", element.ToString(SaveOptions.DisableFormatting)).AsTask().GetAwaiter().GetResult();
+    }
+
+    public bool DeleteElements(Action<IReadOnlyCollection<IDeletableElement>> chooseElements)
+    {
+        ArgumentNullException.ThrowIfNull(chooseElements);
+        StoredElement[] elements = Read();
+        chooseElements(elements);
+        try
+        {
+            // In order, and no further than the first failure: a revocation must outlive its key.
+            foreach (StoredElement chosen in elements.Where(stored => stored.DeletionOrder is not null).OrderBy(stored => stored.DeletionOrder))
+                store.DeleteAsync(chosen.Key).AsTask().GetAwaiter().GetResult();
+            return true;
+        }
+        catch (DEngineException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Yields when the watch has begun, for what was missed before, and then for each change.</summary>
+    public IAsyncEnumerable<WatchBatch> WatchAsync(CancellationToken cancellationToken) => store
+        .WatchAsync(KeyRange.Prefix(folder), new KeyWatchOptions { WithProgress = true }, cancellationToken)
+        .Where((batch, index) => index == 0 || batch.Events.Count > 0);
+
+    private static StoredElement Parse(KeyValueEntry entry)
+    {
+        try
+        {
+            return new StoredElement(entry.Key, XElement.Parse(entry.ValueText));
+        }
+        catch (XmlException error)
+        {
+            // It is not passed over, because it may have been a revocation.
+            throw new InvalidDataException($"The key \"{entry.KeyText}\" holds no XML. Delete it, or give the key ring a prefix of its own.", error);
+        }
+    }
+
+    private StoredElement[] Read() => [.. store.ScanAllAsync(KeyRange.Prefix(folder), Newest).ToBlockingEnumerable().Select(Parse)];
+
+    private sealed class StoredElement(ReadOnlyMemory<byte> key, XElement element) : IDeletableElement
+    {
+        public ReadOnlyMemory<byte> Key => key;
+
+        public XElement Element => element;
+
+        public int? DeletionOrder { get; set; }
+    }
+}

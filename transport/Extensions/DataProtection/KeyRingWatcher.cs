@@ -1,0 +1,49 @@
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.KeyManagement;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Extensions.DataProtection;
+
+/// <summary>
+/// Reloads the ring when it changes. The framework caches it for a day. Instances that start together on an empty ring each make a key, and could refuse
+/// each other's cookies for that long.
+/// </summary>
+internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager keys, IDataProtectionProvider protection, ILogger<KeyRingWatcher> log)
+    : BackgroundService
+{
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(5);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        if (keys is not ExpiringKeyManager manager) return;
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            try
+            {
+                await foreach (WatchBatch _ in repository.WatchAsync(stoppingToken).ConfigureAwait(false))
+                    await ReloadAsync(manager, stoppingToken).ConfigureAwait(false);
+            }
+            catch (Exception error)
+            {
+                if (stoppingToken.IsCancellationRequested) return;
+                log.LogWarning("The key ring in DEngine cannot be followed, and is tried again: {Reason}", error.GetBaseException().Message);
+                await Task.Delay(PauseAfterFailure, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <summary>The call that starts a load is still served from the old ring, so it should not be a user's. An earlier load may have to end first.</summary>
+    private async Task ReloadAsync(ExpiringKeyManager manager, CancellationToken stoppingToken)
+    {
+        if (manager.KeepsMakingKeys)
+        {
+            log.LogWarning("The key ring is not reloaded, because this instance keeps making keys. Check that all instances can decrypt each other's keys, "
+                + "and that no revocation is dated in the future");
+            return;
+        }
+
+        for (manager.Expire(); manager.AwaitsLoad; await Task.Delay(ReadRetry.Pause, stoppingToken).ConfigureAwait(false))
+            await Task.Run(() => protection.CreateProtector(nameof(KeyRingWatcher)).Protect([]), stoppingToken).ConfigureAwait(false);
+    }
+}
