@@ -1,0 +1,92 @@
+using Microsoft.Extensions.Hosting;
+
+namespace DEngine.Extensions.Configuration;
+
+/// <summary>Reads the settings and watches from that revision. Whatever ends the watch, the settings stay, and it reads them again.</summary>
+internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEngineConfigurationOptions options, StoreSettings settings) : BackgroundService
+{
+    /// <summary>Longer than a node makes an address wait after failed logins.</summary>
+    private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromSeconds(6);
+
+    private readonly KeyRange _keys = KeyRange.Prefix(folder);
+    private readonly TaskCompletionSource _firstRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile Exception? _outage;
+
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await base.StartAsync(CancellationToken.None).ConfigureAwait(false);
+        await _firstRead.Task.WaitAsync(options.StartTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        if (_firstRead.Task.IsCompletedSuccessfully || options.Optional) return;
+        await StopAsync(cancellationToken).ConfigureAwait(false);
+        throw new InvalidOperationException(
+            $"The settings under \"{folder}\" cannot be read from DEngine. {_outage?.Message ?? $"It has not answered within {options.StartTimeout}."} "
+            + "To start without them, set DEngineConfigurationOptions.Optional.",
+            _outage);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            try
+            {
+                await FollowAsync(stoppingToken).ConfigureAwait(false);
+            }
+            catch (Exception error)
+            {
+                if (stoppingToken.IsCancellationRequested) return;
+                if (error is not RevisionCompactedException && error.GetType() != _outage?.GetType()) options.OnError?.Invoke(error);
+                _outage = error;
+                bool isRefused = !ReadRetry.MayHelp(error);
+                if (isRefused) _firstRead.TrySetCanceled(CancellationToken.None);
+                if (error is ObjectDisposedException) return;
+                await Task.Delay(isRefused ? PauseAfterRefusal : ReadRetry.Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    private async Task FollowAsync(CancellationToken stoppingToken)
+    {
+        // A scan does not tell its revision, so it is given one.
+        var newest = new RangeOptions { Consistency = Consistency.Linearizable };
+        long revision = (await store.GetRangeAsync(_keys, newest with { Limit = 1, KeysOnly = true }, stoppingToken).ConfigureAwait(false)).Revision;
+        var stored = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        await foreach (KeyValueEntry entry in store.ScanAllAsync(_keys, newest with { Revision = revision }, stoppingToken).ConfigureAwait(false))
+            stored[NameOf(entry)] = entry.ValueText;
+        Publish(stored);
+        _firstRead.TrySetResult();
+
+        bool isChanged = false;
+        var following = new KeyWatchOptions { FromRevision = revision + 1, WithProgress = true };
+        await foreach (WatchBatch batch in store.WatchAsync(_keys, following, stoppingToken).ConfigureAwait(false))
+        {
+            _outage = null;
+            foreach (KeyEvent change in batch.Events)
+            {
+                if (change.Type == KeyEventType.Delete) stored.Remove(NameOf(change.Entry));
+                else stored[NameOf(change.Entry)] = change.Entry.ValueText;
+            }
+
+            isChanged |= batch.Events.Count > 0;
+            if (batch.More || !isChanged) continue;
+            Publish(stored);
+            isChanged = false;
+        }
+    }
+
+    private string NameOf(KeyValueEntry entry) => entry.KeyText[folder.Length..];
+
+    private void Publish(SortedDictionary<string, string> stored)
+    {
+        try
+        {
+            settings.Publish(stored);
+        }
+        catch (AggregateException listeners)
+        {
+            // An options monitor throws for a value that it cannot bind. The correction must still arrive.
+            options.OnError?.Invoke(listeners.GetBaseException());
+        }
+    }
+}
