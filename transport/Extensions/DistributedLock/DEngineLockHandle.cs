@@ -1,0 +1,49 @@
+using Medallion.Threading;
+
+namespace DEngine;
+
+/// <summary>
+/// A lock that is held until it is disposed of or lost. A paused process notices a loss too late, so guard writes with <see cref="IsHeld"/> or
+/// <see cref="FencingNumber"/>. Any thread.
+/// </summary>
+public sealed class DEngineLockHandle : IDistributedSynchronizationHandle
+{
+    private readonly KeyLock _place;
+    private readonly CancellationTokenSource _lost = new();
+    private readonly CancellationTokenRegistration _losing;
+    private volatile bool _isDisposed;
+
+    internal DEngineLockHandle(KeyLock place)
+    {
+        _place = place;
+        _losing = place.Lost.Register(_lost.Cancel);
+    }
+
+    /// <summary>Cancelled when the lease cannot be renewed in time, or the key is deleted. Disposal does not cancel it.</summary>
+    /// <exception cref="ObjectDisposedException">The lock has been released.</exception>
+    public CancellationToken HandleLostToken
+    {
+        get
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            return _lost.Token;
+        }
+    }
+
+    /// <summary>Higher than that of every caller that asked earlier.</summary>
+    public long FencingNumber => _place.FencingNumber;
+
+    /// <summary>For <see cref="Txn.If"/>: holds only while this handle has the lock.</summary>
+    public TxnCondition IsHeld => _place.IsHeld;
+
+    /// <summary>Releases the lock. Never throws, and waits 5 s at most: the lock ends with its lease at the latest.</summary>
+    public ValueTask DisposeAsync()
+    {
+        _isDisposed = true;
+        _losing.Unregister();
+        return _place.DisposeAsync();
+    }
+
+    /// <inheritdoc cref="DisposeAsync"/>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+}

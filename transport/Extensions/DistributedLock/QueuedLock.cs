@@ -1,0 +1,94 @@
+using Medallion.Threading;
+
+namespace DEngine.Extensions.DistributedLock;
+
+/// <summary>
+/// A caller puts a key under <paramref name="placePrefix"/>, and holds the lock once fewer than <paramref name="maxCount"/> keys of
+/// <paramref name="rivals"/> are older. Older keys only leave, so that stays true.
+/// </summary>
+internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, string name, string placePrefix, KeyRange rivals, int maxCount)
+    : IDistributedLock, IDistributedSemaphore
+{
+    public string Name => name;
+
+    public int MaxCount => maxCount;
+
+    public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        AcquireAsync(timeout, cancellationToken).AsTask().GetAwaiter().GetResult();
+
+    public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
+        TryAcquireAsync(timeout, cancellationToken).AsTask().GetAwaiter().GetResult();
+
+    public async ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
+        ?? throw new TimeoutException($"The lock \"{name}\" has not become free within {timeout}.");
+
+    public async ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        if (timeout != Timeout.InfiniteTimeSpan && timeout.TotalMilliseconds is < 0 or > int.MaxValue)
+            throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "It must be from zero to 24 days, or Timeout.InfiniteTimeSpan.");
+        using var patience = new CancellationTokenSource(timeout);
+
+        // A lock of a unique name is had at once. It brings the lease, the repetition after an unknown outcome, and the notice of a loss.
+        KeyLock place = await store.LockAsync($"{placePrefix}{Guid.NewGuid():N}", lease, cancellationToken).ConfigureAwait(false);
+        bool isHeld = false;
+        try
+        {
+            using var aborted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, place.Lost);
+            isHeld = await WaitForTurnAsync(place, patience.Token, aborted.Token).ConfigureAwait(false);
+            return isHeld ? new DEngineLockHandle(place) : null;
+        }
+        catch (OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return place.Lost.IsCancellationRequested ? throw PlaceLost() : null;
+        }
+        finally
+        {
+            if (!isHeld) await place.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The timeout ends only the wait for others, never a read, so a free lock is had with any timeout.</summary>
+    private async Task<bool> WaitForTurnAsync(KeyLock place, CancellationToken timeout, CancellationToken aborted)
+    {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(timeout, aborted);
+        while (true)
+        {
+            try
+            {
+                (TxnResponse older, long revision) = await ReadOlderAsync(place, aborted).ConfigureAwait(false);
+                aborted.ThrowIfCancellationRequested();
+                if (older.Entries.Count < maxCount && !older.More) return true;
+                if (timeout.IsCancellationRequested) return false;
+
+                // With one holder, a release wakes only the next in line.
+                KeyRange awaited = maxCount == 1 ? older.Entries[0].Key : rivals;
+                await store.WatchAsync(awaited, new KeyWatchOptions { FromRevision = revision + 1, SkipPuts = true }, waiting.Token)
+                    .FirstAsync(waiting.Token).ConfigureAwait(false);
+            }
+            catch (DEngineException error) when (ReadRetry.MayHelp(error) && !timeout.IsCancellationRequested)
+            {
+                await Task.Delay(ReadRetry.Pause, aborted).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task<(TxnResponse Older, long Revision)> ReadOlderAsync(KeyLock place, CancellationToken aborted)
+    {
+        var nearest = new RangeOptions { OrderBy = RangeOrder.CreateRevision, Descending = true, KeysOnly = true, Limit = maxCount };
+        Txn read = Txn.If(place.IsHeld).Then(Txn.Get(rivals, nearest with { MaxCreateRevision = place.FencingNumber - 1 }));
+        TxnResult seen = await store.CommitAsync(read, Consistency.Linearizable, aborted).ConfigureAwait(false);
+        if (!seen.Succeeded) throw PlaceLost();
+        foreach (KeyValueEntry rival in seen.Responses[0].Entries)
+        {
+            if (rival.Lease != 0) continue;
+            throw new InvalidRequestException(
+                $"The key \"{rival.KeyText}\" has no lease, and would block the lock \"{name}\" for ever. Delete it, or give the locks a prefix of their own.");
+        }
+
+        return (seen.Responses[0], seen.Revision);
+    }
+
+    private KeyLockLostException PlaceLost() => new($"The wait for the lock \"{name}\" has failed: its lease has ended, or its key was deleted. Ask again.");
+}
