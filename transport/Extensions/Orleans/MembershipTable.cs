@@ -1,0 +1,127 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+
+namespace DEngine.Extensions.Clustering;
+
+/// <summary>
+/// A table is the keys <c>version</c>, <c>silos/ADDRESS</c> and <c>alive/ADDRESS</c>, and an entity tag is a key's revision. Heartbeats have their own keys,
+/// because they may not invalidate a tag. An unknown outcome is thrown, for false would promise that nothing has changed.
+/// </summary>
+internal sealed partial class MembershipTable(
+    IKeyValueClient store, string folder, IOptions<ClusterOptions> cluster, IOptions<ClusterMembershipOptions> membership, ILogger<MembershipTable> log)
+    : IMembershipTable
+{
+    private static readonly RangeOptions Newest = new() { Consistency = Consistency.Linearizable };
+
+    private readonly string _table = KeyNames.Subfolder(folder, cluster.Value.ClusterId);
+
+    private string VersionKey => _table + "version";
+
+    private string Rows => _table + "silos/";
+
+    private string Heartbeats => _table + "alive/";
+
+    /// <summary>A table without keys has version 0, so nothing is written. The first silo of embedded nodes has to wait for a majority.</summary>
+    public async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken)
+    {
+        for (long start = Stopwatch.GetTimestamp(); ; await Task.Delay(ReadRetry.Pause, cancellationToken).ConfigureAwait(false))
+        {
+            try
+            {
+                await ReadAllAsync(cancellationToken).ConfigureAwait(false);
+                return;
+            }
+            catch (DEngineException error) when (ReadRetry.MayHelp(error) && Stopwatch.GetElapsedTime(start) < membership.Value.MaxJoinAttemptTime)
+            {
+                log.LogWarning("The silo waits for its membership table in DEngine: {Reason}", error.Message);
+            }
+        }
+    }
+
+    public async Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken) =>
+        ToTable(await store.ScanAllAsync(KeyRange.Prefix(_table), Newest, cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false));
+
+    public async Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken)
+    {
+        StoreBytes[] keys = [VersionKey, RowOf(key), HeartbeatOf(key)];
+        return ToTable((await store.GetManyAsync(keys, Consistency.Linearizable, cancellationToken).ConfigureAwait(false)).OfType<KeyValueEntry>());
+    }
+
+    public Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken) =>
+        WriteAsync(entry, tableVersion, [Txn.Absent(RowOf(entry.SiloAddress))], cancellationToken);
+
+    public Task<bool> UpdateRowAsync(MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken) =>
+        WriteAsync(entry, tableVersion, [Txn.Exists(RowOf(entry.SiloAddress)), HasTag(RowOf(entry.SiloAddress), etag)], cancellationToken);
+
+    public Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken) => CommitAsync(
+        Txn.If(Txn.Exists(RowOf(entry.SiloAddress))).Then(Put(HeartbeatOf(entry.SiloAddress), entry.IAmAliveTime, TableJson.Default.DateTime)),
+        cancellationToken);
+
+    public Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken) =>
+        store.DeleteRangeAsync(KeyRange.Prefix(KeyNames.Subfolder(folder, clusterId)), cancellationToken).AsTask();
+
+    public async Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken)
+    {
+        foreach ((MembershipEntry silo, string etag) in (await ReadAllAsync(cancellationToken).ConfigureAwait(false)).Members)
+        {
+            DateTime[] updates = [silo.StartTime, silo.IAmAliveTime, .. silo.SuspectTimes!.Select(vote => vote.Item2)];
+            if (silo.Status != SiloStatus.Dead || updates.Max() >= beforeDate.UtcDateTime) continue;
+            string row = RowOf(silo.SiloAddress);
+            Txn delete = Txn.If(HasTag(row, etag)).Then(Txn.Delete(row), Txn.Delete(HeartbeatOf(silo.SiloAddress)));
+            await CommitAsync(delete, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static string TagOf(KeyValueEntry entry) => entry.Revision.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>A tag that is no number matches nothing.</summary>
+    private static TxnCondition HasTag(string key, string etag) =>
+        Txn.Revision(key).Is(long.TryParse(etag, NumberStyles.None, CultureInfo.InvariantCulture, out long revision) ? revision : long.MaxValue);
+
+    private static TxnOperation Put<T>(string key, T value, JsonTypeInfo<T> type) => Txn.Put(key, JsonSerializer.SerializeToUtf8Bytes(value, type));
+
+    private static T Parse<T>(KeyValueEntry entry, JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(entry.Value.Span, type) ?? throw new JsonException("The value is null.");
+        }
+        catch (JsonException error)
+        {
+            throw new InvalidDataException($"The key \"{entry.KeyText}\" holds no part of a membership table. Give Orleans a prefix of its own.", error);
+        }
+    }
+
+    private string RowOf(SiloAddress silo) => Rows + silo.ToParsableString();
+
+    private string HeartbeatOf(SiloAddress silo) => Heartbeats + silo.ToParsableString();
+
+    private Task<bool> WriteAsync(MembershipEntry entry, TableVersion version, TxnCondition[] ofRow, CancellationToken cancellationToken) => CommitAsync(
+        Txn.If([HasTag(VersionKey, version.VersionEtag), .. ofRow])
+            .Then(Put(VersionKey, version.Version, TableJson.Default.Int32), Put(RowOf(entry.SiloAddress), SiloRow.Of(entry), TableJson.Default.SiloRow)),
+        cancellationToken);
+
+    private async Task<bool> CommitAsync(Txn transaction, CancellationToken cancellationToken) =>
+        (await store.CommitAsync(transaction, null, cancellationToken).ConfigureAwait(false)).Succeeded;
+
+    private MembershipTableData ToTable(IEnumerable<KeyValueEntry> entries)
+    {
+        Dictionary<string, KeyValueEntry> stored = entries.ToDictionary(entry => entry.KeyText);
+        List<Tuple<MembershipEntry, string>> members = [];
+        foreach ((string key, KeyValueEntry entry) in stored)
+        {
+            if (!key.StartsWith(Rows, StringComparison.Ordinal)) continue;
+            SiloRow row = Parse(entry, TableJson.Default.SiloRow);
+            DateTime heartbeat = stored.TryGetValue(Heartbeats + row.Address, out KeyValueEntry alive) ? Parse(alive, TableJson.Default.DateTime) : default;
+            members.Add(Tuple.Create(row.ToEntry(heartbeat), TagOf(entry)));
+        }
+
+        int number = stored.TryGetValue(VersionKey, out KeyValueEntry version) ? Parse(version, TableJson.Default.Int32) : 0;
+        return new MembershipTableData(members, new TableVersion(number, TagOf(version)));
+    }
+}
