@@ -1,0 +1,110 @@
+using Medallion.Threading;
+using Handle = Medallion.Threading.IDistributedSynchronizationHandle;
+
+namespace DEngine.Extensions.Tests;
+
+public sealed class LockTests(SharedNode node) : StoreTest(node)
+{
+    private DEngineLockProvider Locks => new(Remote, Prefix, Patience);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Racing_instances_never_exceed_the_count(int count)
+    {
+        int inside = 0;
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(async caller =>
+        {
+            IServiceProvider services = Application(caller % 2 == 0 ? Remote : Embedded, app => app.Services.AddDEngineLocks(Prefix)).Services;
+            await using Handle held = await services.GetRequiredService<IDistributedSemaphoreProvider>().AcquireSemaphoreAsync("s", count, Patience);
+            Assert.InRange(Interlocked.Increment(ref inside), 1, count);
+            await Embedded.PutAsync("work", "");
+            Interlocked.Decrement(ref inside);
+        }));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Any_holder_of_a_semaphore_makes_room(int leaving)
+    {
+        Handle[] holders = [await Locks.AcquireSemaphoreAsync("s", 2, TimeSpan.Zero), await Locks.AcquireSemaphoreAsync("s", 2, TimeSpan.Zero)];
+        ValueTask<Handle> third = Locks.AcquireSemaphoreAsync("s", 2, Patience);
+        Assert.Null(await Locks.TryAcquireSemaphoreAsync("s", 2));
+        Assert.False(third.IsCompleted);
+        await holders[leaving].DisposeAsync();
+        await (await third).DisposeAsync();
+        await holders[1 - leaving].DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Readers_share_and_do_not_overtake_a_writer()
+    {
+        Handle first = await Locks.AcquireReadLockAsync("l", TimeSpan.Zero), second = await Locks.AcquireReadLockAsync("l", TimeSpan.Zero);
+        ValueTask<Handle> writer = Locks.AcquireWriteLockAsync("l", Patience);
+        await UntilStoredAsync(3);
+        await second.DisposeAsync();
+        Assert.Null(await Locks.TryAcquireReadLockAsync("l"));
+        Assert.False(writer.IsCompleted);
+        await first.DisposeAsync();
+        await using Handle writing = await writer;
+        Assert.Null(Locks.TryAcquireWriteLock("l"));
+    }
+
+    [Fact]
+    public async Task A_wait_that_ends_leaves_neither_key_nor_lease()
+    {
+        await using Handle held = await Locks.AcquireLockAsync("l");
+        long[] leases = await Embedded.ListLeasesAsync().Select(lease => lease.Id).ToArrayAsync();
+        Assert.Null(Locks.TryAcquireLock("l"));
+        Assert.Throws<TimeoutException>(() => Locks.AcquireLock("l", TimeSpan.FromMilliseconds(50)));
+        using var cancellation = new CancellationTokenSource();
+        Task waiting = Locks.AcquireLockAsync("l", null, cancellation.Token).AsTask();
+        await UntilStoredAsync(2);
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+        Assert.Single(await StoredAsync());
+        Assert.All(await Embedded.ListLeasesAsync().ToArrayAsync(), lease => Assert.Contains(lease.Id, leases));
+    }
+
+    [Fact]
+    public async Task The_token_tells_of_a_loss_and_not_of_a_release()
+    {
+        Handle released = await Locks.AcquireLockAsync("l");
+        CancellationToken ofReleased = released.HandleLostToken;
+        await released.DisposeAsync();
+        await using var held = (DEngineLockHandle)await Locks.AcquireLockAsync("l");
+        Task waiting = Locks.AcquireLockAsync("l", Patience).AsTask();
+        await UntilStoredAsync(2);
+        await Embedded.DeleteRangeAsync(KeyRange.Prefix(Prefix));
+        await UntilAsync(() => held.HandleLostToken.IsCancellationRequested);
+        await Assert.ThrowsAsync<KeyLockLostException>(() => waiting);
+        Assert.False((await Remote.CommitAsync(Txn.If(held.IsHeld))).Succeeded);
+        Assert.False(ofReleased.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task A_lost_answer_does_not_make_a_caller_wait_for_itself()
+    {
+        await using Handle? held = await new DEngineLockProvider(Intercepted.LosingAnAnswer(Remote), Prefix).TryAcquireLockAsync("l");
+        Assert.NotNull(held);
+    }
+
+    [Fact]
+    public void Different_names_do_not_meet()
+    {
+        string[] names = ["jobs/7", "jobs%2F7", "jobs", "Jobs", "/", ""];
+        List<Handle?> held = [.. names.Select(name => Locks.TryAcquireLock(name))];
+        Assert.DoesNotContain(null, held);
+        held.ForEach(handle => handle!.Dispose());
+    }
+
+    [Fact]
+    public async Task Mistakes_are_named()
+    {
+        await Embedded.PutAsync(Prefix + "l/foreign", "");
+        Assert.Contains("l/foreign", Assert.Throws<InvalidRequestException>(() => Locks.AcquireLock("l", Patience)).Message);
+        Assert.Throws<ArgumentOutOfRangeException>("timeout", () => Locks.AcquireLock("l", TimeSpan.FromSeconds(-1)));
+        Assert.Throws<ArgumentOutOfRangeException>("maxCount", () => Locks.CreateSemaphore("s", 0));
+    }
+}

@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Primitives;
+
+namespace DEngine.Extensions.Tests;
+
+public sealed class SettingsTests(SharedNode node) : StoreTest(node)
+{
+    [Fact]
+    public async Task A_transaction_is_one_reload_and_a_deletion_uncovers_the_earlier_source()
+    {
+        Prefix = "read-only/settings/";
+        using ConfigurationRoot settings = Settings(Remote);
+        var seen = new ConcurrentQueue<string>();
+        using IDisposable listener = ChangeToken.OnChange(settings.GetReloadToken, () => seen.Enqueue($"{settings["a"]} {settings["shop:b"]}"));
+        await Embedded.CommitAsync(Txn.Do(Txn.Put(Prefix + "A", "1"), Txn.Put(Prefix + "Shop/B", "2")));
+        await Embedded.PutAsync(Prefix + "A", "1");
+        await Embedded.DeleteAsync(Prefix + "A");
+        await UntilAsync(() => seen.Count >= 2);
+        Assert.Equal(["1 2", "default 2"], seen);
+    }
+
+    [Fact]
+    public async Task Settings_beyond_one_page_are_read()
+    {
+        foreach (int[] some in Enumerable.Range(0, 1100).Chunk(128)) await Embedded.CommitAsync(Txn.Do(some.Select(n => Txn.Put($"{Prefix}list/{n}", "x"))));
+        using ConfigurationRoot settings = Settings(Remote);
+        Assert.Equal(1100, settings.GetSection("list").GetChildren().Count());
+    }
+
+    [Fact]
+    public async Task Changes_behind_a_compaction_arrive()
+    {
+        await Embedded.PutAsync(Prefix + "gone", "1");
+        using ConfigurationRoot settings = Settings(Intercepted.Before(Remote, nameof(Remote.WatchAsync), async _ =>
+        {
+            await Embedded.DeleteAsync(Prefix + "gone");
+            await Embedded.CompactAsync(await Embedded.PutAsync(Prefix + "a", "2"));
+        }));
+        await UntilAsync(() => settings["a"] == "2");
+        Assert.Null(settings["gone"]);
+    }
+
+    [Fact]
+    public async Task A_listener_that_throws_is_reported_and_ends_nothing()
+    {
+        Exception? reported = null;
+        using ConfigurationRoot settings = Settings(Remote, new() { OnError = error => reported = error });
+        using IDisposable listener = ChangeToken.OnChange(settings.GetReloadToken, () => throw new FormatException());
+        await Embedded.PutAsync(Prefix + "a", "wrong");
+        await Embedded.PutAsync(Prefix + "a", "right");
+        await UntilAsync(() => settings["a"] == "right");
+        Assert.IsType<FormatException>(reported);
+    }
+
+    [Fact]
+    public async Task An_outage_fails_the_start_unless_the_settings_are_optional()
+    {
+        await Embedded.PutAsync(Prefix + "a", "late");
+        bool isAway = true;
+        IKeyValueClient store = Intercepted.Before(
+            Remote, nameof(Remote.GetRangeAsync), _ => isAway ? throw new NoLeaderException("away") : Task.CompletedTask, int.MaxValue);
+        var hasty = new DEngineConfigurationOptions { StartTimeout = TimeSpan.FromMilliseconds(10) };
+        Assert.Contains(Prefix, Assert.Throws<InvalidOperationException>(() => Settings(store, hasty)).Message);
+        using ConfigurationRoot settings = Settings(store, hasty with { Optional = true });
+        Assert.Equal("default", settings["a"]);
+        isAway = false;
+        await UntilAsync(() => settings["a"] == "late");
+    }
+
+    [Fact]
+    public async Task A_refusal_is_not_waited_out()
+    {
+        IHost host = Application(Remote, app => app.AddDEngineConfiguration("forbidden", new() { StartTimeout = Timeout.InfiniteTimeSpan }));
+        Exception error = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync().WaitAsync(Patience));
+        Assert.IsType<PermissionDeniedException>(error.InnerException);
+    }
+
+    [Fact]
+    public async Task A_service_starts_with_the_settings_of_an_embedded_node_that_was_registered_after_it()
+    {
+        DirectoryInfo data = Directory.CreateTempSubdirectory();
+        try
+        {
+            Assert.Null(await RunAsync());
+            Assert.Equal("stored", await RunAsync());
+        }
+        finally
+        {
+            data.Delete(recursive: true);
+        }
+
+        async Task<string?> RunAsync()
+        {
+            using IHost host = Application(null, app =>
+            {
+                app.Services.AddHostedService<Reader>();
+                app.AddDEngineConfiguration().Services.AddDEngine(options =>
+                {
+                    (options.Cluster.NodeId, options.Cluster.ListenAddress, options.Cluster.DbRootDir) = (1, "127.0.0.1:0", data.FullName);
+                    options.Cluster.InitialCluster = [new() { Id = 1, Address = "127.0.0.1:0" }];
+                });
+            });
+            await host.StartAsync();
+            await host.Services.GetRequiredService<IKeyValueClient>().PutAsync("config/a", "stored");
+            await host.StopAsync();
+            return host.Services.GetServices<IHostedService>().OfType<Reader>().Single().Seen;
+        }
+    }
+
+    private ConfigurationRoot Settings(IKeyValueClient store, DEngineConfigurationOptions? options = null) =>
+        (ConfigurationRoot)new ConfigurationBuilder().AddInMemoryCollection([new("a", "default")]).AddDEngine(store, Prefix, options).Build();
+
+    private sealed class Reader(IConfiguration settings) : IHostedService
+    {
+        public string? Seen { get; private set; }
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.FromResult(Seen = settings["a"]);
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}
