@@ -13,6 +13,8 @@ hostings=("$@")
 newest_hosting=11.0.0
 libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Etcd DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
   DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
+# test-extensions.sh uses these.
+extensions=(DEngine.Extensions.{Caching,Configuration,DataProtection,DistributedLock,Orleans})
 work=$(mktemp -d)
 server=""
 trap 'if [ -n "$server" ]; then kill "$server" 2>/dev/null || true; wait "$server" 2>/dev/null || true; fi; rm -rf "$work"' EXIT
@@ -29,7 +31,7 @@ if [ -n "${PACK_BUILT:-}" ]; then
 else
   make --no-print-directory packages PACKAGES="$work/packages"
 fi
-expected=$(printf '%s\n' "${libraries[@]}" DEngine.Server | LC_ALL=C sort)
+expected=$(printf '%s\n' "${libraries[@]}" "${extensions[@]}" DEngine.Server | LC_ALL=C sort)
 for kind in nupkg snupkg; do
   packed=$(cd "$work/packages" && ls -- *."$kind" | sed -E "s/\.[0-9]+\.[0-9]+\.[0-9]+.*//" | LC_ALL=C sort)
   [ "$packed" = "$expected" ] || fail "these are packed as $kind: $packed; expected are: $expected"

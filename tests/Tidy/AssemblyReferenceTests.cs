@@ -20,6 +20,11 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Hosting"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster", "DEngine.Runtime", "DEngine.Network"],
         ["DEngine.AspNetCore"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Network", "DEngine.Hosting"],
         ["DEngine.Etcd"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore"],
+        ["DEngine.Extensions.Caching"] = ["DEngine.Protocol", "DEngine.Client"],
+        ["DEngine.Extensions.Configuration"] = ["DEngine.Protocol", "DEngine.Client"],
+        ["DEngine.Extensions.DataProtection"] = ["DEngine.Protocol", "DEngine.Client"],
+        ["DEngine.Extensions.DistributedLock"] = ["DEngine.Protocol", "DEngine.Client"],
+        ["DEngine.Extensions.Orleans"] = ["DEngine.Protocol", "DEngine.Client"],
         ["dengine"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd"],
         ["dengine-sim"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Simulation"],
     };
@@ -39,6 +44,11 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Hosting"] = ["System.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Tomlyn"],
         ["DEngine.AspNetCore"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives"],
         ["DEngine.Etcd"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Google.Protobuf", "Grpc."],
+        ["DEngine.Extensions.Caching"] = ["System.", "Microsoft.Extensions."],
+        ["DEngine.Extensions.Configuration"] = ["System.", "Microsoft.Extensions."],
+        ["DEngine.Extensions.DataProtection"] = ["System.", "Microsoft.Extensions.", "Microsoft.AspNetCore.DataProtection"],
+        ["DEngine.Extensions.DistributedLock"] = ["System.", "Microsoft.Extensions.", "DistributedLock.Core"],
+        ["DEngine.Extensions.Orleans"] = ["System.", "Microsoft.Extensions.", "Orleans."],
         ["dengine"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Spectre.Console", "Google.Protobuf", "Grpc.", "OpenTelemetry"],
         ["dengine-sim"] = ["System.", "Spectre.Console"],
     };

@@ -13,6 +13,8 @@ public sealed class PublicApiTests
     [
         "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster",
         "DEngine.Testing", "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd", "DEngine.Simulation",
+        "DEngine.Extensions.Caching", "DEngine.Extensions.Configuration", "DEngine.Extensions.DataProtection",
+        "DEngine.Extensions.DistributedLock", "DEngine.Extensions.Orleans",
     ];
 
     public static TheoryData<string> Libraries => [.. Names];
