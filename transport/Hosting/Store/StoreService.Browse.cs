@@ -41,7 +41,7 @@ internal sealed partial class StoreService
     {
         AccessState state = Access.State;
         CallerMark mark = caller.MarkIn(state);
-        Rights rights = state.RightsOf(mark) ?? throw Access.Refuse(caller, AccessVerdict.Unauthenticated, "browse");
+        Rights rights = state.RightsOf(mark) ?? throw Access.Refuse(caller, AccessVerdict.Unauthenticated, new("browse"));
         IEnumerable<KeyRange> readable = rights.MayRead(KeyRange.All)
             ? [KeyRange.All]
             : state.ViewOf(mark).Roles.SelectMany(static role => role.Permissions).Select(static given => given.Keys).Where(rights.MayRead).Order(KeySet.Order);
