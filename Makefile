@@ -66,6 +66,8 @@ test-long: build ## the long tests of real processes; then core, storage, simula
 	@FILTER='Size=Long&FullyQualifiedName!~Tests.Etcd.Clients&FullyQualifiedName!~Tests.Etcd.Differential' DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
 	@FILTER='Size=Long|Size!=Long' DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation Hosting))
 	@TRIMMED=1 .ci/test-packages.sh
+	@.ci/test-extensions.sh
+	@.ci/test-released-binary.sh
 	@$(MAKE) --no-print-directory mutants MUTANTS="--only C1,C2,D1a,D10,O3,RI1 --seeds 50"
 
 test-store: build ## leases, watches and transactions on real nodes that are killed and frozen; KILL_SECONDS=300
@@ -153,7 +155,7 @@ perf-cluster: build ## records three nodes under load: artifacts/profiles/*.spee
 
 console-cluster: build ## loop lag, queues, thread pool and GC of the three nodes; starts them unless they run
 tokio-console-cluster: console-cluster
-start-cluster: build ## three nodes in the foreground; Ctrl+C stops all three; STORAGE=faster
+start-cluster: build ## three nodes in the foreground; Ctrl+C stops all three; STORAGE=faster TLS=1
 start-node1 start-node2 start-node3: build ## one node in the foreground
 join-node4 join-node5: build ## one more node in the foreground, which joins as a learner
 promote: build ## nodes 4 and 5 become voters
@@ -166,7 +168,7 @@ clean: ## removes what was built, and the example's logs and data
 	@if [ -f $(EXAMPLE)/Makefile ]; then $(MAKE) --no-print-directory -C $(EXAMPLE) clean-log-db; fi
 	@$(MAKE) --no-print-directory -C examples/single-node-expansion clean-log-db
 	@$(MAKE) --no-print-directory -C examples/three-nodes-embedded clean-log-db
-	rm -rf dist artifacts
+	rm -rf dist artifacts examples/web-farm/db
 	find . -type d \( -name bin -o -name obj -o -name TestResults \) -not -path './.git/*' -prune -exec rm -rf {} +
 
 help: ## this list

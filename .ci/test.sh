@@ -74,7 +74,7 @@ processes=() on_clocks=() computing=()
 for project in "${projects[@]}"; do
   case "$project" in
     *Server.Tests*) processes+=("$project") ;;
-    *Hosting.Tests* | *Network.Tests* | *Runtime.Tests*) on_clocks+=("$project") ;;
+    *Extensions.Tests* | *Hosting.Tests* | *Network.Tests* | *Runtime.Tests*) on_clocks+=("$project") ;;
     *) computing+=("$project") ;;
   esac
 done
