@@ -23,6 +23,35 @@ public sealed class KeyRingTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
+    public async Task A_revocation_reaches_an_instance_that_has_just_made_many_keys()
+    {
+        IHost issuer = Instance(Embedded), running = Instance(Remote);
+        string token = issuer.Services.GetDataProtector("login").Protect("ada");
+        Guid leaked = KeysOf(issuer).GetAllKeys().Single().KeyId;
+        for (int month = 1; month <= 6; month++) KeysOf(running).CreateNewKey(DateTimeOffset.UtcNow.AddMonths(month), DateTimeOffset.UtcNow.AddYears(1));
+        await running.StartAsync();
+        IDataProtector protector = running.Services.GetDataProtector("login");
+        Assert.Equal("ada", protector.Unprotect(token));
+        KeysOf(issuer).RevokeKey(leaked);
+        await UntilAsync(() => Record.Exception(() => protector.Unprotect(token)) is CryptographicException);
+    }
+
+    [Fact]
+    public async Task A_revocation_counts_although_reads_after_it_fail()
+    {
+        int failures = 0;
+        IHost issuer = Instance(Embedded), running = Instance(Intercepted.Before(
+            Remote, nameof(Remote.GetRangeAsync), _ => Interlocked.Decrement(ref failures) is 0 or 2 ? throw new OverloadedException("busy") : Task.CompletedTask, int.MaxValue));
+        string token = issuer.Services.GetDataProtector("login").Protect("ada");
+        await running.StartAsync();
+        IDataProtector protector = running.Services.GetDataProtector("login");
+        Assert.Equal("ada", protector.Unprotect(token));
+        Volatile.Write(ref failures, 3);
+        KeysOf(issuer).RevokeKey(KeysOf(issuer).GetAllKeys().Single().KeyId);
+        await UntilAsync(() => Record.Exception(() => protector.Unprotect(token)) is CryptographicException { InnerException: null });
+    }
+
+    [Fact]
     [Trait("Size", "Long")]
     public async Task Reloads_end_when_no_new_key_can_be_used()
     {

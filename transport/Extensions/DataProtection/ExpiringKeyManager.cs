@@ -12,6 +12,7 @@ internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyMan
     private int _keysInRow;
     private long _rowEndsAt;
     private CancellationTokenSource? _cached;
+    private IReadOnlyCollection<IKey>? _forNextLoad;
 
     public bool CanDeleteKeys => inner.CanDeleteKeys;
 
@@ -27,10 +28,13 @@ internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyMan
         }
     }
 
+    /// <summary>Reads the keys first, so that the load cannot fail over the store: the framework would keep its old ring for two minutes, expired or not.</summary>
     public void Expire()
     {
+        IReadOnlyCollection<IKey> keys = inner.GetAllKeys();
         lock (_gate)
         {
+            _forNextLoad = keys;
             _cached?.Cancel();
             _cached?.Dispose();
             _cached = null;
@@ -53,7 +57,19 @@ internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyMan
         return inner.CreateNewKey(activationDate, expirationDate);
     }
 
-    public IReadOnlyCollection<IKey> GetAllKeys() => inner.GetAllKeys();
+    public IReadOnlyCollection<IKey> GetAllKeys()
+    {
+        IReadOnlyCollection<IKey>? spare;
+        lock (_gate) (spare, _forNextLoad) = (_forNextLoad, AwaitsLoad ? _forNextLoad : null);
+        try
+        {
+            return inner.GetAllKeys();
+        }
+        catch (DEngineException) when (spare is not null)
+        {
+            return spare;
+        }
+    }
 
     public void RevokeKey(Guid keyId, string? reason = null) => inner.RevokeKey(keyId, reason);
 

@@ -14,6 +14,8 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(5);
 
+    private string _revocations = "";
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         if (keys is not ExpiringKeyManager manager) return;
@@ -36,14 +38,34 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
     /// <summary>The call that starts a load is still served from the old ring, so it should not be a user's. An earlier load may have to end first.</summary>
     private async Task ReloadAsync(ExpiringKeyManager manager, CancellationToken stoppingToken)
     {
-        if (manager.KeepsMakingKeys)
-        {
-            log.LogWarning("The key ring is not reloaded, because this instance keeps making keys. Check that all instances can decrypt each other's keys, "
-                + "and that no revocation is dated in the future");
-            return;
-        }
-
-        for (manager.Expire(); manager.AwaitsLoad; await Task.Delay(ReadRetry.Pause, stoppingToken).ConfigureAwait(false))
+        while (!await Task.Run(() => TryExpire(manager), stoppingToken).ConfigureAwait(false))
+            await Task.Delay(ReadRetry.Pause, stoppingToken).ConfigureAwait(false);
+        for (; manager.AwaitsLoad; await Task.Delay(ReadRetry.Pause, stoppingToken).ConfigureAwait(false))
             await Task.Run(() => protection.CreateProtector(nameof(KeyRingWatcher)).Protect([]), stoppingToken).ConfigureAwait(false);
+    }
+
+    /// <returns>False: the store does not answer at the moment.</returns>
+    private bool TryExpire(ExpiringKeyManager manager)
+    {
+        try
+        {
+            if (manager.KeepsMakingKeys) ExpireIfRevoked(manager);
+            else manager.Expire();
+            return true;
+        }
+        catch (DEngineException error) when (ReadRetry.MayHelp(error))
+        {
+            return false;
+        }
+    }
+
+    /// <summary>No load revokes a key, so these reloads cannot cause each other.</summary>
+    private void ExpireIfRevoked(ExpiringKeyManager manager)
+    {
+        log.LogWarning("The key ring is reloaded only for revocations, because this instance keeps making keys. Check that all instances can decrypt each "
+            + "other's keys, and that no revocation is dated in the future");
+        string revocations = string.Concat(repository.GetAllElements().Where(static element => element.Name == "revocation"));
+        if (revocations != _revocations) manager.Expire();
+        _revocations = revocations;
     }
 }
