@@ -38,6 +38,26 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
+    public async Task A_release_does_not_make_every_waiter_of_a_semaphore_read()
+    {
+        const int Callers = 30;
+        int transactions = 0;
+        var locks = new DEngineLockProvider(
+            Intercepted.Before(Remote, nameof(Remote.CommitAsync), _ => Task.FromResult(Interlocked.Increment(ref transactions)), int.MaxValue), Prefix, Patience);
+        List<Task<Handle>> queue = [];
+        while (queue.Count < Callers)
+        {
+            queue.Add(locks.AcquireSemaphoreAsync("s", 2, Patience).AsTask());
+            await UntilStoredAsync(queue.Count);
+        }
+
+        foreach (Task<Handle> caller in queue) await (await caller).DisposeAsync();
+
+        // Three to enter the queue, and one for each of the two callers ahead.
+        Assert.InRange(transactions, Callers, 5 * Callers);
+    }
+
+    [Fact]
     public async Task Readers_share_and_do_not_overtake_a_writer()
     {
         Handle first = await Locks.AcquireReadLockAsync("l", TimeSpan.Zero), second = await Locks.AcquireReadLockAsync("l", TimeSpan.Zero);

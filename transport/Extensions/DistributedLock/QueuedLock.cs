@@ -62,10 +62,11 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
                 if (older.Entries.Count < maxCount && !older.More) return true;
                 if (timeout.IsCancellationRequested) return false;
 
-                // With one holder, a release wakes only the next in line.
+                // There is no room until one of those just ahead leaves, so a release makes only the next in line read again.
+                HashSet<string> ahead = [.. older.Entries.Select(static rival => rival.KeyText)];
                 KeyRange awaited = maxCount == 1 ? older.Entries[0].Key : rivals;
                 await store.WatchAsync(awaited, new KeyWatchOptions { FromRevision = revision + 1, SkipPuts = true }, waiting.Token)
-                    .FirstAsync(waiting.Token).ConfigureAwait(false);
+                    .FirstAsync(batch => batch.Events.Any(left => ahead.Contains(left.Entry.KeyText)), waiting.Token).ConfigureAwait(false);
             }
             catch (DEngineException error) when (ReadRetry.MayHelp(error) && !timeout.IsCancellationRequested)
             {
@@ -79,6 +80,9 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
         var nearest = new RangeOptions { OrderBy = RangeOrder.CreateRevision, Descending = true, KeysOnly = true, Limit = maxCount };
         Txn read = Txn.If(place.IsHeld).Then(Txn.Get(rivals, nearest with { MaxCreateRevision = place.FencingNumber - 1 }));
         TxnResult seen = await store.CommitAsync(read, Consistency.Linearizable, aborted).ConfigureAwait(false);
+
+        // A cluster may be configured to ignore the consistency.
+        if (seen.Revision < place.FencingNumber) throw new NotReadyException($"The node lags behind the request for the lock \"{name}\". Ask again.");
         if (!seen.Succeeded) throw PlaceLost();
         foreach (KeyValueEntry rival in seen.Responses[0].Entries)
         {
