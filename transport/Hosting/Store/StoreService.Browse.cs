@@ -10,6 +10,9 @@ namespace DEngine.Store;
 /// <content>Lists for the live page.</content>
 internal sealed partial class StoreService
 {
+    /// <summary>Any user may ask for a list that walks all leases. However many do, that takes one thread of the pool from the process.</summary>
+    private static readonly SemaphoreSlim Listing = new(1);
+
     /// <summary>An eventual read where the configuration allows one, so that keys can be looked at while there is no leader.</summary>
     /// <param name="caller">Sees what it may read.</param>
     /// <param name="key">Refuse the caller unless it may read this one; null: any user may ask.</param>
@@ -20,6 +23,7 @@ internal sealed partial class StoreService
         _ = Store;
         await Access.DemandAsync(caller, "browse", key, static (rights, key) => key is null || rights.MayRead(key.AsSpan()), cancellationToken).ConfigureAwait(false);
         await reads.ConfirmAsync(reads.ConsistencyOf(ReadConsistency.Eventual), cancellationToken).ConfigureAwait(false);
+        await Listing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             // The rights are taken after the state, so that they are never the older of the two.
@@ -32,6 +36,10 @@ internal sealed partial class StoreService
         catch (ObjectDisposedException)
         {
             throw new NotReadyException(NodeCondition.Stopped);
+        }
+        finally
+        {
+            Listing.Release();
         }
     }
 
