@@ -8,13 +8,15 @@ public sealed class SharedNode : IAsyncLifetime, ICollectionFixture<SharedNode>
 
     public IKeyValueClient Embedded => _cluster[1].Client;
 
+    public string Address => _cluster.Endpoints[0];
+
     public DEngineClient Remote { get; private set; } = null!;
 
     public async Task InitializeAsync()
     {
         // Several of the contracts are synchronous, and block threads of the pool.
         ThreadPool.SetMinThreads(16, 16);
-        _cluster = await EmbeddedTestCluster.StartAsync(nodes: 1);
+        _cluster = await EmbeddedTestCluster.StartAsync(nodes: 1, new EngineServices().WithHttpApi());
         StoreAuth auth = Embedded.Auth;
         await Task.WhenAll(auth.AddUserAsync("root", "root-password"), auth.AddUserAsync("app", "app-password"), auth.AddRoleAsync("app"));
         await auth.GrantRoleAsync("root", "root");
@@ -22,7 +24,7 @@ public sealed class SharedNode : IAsyncLifetime, ICollectionFixture<SharedNode>
         await auth.GrantPermissionAsync("app", KeyRange.Prefix("app/"), KeyAccess.ReadWrite);
         await auth.GrantPermissionAsync("app", KeyRange.Prefix("read-only/"), KeyAccess.Read);
         await auth.EnableAsync();
-        Remote = DEngineClient.Connect($"{_cluster.Endpoints[0]},user=app,password=app-password,requestTimeout=30s");
+        Remote = DEngineClient.Connect($"{Address},user=app,password=app-password,requestTimeout=30s");
     }
 
     public async Task DisposeAsync()

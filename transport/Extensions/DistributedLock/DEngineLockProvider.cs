@@ -37,15 +37,16 @@ public sealed class DEngineLockProvider(IKeyValueClient client, string prefix = 
     /// <inheritdoc/>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name)
     {
-        // Writers' keys begin with a hexadecimal digit, so they are the range below the readers'.
+        // Writers' keys have a digit after the tilde, so they are the range below the readers'.
         string queue = KeyNames.Subfolder(_folder, name);
-        string readers = queue + "read-";
+        string readers = queue + "~read.";
         return new QueuedReaderWriterLock(new QueuedLock(_client, _lease, name, readers, KeyRange.Between(queue, readers), 1), Admitting(name, 1));
     }
 
+    /// <summary>The count is in the key, so that the live page can tell holders from waiters.</summary>
     private QueuedLock Admitting(string name, int maxCount)
     {
         string queue = KeyNames.Subfolder(_folder, name);
-        return new QueuedLock(_client, _lease, name, queue, KeyRange.Prefix(queue), maxCount);
+        return new QueuedLock(_client, _lease, name, $"{queue}~{maxCount}.", KeyRange.Prefix(queue), maxCount);
     }
 }

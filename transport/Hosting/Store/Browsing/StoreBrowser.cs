@@ -39,18 +39,18 @@ internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterva
     /// <summary>The store knows no locks, so they are found by the form of their keys (<see cref="LockQueue"/>). That walks all leases.</summary>
     public Listing<LockRow> Locks(byte[] from)
     {
-        SortedList<ReadOnlyMemory<byte>, (KeyValueRecord Holder, int Waiting)> first = new(KeyOrder);
-        foreach ((ReadOnlyMemory<byte> name, KeyValueRecord contender) in Contenders().Where(found => KeyOrder.Compare(found.Name, from) >= 0))
+        SortedList<ReadOnlyMemory<byte>, List<LockPlace>> first = new(KeyOrder);
+        foreach (LockPlace place in Contenders().Where(found => KeyOrder.Compare(found.Name, from) >= 0))
         {
-            first[name] = first.TryGetValue(name, out (KeyValueRecord Holder, int Waiting) queue)
-                ? (contender.CreateRevision < queue.Holder.CreateRevision ? contender : queue.Holder, queue.Waiting + 1)
-                : (contender, 0);
+            if (first.TryGetValue(place.Name, out List<LockPlace>? queue)) queue.Add(place);
+            else first.Add(place.Name, [place]);
             if (first.Count > RowsMax + 1) first.RemoveAt(RowsMax + 1);
         }
 
         return Cut(first.Select(queue =>
         {
-            (KeyValueRecord holder, int waiting) = queue.Value;
+            LockPlace[] places = [.. queue.Value.OrderBy(static place => place.Record.CreateRevision)];
+            (KeyValueRecord holder, int waiting) = (places[0].Record, LockPlace.WaitingIn(places));
             LeaseInfo times = root.Leases.Find(holder.Lease)!.ToInfo(root.Header.Clock);
             return new LockRow(queue.Key, RowOf(holder), holder.CreateRevision, times.Remaining.TotalSeconds, times.TimeToLive.TotalSeconds, waiting);
         }), RowsMax);
@@ -96,16 +96,18 @@ internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterva
         }
     }
 
-    private IEnumerable<(ReadOnlyMemory<byte> Name, KeyValueRecord Record)> Contenders()
+    private IEnumerable<LockPlace> Contenders()
     {
         foreach (LeaseRecord lease in root.Leases.Where(static lease => !lease.IsImplicit))
         {
             byte[] ending = new LockQueue(name: ""u8).KeyOf(lease.Id);
             foreach (byte[] key in lease.Keys.Where(key => key.AsSpan().EndsWith(ending)))
             {
+                if (!rights.MayRead(key.AsSpan()) || TreeReader.Find(root.Tree, key) is not { } record) continue;
+
                 // Only the whole queue tells which key holds the lock.
-                ReadOnlyMemory<byte> name = key.AsMemory(..^ending.Length);
-                if (rights.MayRead(new LockQueue(name.Span).Keys) && TreeReader.Find(root.Tree, key) is { } record) yield return (name, record);
+                var place = LockPlace.Of(key.AsMemory(..^ending.Length), record);
+                if (rights.MayRead(new LockQueue(place.Name.Span).Keys)) yield return place;
             }
         }
     }
