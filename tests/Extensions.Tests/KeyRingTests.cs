@@ -41,7 +41,10 @@ public sealed class KeyRingTests(SharedNode node) : StoreTest(node)
     {
         int failures = 0;
         IHost issuer = Instance(Embedded), running = Instance(Intercepted.Before(
-            Remote, nameof(Remote.GetRangeAsync), _ => Interlocked.Decrement(ref failures) is 0 or 2 ? throw new OverloadedException("busy") : Task.CompletedTask, int.MaxValue));
+            Remote,
+            nameof(Remote.GetRangeAsync),
+            _ => Interlocked.Decrement(ref failures) is 0 or 2 ? throw new OverloadedException("busy") : Task.CompletedTask,
+            int.MaxValue));
         string token = issuer.Services.GetDataProtector("login").Protect("ada");
         await running.StartAsync();
         IDataProtector protector = running.Services.GetDataProtector("login");

@@ -43,7 +43,8 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
         const int Callers = 30;
         int transactions = 0;
         var locks = new DEngineLockProvider(
-            Intercepted.Before(Remote, nameof(Remote.CommitAsync), _ => Task.FromResult(Interlocked.Increment(ref transactions)), int.MaxValue), Prefix, Patience);
+            Intercepted.Before(Remote, nameof(Remote.CommitAsync), _ => Task.FromResult(Interlocked.Increment(ref transactions)), int.MaxValue),
+            Prefix, Patience);
         List<Task<Handle>> queue = [];
         while (queue.Count < Callers)
         {

@@ -28,7 +28,7 @@ internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyMan
         }
     }
 
-    /// <summary>Reads the keys first, so that the load cannot fail over the store: the framework would keep its old ring for two minutes, expired or not.</summary>
+    /// <summary>Reads the keys first, so that the load cannot fail over the store: the framework would keep its old ring for two minutes.</summary>
     public void Expire()
     {
         IReadOnlyCollection<IKey> keys = inner.GetAllKeys();

@@ -17,9 +17,10 @@ internal sealed partial record LockPlace(ReadOnlyMemory<byte> Name, int? Holders
 
     /// <param name="stem">The key without the slash and the lease at its end.</param>
     /// <param name="record">The key.</param>
-    public static LockPlace Of(ReadOnlyMemory<byte> stem, KeyValueRecord record) => Ticket.Match(Encoding.Latin1.GetString(stem.Span)) is { Success: true } ticket
-        ? new(stem[..ticket.Index], ticket.Groups[1].Success ? int.Parse(ticket.Groups[1].ValueSpan, CultureInfo.InvariantCulture) : null, record)
-        : new(stem, 1, record);
+    public static LockPlace Of(ReadOnlyMemory<byte> stem, KeyValueRecord record) =>
+        Ticket.Match(Encoding.Latin1.GetString(stem.Span)) is { Success: true } ticket
+            ? new(stem[..ticket.Index], ticket.Groups[1].Success ? int.Parse(ticket.Groups[1].ValueSpan, CultureInfo.InvariantCulture) : null, record)
+            : new(stem, 1, record);
 
     /// <param name="queue">The oldest first.</param>
     public static int WaitingIn(LockPlace[] queue) =>
