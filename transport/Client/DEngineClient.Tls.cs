@@ -2,7 +2,7 @@ using DEngine.Tls;
 
 namespace DEngine;
 
-/// <content>Waiting does not mend a certificate, so requests end early over one. The client goes on dialling, and works again when the files are right.</content>
+/// <content>Waiting does not mend a certificate, so a new client's requests end early over one. The client goes on dialling, and works again when the files are right.</content>
 public sealed partial class DEngineClient
 {
     /// <summary>The addresses that have failed in this round of dials, and whether it was over a certificate.</summary>
@@ -10,10 +10,13 @@ public sealed partial class DEngineClient
 
     private bool _isRefusedByTls;
 
+    /// <summary>The setup was right once, so a refusal is a slip in a renewal, and watches and waiting locks outlast it like any outage.</summary>
+    private bool _hasConnected;
+
     /// <summary>Under the gate. A minority may only be wrongly set up, and the others may be back in time.</summary>
     private void OnDialFailed(string address, Exception error)
     {
-        if (_router.Connection != 0) return;
+        if (_hasConnected) return;
         _failedDials[address] = error is TlsException { IsRefusal: true };
         if (!Addresses.All(_failedDials.ContainsKey)) return;
         _isRefusedByTls = 2 * _failedDials.Count(static dial => dial.Value) > _failedDials.Count;
@@ -30,6 +33,6 @@ public sealed partial class DEngineClient
     private void OnDialSucceeded()
     {
         _failedDials.Clear();
-        _isRefusedByTls = false;
+        (_isRefusedByTls, _hasConnected) = (false, true);
     }
 }

@@ -90,6 +90,25 @@ public sealed class TlsPortTests
     }
 
     [Fact]
+    public async Task A_watch_outlasts_a_slip_in_the_renewal_of_a_certificate()
+    {
+        await using TlsCluster cluster = new();
+        await cluster.StartAsync(1);
+        await using DEngineClient client = cluster.Connect();
+        await using IAsyncEnumerator<WatchBatch> watch = client.WatchAsync("k", new KeyWatchOptions { WithProgress = true }).GetAsyncEnumerator();
+        Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(RealCluster.Patience));
+
+        cluster.Write("client", cluster.Authority.Issue("old", [], Now.AddDays(-9), Now.AddDays(-2)));
+        await cluster.Nodes.StopNodeAsync(1);
+        EmbeddedEngine node = await cluster.Nodes.StartNodeAsync(1);
+        await cluster.UntilLoggedAsync(1, "expired on");
+        cluster.Write("client", Issue(cluster.Authority, "ada"));
+
+        await node.Client.PutAsync("k", "v");
+        while (watch.Current.Events.Count == 0) Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(RealCluster.Patience));
+    }
+
+    [Fact]
     public async Task A_peer_needs_a_members_certificate_although_clients_need_none()
     {
         await using TlsCluster cluster = new();
