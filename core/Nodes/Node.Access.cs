@@ -20,13 +20,14 @@ public sealed partial class Node
 
     /// <summary>
     /// The users that decide on administration. A node without a leader may hold the entry that turns authentication on, and not know that it is committed. Then
-    /// the users at the end of its log count.
+    /// the last users in its log that required a login count. A later entry that turns authentication off does not, for it may be a repeat that is never applied.
     /// </summary>
     internal AccessState ForeseeAccess()
     {
         if (Access.State.IsEnabled || Store is null || AppliedIndex >= _raft.Log.LastIndex) return Access.State;
         if (_foreseen.Last == _raft.Log.Last) return _foreseen.State;
         var ahead = new AccessControl(store: null) { State = Access.State };
+        AccessState required = Access.State;
         for (long index = Math.Max(AppliedIndex + 1, _raft.Log.FirstIndex); index <= _raft.Log.LastIndex; index++)
         {
             ref readonly Entry entry = ref _raft.Log[index];
@@ -34,10 +35,11 @@ public sealed partial class Node
             ReadOnlySpan<byte> command = envelope.Command;
             var caller = CallerMark.Take(ref command);
             if (AccessCommand.IsIn(command)) ahead.TryAnswer(index, caller, command, new ArrayBufferWriter<byte>());
+            if (ahead.State.IsEnabled) required = ahead.State;
         }
 
-        _foreseen = (_raft.Log.Last, ahead.State);
-        return ahead.State;
+        _foreseen = (_raft.Log.Last, required);
+        return required;
     }
 
     /// <summary>The node that takes an operator's order checks the login. A witness, or a node that has not caught up, knows no users and has let anyone in.</summary>
