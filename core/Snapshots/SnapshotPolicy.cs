@@ -29,7 +29,8 @@ public sealed record SnapshotPolicy
     /// The limit of the log beside a snapshot of so many bytes. A small state is cheap to save and to send, so its log need not take all that it may (thesis
     /// §5.1.3).
     /// </summary>
-    public long LogBytesBeside(long snapshotBytes) => Math.Clamp(snapshotBytes, (LogBytesMax + 3) / 4, LogBytesMax);
+    public long LogBytesBeside(long snapshotBytes) =>
+        Math.Clamp(ScalesWithState ? WrittenPerSnapshot * snapshotBytes : snapshotBytes, (LogBytesMax + 3) / 4, LogBytesMax);
 
     /// <summary>Entries kept before the last snapshot, for followers a little behind; 0 and up. Fewer where they exceed <see cref="LogBytesMax"/>.</summary>
     public long RetainedEntries { get; init; } = 5_000;

@@ -19,7 +19,8 @@ public sealed class SnapshotOptions
     }
 
     /// <summary>
-    /// The log size that triggers a snapshot, in bytes. If the last snapshot is smaller, its size is the limit, but at least a quarter of this.
+    /// The log size that triggers a snapshot, in bytes. If the last snapshot is smaller, its size is the limit (twice that, unless
+    /// <see cref="MaxLogEntriesBeforeSnapshot"/> is set), but at least a quarter of this.
     /// Default 268435456, range 1048576 to 1099511627776.
     /// </summary>
     public long MaxLogBytesBeforeSnapshot { get; set; } = 256L << 20;

@@ -73,6 +73,18 @@ public sealed class NodeSavingTests
         AssertSaves(node, 1 + entries);
     }
 
+    [Theory]
+    [InlineData(false, 4)]
+    [InlineData(true, 8)]
+    public void By_default_the_log_may_grow_to_twice_the_snapshot(bool scalesWithState, int entries)
+    {
+        ScriptedNode node = BehindLargeSnapshot(Policy with { LogBytesMax = 10_000, ScalesWithState = scalesWithState });
+        for (int i = 0; i < entries; i++) node.Apply(size: 1_000);
+        AssertSaves(node);
+        node.Apply(size: 1_000);
+        AssertSaves(node, 2 + entries);
+    }
+
     /// <summary>Beside a small snapshot the log may hold 1,000 bytes, and a snapshot has to cover as many.</summary>
     [Theory]
     [InlineData(1_000, 0, false)]
