@@ -129,6 +129,8 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         ChangeList changes = keys.Changes;
         for (int i = 0; (excessBytes > 0 || excessRevisions > 0) && i < changes.Count; i++)
         {
+            changes.PrefetchAfter(i);
+
             // The newest revision stays, for the store's own must always be readable.
             long revision = changes[i].Revision;
             if (revision > _settledRevision || revision == engine.Header.Revision) break;

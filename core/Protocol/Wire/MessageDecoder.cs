@@ -95,21 +95,18 @@ public sealed partial class MessageDecoder
         return body.End();
     }
 
-    /// <summary>One copy for all payloads: they live on in the log, the frame's buffer does not.</summary>
+    /// <summary>Each payload gets an array of its own: it outlives the frame in the log, and may outlive its neighbours in the store.</summary>
     private int ReadEntries(ReadOnlySpan<byte> headers, ReadOnlySpan<byte> payloads)
     {
         int count = headers.Length / Entry.HeaderSize;
         if (count > _entries.Length) _entries = new Entry[BitOperations.RoundUpToPowerOf2((uint)count)];
 
-        byte[] kept = payloads.IsEmpty ? [] : GC.AllocateUninitializedArray<byte>(payloads.Length);
-        payloads.CopyTo(kept);
-        ReadOnlyMemory<byte> rest = kept;
         for (int i = 0; i < count; i++)
         {
             EntryHeader header = EntryHeader.Read(headers[(i * Entry.HeaderSize)..]);
             int payloadBytes = (int)header.PayloadBytes;
-            _entries[i] = new Entry(header.Position, (EntryKind)header.Kind, rest[..payloadBytes], header.Stamp);
-            rest = rest[payloadBytes..];
+            _entries[i] = new Entry(header.Position, (EntryKind)header.Kind, payloads[..payloadBytes].ToArray(), header.Stamp);
+            payloads = payloads[payloadBytes..];
         }
 
         return count;

@@ -10,14 +10,14 @@ namespace DEngine.Core.StateMachine.KeyValue;
 public sealed class KeyValueRecord
 {
     /// <summary>Stands in <see cref="Previous"/> for versions that a compaction has dropped.</summary>
-    internal static readonly KeyValueRecord Compacted = new([], 0, default);
+    internal static readonly KeyValueRecord Compacted = new(default, 0, default);
 
     /// <summary>Key and value in one array, because the garbage collector pays for each object. As memory, its length is known without a cache miss.</summary>
     private readonly ReadOnlyMemory<byte> _bytes;
     private readonly int _keyLength;
 
-    /// <summary>Takes the array over, which has the key and then the value.</summary>
-    internal KeyValueRecord(byte[] bytes, int keyLength, in RecordFacts facts) => (_bytes, _keyLength, Facts) = (bytes, keyLength, facts);
+    /// <summary>The bytes are the key and then the value, and never change.</summary>
+    internal KeyValueRecord(ReadOnlyMemory<byte> bytes, int keyLength, in RecordFacts facts) => (_bytes, _keyLength, Facts) = (bytes, keyLength, facts);
 
     public ReadOnlyMemory<byte> Key => _bytes[.._keyLength];
 
@@ -60,7 +60,7 @@ public sealed class KeyValueRecord
 
     /// <summary>A record as it was, from a snapshot.</summary>
     internal static KeyValueRecord Restore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long createRevision, long modifyRevision, long version) =>
-        new([.. key, .. value], key.Length, new RecordFacts(createRevision, modifyRevision, version, Lease: 0));
+        new((byte[])[.. key, .. value], key.Length, new RecordFacts(createRevision, modifyRevision, version, Lease: 0));
 
     /// <summary>This record with its value, for a store that keeps values elsewhere.</summary>
     /// <param name="bytes">Taken over. The value is behind room for the key.</param>
@@ -69,6 +69,10 @@ public sealed class KeyValueRecord
         KeyBytes.CopyTo(bytes);
         return new KeyValueRecord(bytes, _keyLength, Facts);
     }
+
+    internal static void PrefetchFields(KeyValueRecord? record) => Prefetch.Object(record, bytes: 72);
+
+    internal void PrefetchBytes() => Prefetch.ArrayOf(_bytes);
 
     internal void AddTo(ref StateHash hash) => Facts.AddTo(ref hash, KeyBytes, Value.Span);
 

@@ -75,7 +75,8 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     /// <summary>Bytes that the values' records take, in memory and files, removed ones that have not been tidied away included.</summary>
     public long LogBytes => _store.Log.TailAddress - _store.Log.BeginAddress;
 
-    public byte[] Keep(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong digest) => Put(value, digest).ToBytesAfter(key);
+    public ReadOnlyMemory<byte> Keep(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong digest, ReadOnlyMemory<byte> payload) =>
+        Put(value, digest).ToBytesAfter(key);
 
     public KeyValueRecord Load(KeyValueRecord record) => record.WithStoredValue(Read(StoredValue.Of(record), record.Key.Length));
 

@@ -126,7 +126,7 @@ public sealed class MessageRoundTripTests
         });
 
     [Fact]
-    public void All_payloads_of_an_append_request_share_one_array_of_their_own()
+    public void A_payload_of_an_append_request_keeps_neither_the_frame_nor_its_neighbours_alive()
     {
         Entry[] entries =
         [
@@ -142,8 +142,7 @@ public sealed class MessageRoundTripTests
         Assert.Equal(RecordingHandler.Describe(entries), RecordingHandler.Describe(kept.Entries.ToArray()));
         Assert.True(MemoryMarshal.TryGetArray(kept.Entries[0].Payload, out ArraySegment<byte> first));
         Assert.True(MemoryMarshal.TryGetArray(kept.Entries[2].Payload, out ArraySegment<byte> last));
-        Assert.Same(first.Array, last.Array);
-        Assert.Equal(3, first.Array!.Length);
+        Assert.Equal((first.Count, last.Count), (first.Array!.Length, last.Array!.Length));
     }
 
     [Fact]

@@ -43,6 +43,19 @@ internal struct ChangeList
         return low;
     }
 
+    /// <summary>For a walk that has come to a position: prefetches the records of a later change, and the bytes of one whose records have arrived.</summary>
+    /// <param name="position">Of the walk.</param>
+    /// <param name="bytesOf">The record whose key and value the walk reads, if any.</param>
+    public readonly void PrefetchAfter(int position, Func<Change, KeyValueRecord?>? bytesOf = null)
+    {
+        const int BytesAhead = 6, FieldsAhead = 2 * BytesAhead;
+        if (position + FieldsAhead >= Count) return;
+        Change later = this[position + FieldsAhead];
+        KeyValueRecord.PrefetchFields(later.Record);
+        KeyValueRecord.PrefetchFields(later.Replaced);
+        bytesOf?.Invoke(this[position + BytesAhead])?.PrefetchBytes();
+    }
+
     public void Add(in Change change)
     {
         (int chunk, int slot) = ((_first + Count) >> ChunkShift, (_first + Count) & (ChunkLength - 1));

@@ -24,6 +24,9 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     /// <summary>False below feature level 0.2: a change lets go of what it replaces.</summary>
     public bool KeepsHistory { get; set; }
 
+    /// <summary>Of the entry that a node is applying; else empty. It never changes, so a record may point into it.</summary>
+    public ReadOnlyMemory<byte> Payload { get; set; }
+
     /// <summary>The sum of the digests of all versions that are kept, so that a change costs only those that come and go.</summary>
     public ulong Digest { get; private set; }
 
@@ -82,6 +85,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         int count = 0;
         for (long last = 0; count < _changes.Count; count++)
         {
+            _changes.PrefetchAfter(count, static change => change.Replaced);
             Change change = _changes[count];
             if (change.Revision != last && (change.Revision >= revision || count >= changesMax)) break;
             if (change.Revision != last) HistoryRevisions--;
@@ -137,7 +141,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         ulong digest = facts.Digest(key, value);
         Digest += digest;
         LiveBytes += key.Length + value.Length;
-        return new KeyValueRecord(values.Keep(key, value, digest), key.Length, facts) { Step = step };
+        return new KeyValueRecord(values.Keep(key, value, digest, Payload), key.Length, facts) { Step = step };
     }
 
     private void Remember(in Change change)

@@ -64,6 +64,7 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes) : IStateCapture
 
         for (int i = 0; i < changes.Count; i++)
         {
+            changes.PrefetchAfter(i, static change => change.Record);
             (KeyValueRecord record, KeyValueRecord? replaced) = changes[i];
             if (replaced?.ModifyRevision < firstKept) yield return new Item(StoreItem.Base, replaced);
             yield return new Item(record.IsTombstone ? StoreItem.Delete : StoreItem.Put, record);

@@ -9,6 +9,9 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// </summary>
 internal sealed class BranchNode(long stamp) : TreeNode(stamp)
 {
+    /// <summary>All of a leaf, and a branch up to its separators.</summary>
+    private const int SearchedBytes = 448;
+
     private ChildSlots _children;
     private SeparatorSlots _separators;
 
@@ -27,6 +30,14 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
     {
         int found = Search(key, Count - 1);
         return found >= 0 ? found + 1 : ~found;
+    }
+
+    /// <summary>The child that holds the key, with its heads and slots on their way into the cache.</summary>
+    internal TreeNode Descend(ReadOnlySpan<byte> key)
+    {
+        TreeNode child = _children[ChildFor(key)];
+        Prefetch.Object(child, SearchedBytes);
+        return child;
     }
 
     /// <summary>Makes a child the writer's own. This node must be the writer's own already.</summary>

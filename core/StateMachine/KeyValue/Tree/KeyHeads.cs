@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics;
@@ -16,16 +17,24 @@ internal struct KeyHeads
     /// <summary>Above every head, so that a search needs no count.</summary>
     private const uint Unused = uint.MaxValue;
 
-    private byte[] _prefix = [];
+    /// <summary>A prefix up to this length lies in the node, where it costs no cache miss of its own.</summary>
+    private const int ShortPrefixBytes = 28;
+
+    private byte[]? _longPrefix;
+    private int _prefixLength;
+    private ShortPrefix _shortPrefix;
     private Heads _heads;
 
     public KeyHeads() => ((Span<uint>)_heads).Fill(Unused);
+
+    [UnscopedRef]
+    private readonly ReadOnlySpan<byte> Prefix => _longPrefix is null ? _shortPrefix[.._prefixLength] : _longPrefix;
 
     /// <summary>Narrows a search among so many keys: those before <c>Low</c> are below the key, those from <c>High</c> on are above it.</summary>
     /// <returns>With <c>IsExact</c>, the key is the one at <c>Low</c>.</returns>
     public readonly (int Low, int High, bool IsExact) Locate(ReadOnlySpan<byte> key, int count)
     {
-        if (!key.StartsWith(_prefix)) return key.SequenceCompareTo(_prefix) < 0 ? (0, 0, false) : (count, count, false);
+        if (!key.StartsWith(Prefix)) return key.SequenceCompareTo(Prefix) < 0 ? (0, 0, false) : (count, count, false);
         uint head = HeadOf(key);
         ReadOnlySpan<uint> heads = _heads;
         var sought = Vector256.Create(head);
@@ -41,7 +50,9 @@ internal struct KeyHeads
     public void Reset(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
     {
         ReadOnlySpan<byte> prefix = first[..first.CommonPrefixLength(last)];
-        if (!prefix.SequenceEqual(_prefix)) _prefix = prefix.ToArray();
+        if (prefix.TryCopyTo(_shortPrefix)) _longPrefix = null;
+        else if (!prefix.SequenceEqual(_longPrefix)) _longPrefix = prefix.ToArray();
+        _prefixLength = prefix.Length;
         ((Span<uint>)_heads).Fill(Unused);
     }
 
@@ -51,7 +62,7 @@ internal struct KeyHeads
     /// <returns>False: the key does not have the prefix, and nothing has changed.</returns>
     public bool TryInsert(int position, ReadOnlySpan<byte> key)
     {
-        if (!key.StartsWith(_prefix)) return false;
+        if (!key.StartsWith(Prefix)) return false;
         Span<uint> heads = _heads;
         heads[position..^1].CopyTo(heads[(position + 1)..]);
         Set(position, key);
@@ -67,12 +78,18 @@ internal struct KeyHeads
 
     private readonly uint HeadOf(ReadOnlySpan<byte> key)
     {
-        ReadOnlySpan<byte> rest = key[_prefix.Length..];
+        ReadOnlySpan<byte> rest = key[_prefixLength..];
         uint head = (uint)Math.Min(rest.Length, HeadBytes + 1);
         if (rest.Length > 0) head |= (uint)rest[0] << 24;
         if (rest.Length > 1) head |= (uint)rest[1] << 16;
         if (rest.Length > 2) head |= (uint)rest[2] << 8;
         return head;
+    }
+
+    [InlineArray(ShortPrefixBytes)]
+    private struct ShortPrefix
+    {
+        private byte _first;
     }
 
     [InlineArray(TreeNode.Capacity)]

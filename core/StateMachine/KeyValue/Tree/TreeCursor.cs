@@ -5,6 +5,9 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// <summary>Walks a tree once, in order of key, at whatever pace. One thread.</summary>
 internal sealed class TreeCursor
 {
+    /// <summary>Key and value are prefetched so many records ahead.</summary>
+    private const int BytesAhead = 3;
+
     private readonly Stack<(BranchNode Branch, int Child)> _path = new();
     private readonly TreeView _view;
     private readonly int _direction;
@@ -36,7 +39,10 @@ internal sealed class TreeCursor
             Descend(above.Branch.Children[next], bound: default);
         }
 
-        record = _view.Resolve(_leaf.Records[_position]);
+        ReadOnlySpan<KeyValueRecord> records = _leaf.Records;
+        int ahead = _position + (BytesAhead * _direction);
+        if ((uint)ahead < (uint)records.Length) records[ahead].PrefetchBytes();
+        record = _view.Resolve(records[_position]);
         _position += _direction;
         return true;
     }
@@ -52,6 +58,7 @@ internal sealed class TreeCursor
         }
 
         _leaf = _view.Resolve((LeafNode)node);
+        foreach (KeyValueRecord record in _leaf.Records) KeyValueRecord.PrefetchFields(record);
         int found = !bound.IsEmpty ? _leaf.Find(bound) : _direction > 0 ? 0 : _leaf.Count;
         _position = (found < 0 ? ~found : found) - (_direction > 0 ? 0 : 1);
     }

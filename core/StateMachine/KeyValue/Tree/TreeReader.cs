@@ -6,7 +6,7 @@ internal static class TreeReader
     internal static LeafNode LeafFor(TreeNode root, ReadOnlySpan<byte> key, out BranchNode? parent)
     {
         TreeNode node = root;
-        for (parent = null; node is BranchNode branch; parent = branch) node = branch.Children[branch.ChildFor(key)];
+        for (parent = null; node is BranchNode branch; parent = branch) node = branch.Descend(key);
         return (LeafNode)node;
     }
 

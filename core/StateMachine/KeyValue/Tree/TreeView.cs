@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
@@ -13,7 +15,8 @@ internal sealed class TreeView(TreeNode root, long revision = long.MaxValue, lon
     /// <summary>Bounds the search of a reader that meets a later record or leaf.</summary>
     private const int OverwritesMax = 1024;
 
-    private Overwrite? _newest;
+    private Overwrites? _newest;
+    private int _count;
 
     public static TreeView Empty { get; } = new(KeyValueTree.Empty);
 
@@ -23,10 +26,14 @@ internal sealed class TreeView(TreeNode root, long revision = long.MaxValue, lon
     public long Stamp => stamp;
 
     /// <summary>The writer's thread.</summary>
-    public bool TakesOverwrites => _newest is not { Count: OverwritesMax };
+    public bool TakesOverwrites => _count < OverwritesMax;
 
     /// <summary>The writer's thread, before the pointer is replaced.</summary>
-    public void Note(object written, object replaced) => Volatile.Write(ref _newest, new Overwrite(written, replaced, _newest));
+    public void Note(object written, object replaced)
+    {
+        if (_count++ % Overwrites.Capacity == 0) Volatile.Write(ref _newest, new Overwrites(_newest));
+        _newest!.Add(written, replaced);
+    }
 
     public bool IsLater(KeyValueRecord record) => record.ModifyRevision > revision;
 
@@ -42,22 +49,40 @@ internal sealed class TreeView(TreeNode root, long revision = long.MaxValue, lon
     {
         // The slot was written after its note, so the notes are read after the slot.
         Volatile.ReadBarrier();
-        for (Overwrite? overwrite = Volatile.Read(ref _newest); overwrite is not null; overwrite = overwrite.Earlier)
-        {
-            if (overwrite.Written == found) found = overwrite.Replaced;
-        }
-
+        for (Overwrites? notes = Volatile.Read(ref _newest); notes is not null; notes = notes.Earlier) found = notes.Undo(found);
         return found;
     }
 
-    private sealed class Overwrite(object written, object replaced, Overwrite? earlier)
+    /// <summary>Several to an object: garbage between any two records would make the collector move each record by itself.</summary>
+    private sealed class Overwrites(Overwrites? earlier)
     {
-        public object Written => written;
+        public const int Capacity = 8;
 
-        public object Replaced => replaced;
+        private Pairs _pairs;
+        private int _count;
 
-        public Overwrite? Earlier { get; } = earlier;
+        public Overwrites? Earlier => earlier;
 
-        public int Count { get; } = (earlier?.Count ?? 0) + 1;
+        public void Add(object written, object replaced)
+        {
+            _pairs[_count] = (written, replaced);
+            Volatile.Write(ref _count, _count + 1);
+        }
+
+        public object Undo(object found)
+        {
+            for (int i = Volatile.Read(ref _count) - 1; i >= 0; i--)
+            {
+                if (_pairs[i].Written == found) found = _pairs[i].Replaced;
+            }
+
+            return found;
+        }
+
+        [InlineArray(Capacity)]
+        private struct Pairs
+        {
+            private (object Written, object Replaced) _first;
+        }
     }
 }

@@ -15,9 +15,10 @@ public sealed class OverwriteTests
     private long _index;
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Reads_show_what_was_published_and_views_stay_as_they_were(bool hasHistory)
+    [InlineData(false, "/pods/")]
+    [InlineData(true, "/pods/")]
+    [InlineData(true, "/registry/pods/kube-system/")]
+    public void Reads_show_what_was_published_and_views_stay_as_they_were(bool hasHistory, string folder)
     {
         if (hasHistory) ((IStore)_store).Engine.OnSecondLevel(++_index);
         var random = new DeterministicRandom(1);
@@ -26,7 +27,7 @@ public sealed class OverwriteTests
         for (int step = 0; step < 20_000; step++)
         {
             // Keys that are prefixes of each other, end in zeros, or differ only far behind what a node knows of them.
-            string key = "/pods/" + string.Concat(Enumerable.Range(0, (int)random.Between(0, 4)).Select(_ => random.Between(0, 2) switch { 0 => "\0", 1 => "b", _ => "long" }));
+            string key = folder + string.Concat(Enumerable.Range(0, (int)random.Between(0, 4)).Select(_ => random.Between(0, 2) switch { 0 => "\0", 1 => "b", _ => "long" }));
             Assert.Equal(published.GetValueOrDefault(key), _store.TryGet(Encoding.UTF8.GetBytes(key), out KeyValueRecord? record) ? record.ModifyRevision : 0);
             if (random.Chance(0.1) && applied.Remove(key)) Apply(KeyValueCommand.Delete(Encoding.UTF8.GetBytes(key)));
             else applied[key] = Put(key);

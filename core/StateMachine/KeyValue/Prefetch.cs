@@ -1,0 +1,34 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>
+/// Asks the processor for memory that will soon be read, so that cache misses overlap. It is only a hint: nothing is read through the address, so a null or
+/// an object that the collector has just moved does no harm.
+/// </summary>
+internal static class Prefetch
+{
+    private const int LineBytes = 64;
+
+    /// <summary>The processor follows a longer run by itself.</summary>
+    private const int RunBytesMax = 512;
+
+    public static bool IsSupported => Sse.IsSupported;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Object(object? target, int bytes) => Lines(Unsafe.As<object?, nint>(ref target), bytes);
+
+    /// <summary>The array is the first field of the memory. Its span would give the address too, but only after the miss that is to be avoided.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void ArrayOf(ReadOnlyMemory<byte> memory) =>
+        Lines(Unsafe.As<ReadOnlyMemory<byte>, nint>(ref memory), Math.Min(memory.Length, RunBytesMax) + LineBytes);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static unsafe void Lines(nint address, int bytes)
+    {
+        if (!Sse.IsSupported) return;
+        for (int offset = 0; offset < bytes; offset += LineBytes) Sse.Prefetch0((void*)(address + offset));
+        Sse.Prefetch0((void*)(address + bytes - 1));
+    }
+}

@@ -1,0 +1,53 @@
+using System.Runtime.CompilerServices;
+using DEngine.Core.Log;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>
+/// Brings into the cache what the next entries will change. One descent waits for memory at each level; several that go down side by side wait once. It changes
+/// nothing, so an entry that is misread only wastes time.
+/// </summary>
+internal static class PathPrefetch
+{
+    public const int EntriesMax = 16;
+
+    /// <summary>With fewer, the second descent costs more than it saves.</summary>
+    private const int EntriesMin = 4;
+
+    public static void Run(TreeNode root, RaftLog log, long first, long last)
+    {
+        if (!Prefetch.IsSupported || last - first + 1 < EntriesMin || root is LeafNode) return;
+        var all = default(Descents);
+        int count = 0;
+        for (long index = first; index <= last && index < first + EntriesMax; index++)
+        {
+            if (KeyIn(log[index].Payload) is { IsEmpty: false } key) all[count++] = (key, root);
+        }
+
+        // All leaves are at the same depth.
+        Span<(ReadOnlyMemory<byte> Key, TreeNode Node)> descents = all[..count];
+        while (descents is [(_, BranchNode), ..])
+        {
+            foreach (ref (ReadOnlyMemory<byte> Key, TreeNode Node) descent in descents) descent.Node = ((BranchNode)descent.Node).Descend(descent.Key.Span);
+        }
+
+        foreach ((ReadOnlyMemory<byte> key, TreeNode leaf) in descents) KeyValueRecord.PrefetchFields(((LeafNode)leaf).RecordOf(key.Span));
+    }
+
+    private static ReadOnlyMemory<byte> KeyIn(ReadOnlyMemory<byte> payload)
+    {
+        if (payload.Length <= SessionEnvelope.HeaderSize) return default;
+        ReadOnlySpan<byte> whole = payload.Span, command = whole[SessionEnvelope.HeaderSize..];
+        CallerMark.Take(ref command);
+        return KeyValueCommand.TryRead(command, out KeyValueCommand read) && whole.Overlaps(read.Key, out int start) ? payload.Slice(start, read.Key.Length) : default;
+    }
+
+    [InlineArray(EntriesMax)]
+    private struct Descents
+    {
+        private (ReadOnlyMemory<byte> Key, TreeNode Node) _first;
+    }
+}
