@@ -103,7 +103,8 @@ internal sealed partial class EngineClient : IKeyValueClient
             ThrowUnlessStore();
             _requests.CheckKey(key.Span);
             ReadConsistency asked = _consistencyOf(consistency);
-            if (!_loop.TryGet(_store, asked, key.Span, out KeyValueRecord? record) || Access.Judge(_caller, KeyRange.Key(key), MayRead) != AccessVerdict.Allowed)
+            if (!_loop.TryGet(_store, asked, key.Span, out KeyValueRecord? record)
+                || (Access.IsEnabled && Access.Judge(_caller, KeyRange.Key(key), MayRead) != AccessVerdict.Allowed))
                 return GetConfirmedAsync(key, asked, cancellationToken);
             _metrics.CountRead(asked);
             return new(record?.ToEntry());

@@ -101,11 +101,11 @@ public sealed partial class NodeLoop : ILoopHost
     /// <summary>
     /// Whether a read may be served from the published state at this moment, without asking the loop. Any thread: ask first, read the published state after.
     /// </summary>
-    public bool Admits(ReadConsistency consistency) => _node.Gate.Admits(consistency, _clock.Now);
+    public bool Admits(ReadConsistency consistency) => _node.Gate.Admits(consistency, NowFor(consistency));
 
     /// <summary>Reads a value from the published state if that may be done without asking the loop; false if not. Any thread.</summary>
     public bool TryGet(IKeyValueReader store, ReadConsistency consistency, ReadOnlySpan<byte> key, out KeyValueRecord? record) =>
-        _node.Gate.TryGet(store, consistency, _clock.Now, key, out record);
+        _node.Gate.TryGet(store, consistency, NowFor(consistency), key, out record);
 
     TimeSpan ILoopHost.Now => _clock.Now;
 
@@ -163,6 +163,9 @@ public sealed partial class NodeLoop : ILoopHost
 
     /// <summary>Has a receiver flushed once at the end of this pass. Loop thread, from within an answer.</summary>
     internal void FlushAfterPass(IFlushable receiver) => _dirty.Add(receiver);
+
+    /// <summary>Only a lease depends on the time, and the clock costs a good part of a local read.</summary>
+    private TimeSpan NowFor(ReadConsistency consistency) => consistency == ReadConsistency.Lease ? _clock.Now : TimeSpan.MaxValue;
 
     private void Run()
     {
