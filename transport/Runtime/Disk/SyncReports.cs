@@ -12,7 +12,7 @@ internal sealed class SyncReports(Action<TimeSpan> report)
     /// <summary>More are dropped.</summary>
     private const int WaitingMax = 16_384;
 
-    private static readonly TimeSpan GatherTime = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan GatherTime = TimeSpan.FromMilliseconds(200);
 
     private readonly ConcurrentQueue<TimeSpan> _durations = new();
     private int _waiting;

@@ -59,7 +59,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
         await using NodeHttp http = await NodeHttp.StartAsync(options, loggers, log, OnFatal, EtcdApi.Create).ConfigureAwait(false);
         using UnhandledExceptions unhandled = new(OnFatal);
-        await using GarbageLimit garbage = new();
+        using GarbageLimit garbage = new();
         EngineServices services = new() { LoggerFactory = loggers, HttpConnections = http.Offer, HttpsConnections = http.Offer, Progress = http.Progress, OnFatal = OnFatal };
 
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(configuration with { Notices = [] }, services).ConfigureAwait(false);
