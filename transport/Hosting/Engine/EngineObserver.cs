@@ -228,7 +228,11 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         EngineLog.PeerConnected(_transport, node, peer.Value, address);
     }
 
-    public void OnPeerLost(NodeId peer, string address, string reason) => EngineLog.PeerLost(_transport, node, peer.Value, address, reason);
+    public void OnPeerLost(NodeId peer, string address, string reason)
+    {
+        ElectionRehearsal.BeginOnce();
+        EngineLog.PeerLost(_transport, node, peer.Value, address, reason);
+    }
 
     public void OnDialFailed(NodeId peer, string address, string reason) => EngineLog.DialFailed(_transport, node, peer.Value, address, reason);
 
