@@ -2,6 +2,7 @@ using System.Buffers;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Faster.KeyValue;
@@ -9,7 +10,7 @@ using DEngine.Storage.Faster.Log;
 
 namespace DEngine.Server.Tests.Storage;
 
-/// <summary>A process that uses FASTER while its thread pool runs nothing. It ends without closing anything, so its files can be looked at.</summary>
+/// <summary>A process that uses FASTER, or runs a cluster, while its thread pool runs nothing. It ends without closing anything, so its files can be looked at.</summary>
 internal static class BlockedPool
 {
     public const string Verb = "blocked-pool";
@@ -18,10 +19,34 @@ internal static class BlockedPool
     public static int Run(string part, string directory)
     {
         Assert.True(ThreadPool.SetMinThreads(1, 1) && ThreadPool.SetMaxThreads(1, 1));
+        if (part == "cluster") return KeepLeader();
         ThreadPool.QueueUserWorkItem(_ => Thread.Sleep(Timeout.Infinite));
         if (part == "log") WriteLog(new FasterLogStorage(new RealDisk(directory)));
         else WriteState(new FasterKeyValueStore(directory, new() { MemoryBytes = 4 << 20, SegmentBytes = 4 << 20, GarbageBytes = 4 << 20 }));
         return (int)ThreadPool.CompletedWorkItemCount;
+    }
+
+    /// <summary>The leader alone ends a key's life, by a commit, and only after it has led for longer than any election timeout.</summary>
+    private static int KeepLeader()
+    {
+        EmbeddedTestCluster cluster = EmbeddedTestCluster.StartAsync(3).Result;
+        EmbeddedEngine leader = cluster.WaitForLeaderAsync().Result;
+        leader.Client.PutAsync("brief", "", TimeSpan.FromSeconds(7)).AsTask().Wait();
+        foreach (EmbeddedEngine engine in cluster.Running) Assert.NotNull(engine.Client.GetAsync("brief").AsTask().Result);
+        long term = leader.Metrics.Term;
+
+        var release = new TaskCompletionSource();
+        ThreadPool.QueueUserWorkItem(_ => release.Task.Wait());
+        foreach (EmbeddedEngine engine in cluster.Running)
+        {
+            while (engine.Client.GetAsync("brief", ReadConsistency.Eventual).AsTask().Result is not null) Thread.Sleep(50);
+        }
+
+        Assert.True(ThreadPool.PendingWorkItemCount > 0 && leader.Metrics.IsLeader);
+        Assert.Equal(term, leader.Metrics.Term);
+        release.SetResult();
+        cluster.DisposeAsync().AsTask().Wait();
+        return 0;
     }
 
     private static void WriteLog(FasterLogStorage log)

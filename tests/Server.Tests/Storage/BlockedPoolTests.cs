@@ -29,6 +29,10 @@ public sealed class BlockedPoolTests : IDisposable
         Assert.InRange(_directory.EnumerateFiles().Sum(file => file.Length), 0, 32 << 20);
     }
 
+    [Fact]
+    [Trait("Size", "Long")]
+    public Task A_cluster_keeps_its_leader_and_commits_without_the_thread_pool() => RunAsync("cluster");
+
     private async Task RunAsync(string part)
     {
         using RealNode child = RealNode.Run("dotnet", typeof(BlockedPool).Assembly.Location, BlockedPool.Verb, part, _directory.FullName);
