@@ -15,6 +15,8 @@ internal sealed record Ratio(string? Key, string Label, string Ours, string? The
     /// <summary>Theirs over ours.</summary>
     public bool IsInverted { get; init; }
 
+    public bool IsAgainstEtcd => Ours != Theirs && Theirs?.StartsWith("etcd", StringComparison.Ordinal) == true;
+
     public bool LowerIsBetter => Figure != Etcd.Figure.PerSecond && !IsInverted;
 }
 
@@ -40,7 +42,8 @@ internal static class Catalog
     ];
 
     /// <summary>These get clusters of their own, so that what they leave behind does not slow a plain put. etcd would take minutes for the expiry.</summary>
-    public static IReadOnlyList<LoadCase> StoreLoads { get; } = [.. TxnsAndWatches(Api.Etcd), .. TxnsAndWatches(Api.Native), new(Api.Native, Operation.Expiry, 100)];
+    public static IReadOnlyList<LoadCase> StoreLoads { get; } =
+        [.. TxnsAndWatches(Api.Etcd), .. TxnsAndWatches(Api.Native), new(Api.Native, Operation.Page, 100), new(Api.Native, Operation.Expiry, 100)];
 
     public static IReadOnlyList<LoadCase> Loads { get; } = [.. PlainLoads, .. StoreLoads];
 
@@ -81,6 +84,7 @@ internal static class Catalog
         new("event_p99_etcd_vs_native", "put to event, p99, etcd's over ours", "native-event", "etcd-event", Figure.P99Ms) { IsInverted = true },
         new("idle_watches_vs_none", "puts with 10,000 idle watches over without", "native-watches", "native-watches") { TheirFigure = Figure.PerSecondWithout },
         new("etcd_idle_watches_vs_none", "the same within etcd", "etcd-watches", "etcd-watches") { TheirFigure = Figure.PerSecondWithout },
+        new("open_page_vs_none", "puts with the live page open over without", "native-page", "native-page") { TheirFigure = Figure.PerSecondWithout },
         new("expiry_p99_vs_none", "p99 while 100,000 keys expire over without", "native-expiry", "native-expiry", Figure.P99Ms) { TheirFigure = Figure.P99MsWithout },
         new("failover_time_vs_etcd", "failover time", "dengine-failover", "etcd-failover", Figure.FirstWriteMs),
         new("start_time_vs_etcd", "start to first write, one node", "dengine-start-1", "etcd-start-1", Figure.FirstWriteMs),

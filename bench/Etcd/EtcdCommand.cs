@@ -54,6 +54,7 @@ internal static class EtcdCommand
         JsonFiles.Write(results, options.Output);
         string page = Path.Combine(options.Output, "index.html");
         File.WriteAllText(page, Page.Render(results));
+        File.WriteAllText(Path.Combine(options.Output, "ratios.svg"), SummaryPlot.Render(results));
         Terminal.WriteRatios(results);
         Console.WriteLine($"The plots are in {page}, beside ratios.json and results.json.");
         return results.Failed == 0 ? 0 : 1;

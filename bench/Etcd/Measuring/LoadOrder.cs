@@ -23,7 +23,7 @@ internal sealed record LoadOrder(LoadCase Case, string Endpoint, int[] NodeProce
     public TimeSpan DurationMax => Case.Operation switch
     {
         Operation.Expiry => TimeSpan.FromMinutes(5),
-        Operation.Watches => 3 * (WarmUp + Window),
+        Operation.Watches or Operation.Page => 3 * (WarmUp + Window),
         _ => WarmUp + Window,
     };
 
@@ -40,12 +40,13 @@ internal sealed record LoadOrder(LoadCase Case, string Endpoint, int[] NodeProce
                 Operation.Event => WatchCases.MeasureEventsAsync(this, callers),
                 Operation.Watches => WatchCases.MeasureIdleWatchesAsync(this, callers),
                 Operation.Expiry => ExpiryCase.MeasureAsync(this, callers),
+                Operation.Page => PageCase.MeasureAsync(this, callers),
                 Operation.Txn => MeasureAsync(callers.Transact),
                 Operation.Read => MeasureAsync(callers.Get),
                 _ => MeasureAsync(callers.Put),
             });
         }
-        catch (Exception error) when (error is DEngineException or RpcException or InvalidDataException or TimeoutException)
+        catch (Exception error) when (error is DEngineException or RpcException or HttpRequestException or InvalidDataException or TimeoutException)
         {
             // The other cases of the run keep their results.
             sample = new Sample(Case.Name, new Dictionary<string, double>(), OthersShare: 0) { Failed = 1, Error = $"{error.GetType().Name}: {error.Message}" };

@@ -40,8 +40,7 @@ internal static class Page
     private static string RatioRow(Results results, Ratio ratio)
     {
         if (results.Of(ratio) is not { } spread) return "";
-        string colour = ratio.Ours == ratio.Theirs || ratio.Theirs?.StartsWith("etcd", StringComparison.Ordinal) != true ? "other"
-            : spread.Median < 1 == ratio.LowerIsBetter ? "ours" : "etcd";
+        string colour = !ratio.IsAgainstEtcd ? "other" : spread.Median < 1 == ratio.LowerIsBetter ? "ours" : "etcd";
         return $"""
             <tr><td>{ratio.Label}{(ratio.LowerIsBetter ? " <small>lower is better</small>" : "")}<code>{ratio.Key}</code></td>
             <td class="number"><b>{Spread.Text(spread.Median)}</b>{(results.IsDisturbed(ratio) ? "*" : "")}</td>
