@@ -20,15 +20,15 @@ run_node() {
         exit 0
     fi
     [ "$code" -eq 2 ] && kill -USR1 $$
-    echo "node $1 has ended (exit code $code); 'make start-node$1' in another terminal starts it again" >&2
+    echo "node $1 has ended (exit code $code); 'make start-node$1${TLS:+ TLS=$TLS}${STORAGE:+ STORAGE=$STORAGE}' in another terminal starts it again" >&2
 }
 
-# Says so when every node answers, so that this is the last line of a start. Exit code 1 is an answer: there is no such key.
+# Says so when every node answers, so that this is the last line of a start. Exit codes 1 and 2 are answers: no such key, no login.
 greet() {
     for node in 1 2 3; do
         address=$(sed -n 's/^listen_address = "\(.*\)".*/\1/p' "config/n$node.toml")
         attempts=0
-        until "$dengine" get greeting --endpoints "$address" --wait --timeout 5 >/dev/null 2>&1 || [ $? -eq 1 ]; do
+        until "$dengine" get greeting --endpoints "$address" --wait --timeout 5 >/dev/null 2>&1 || [ $? -le 2 ]; do
             attempts=$((attempts + 1))
             [ "$attempts" -eq 30 ] && return
             sleep 0.5

@@ -10,7 +10,7 @@ namespace DEngine.Network;
 /// <content>Connections that begin with TLS, and those that should have.</content>
 public sealed partial class TcpPort
 {
-    private const string NeedsTls = "the node speaks only TLS; a node needs tls.enable_tls, a client https:// and --cacert";
+    private const string NeedsTls = "the node speaks only TLS; a node needs tls.enable_tls, a client https:// and the authority (cacert)";
 
     /// <summary>By the kind too, so that one wrong client does not hide a wrong node on the same machine.</summary>
     private readonly Throttle<(IPAddress, TlsFault)> _tlsRefused = new(RefusalInterval);

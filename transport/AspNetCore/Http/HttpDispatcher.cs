@@ -93,6 +93,12 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
 
         // It may have a place of the health checks.
         context.Response.Headers.Connection = "close";
+        if (route is null && request.Path == "/" && request.Headers.Accept.ToString().StartsWith("text/html", StringComparison.Ordinal))
+        {
+            context.Response.Redirect("ui");
+            return Task.CompletedTask;
+        }
+
         if (route is null && request.Path.StartsWithSegments("/v3", StringComparison.Ordinal))
             throw new ApiException(ApiError.NotImplemented($"the API of etcd is not served here: an application turns it on with AddDEngineEtcdApi(); there are: {_paths}"));
         if (route is null)

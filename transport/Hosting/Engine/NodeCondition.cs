@@ -90,7 +90,7 @@ internal sealed class NodeCondition(
             Membership members = counters.Members;
             if (members.IsQuorum(Reaches)) return null;
             string away = string.Join(", ", members.Voters.ToArray().Where(voter => !Reaches(voter)).Select(voter => voter.Value));
-            return $"This node has no connection to node {away}: fewer than a majority of the voters ({members.Majority} of {members.Voters.Length}) are in reach.";
+            return $"This node has no connection to node {away}: fewer than a majority of the voters are in reach. Writes need {members.Majority} of {members.Voters.Length}.";
         }
     }
 

@@ -21,7 +21,8 @@ internal sealed partial class StoreService
     public async Task<T> BrowseAsync<T>(Caller caller, byte[]? key, Func<StoreBrowser, T> list, CancellationToken cancellationToken)
     {
         _ = Store;
-        await Access.DemandAsync(caller, "browse", key, static (rights, key) => key is null || rights.MayRead(key.AsSpan()), cancellationToken).ConfigureAwait(false);
+        if (key is null) await Access.DemandLoginAsync(caller, "browse", cancellationToken).ConfigureAwait(false);
+        else await Access.DemandAsync(caller, "browse", KeyRange.Key(key), static (rights, keys) => rights.MayRead(keys), cancellationToken).ConfigureAwait(false);
         await reads.ConfirmAsync(reads.ConsistencyOf(ReadConsistency.Eventual), cancellationToken).ConfigureAwait(false);
         await Listing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try

@@ -184,7 +184,7 @@ internal sealed partial class ClusterClient : IDisposable
         if (Waits)
             return;
         if (await survey.IsDesertedAsync().ConfigureAwait(false))
-            throw await FailureAsync(survey, "the cluster could not be reached: start it, correct --endpoints, or add --wait").ConfigureAwait(false);
+            throw await FailureAsync(survey, "the cluster could not be reached: start it, correct --endpoints or the certificates, or add --wait").ConfigureAwait(false);
         if (now < ConnectingTime)
             return;
         if (await survey.MissingMajorityAsync().ConfigureAwait(false) is { } missing)

@@ -20,6 +20,9 @@ export async function keepShowing(target, signal, path, parameters, render) {
     const text = JSON.stringify(answer);
     if (answer instanceof Error) {
       if (answer instanceof Refusal || !shown) show(target, empty(explain(answer)));
+
+      // Each refusal is a line in the audit log.
+      if (answer.code === 'permission_denied') return;
     } else if (text !== shown) {
       show(target, render(answer));
     }

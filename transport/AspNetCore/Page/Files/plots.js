@@ -10,7 +10,7 @@ const perSecond = rate => `${whole(rate)}/s`;
 
 const PLOTS = [
   { field: 'writes', title: 'Writes', about: () => 'log entries applied', tone: 'accent', read: perSecond, scale: linear },
-  { field: 'reads', title: 'Reads', about: () => 'served by this node', tone: 'teal', read: perSecond, scale: linear },
+  { field: 'reads', title: 'Reads', about: () => 'asked of this node', tone: 'teal', read: perSecond, scale: linear },
   { field: 'latency', title: 'Write latency', about: () => 'mean, append to apply', tone: 'violet', read: duration, scale: logarithmic },
   { field: 'syncs', title: 'Disk syncs', about: point => point?.syncTime ? `${duration(point.syncTime)} each` : 'of the log', tone: 'good', read: perSecond, scale: linear },
 ];
