@@ -95,8 +95,8 @@ public sealed class TlsPortTests
         await using TlsCluster cluster = new();
         await cluster.StartAsync(1);
         await using DEngineClient client = cluster.Connect();
-        await using IAsyncEnumerator<WatchBatch> watch = client.WatchAsync("k", new KeyWatchOptions { WithProgress = true }).GetAsyncEnumerator();
-        Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(RealCluster.Patience));
+        KeyWatchOptions fromNow = new() { FromRevision = await client.PutAsync("k", "before") + 1 };
+        Task<WatchBatch> next = client.WatchAsync("k", fromNow).FirstAsync().AsTask();
 
         cluster.Write("client", cluster.Authority.Issue("old", [], Now.AddDays(-9), Now.AddDays(-2)));
         await cluster.Nodes.StopNodeAsync(1);
@@ -105,7 +105,7 @@ public sealed class TlsPortTests
         cluster.Write("client", Issue(cluster.Authority, "ada"));
 
         await node.Client.PutAsync("k", "v");
-        while (watch.Current.Events.Count == 0) Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(RealCluster.Patience));
+        Assert.Equal("v", Assert.Single((await next.WaitAsync(RealCluster.Patience)).Events).Entry.ValueText);
     }
 
     [Fact]
