@@ -38,7 +38,7 @@ internal static class Terminal
         Figure.PerSecond => $"{value,9}/s",
         Figure.P50Ms => $"p50 {value,5} ms",
         Figure.P99Ms => $"p99 {value,5} ms",
-        Figure.PerSecondWithout => $"without watches {value}/s",
+        Figure.PerSecondWithout => $"without {value}/s",
         Figure.P99MsWithout => $"p99 without expiry {value} ms",
         Figure.GoneMs => $"all gone within {value} ms",
         Figure.NodesCpuUs => $"CPU {value,5} us",
