@@ -60,6 +60,7 @@ public sealed partial class EmbeddedEngine
         var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, Metrics.RecordSync, OnScrubbed, SetDirectory);
         _loop = new NodeLoop(start, ports, EngineSettings.ToLoop(options) with { HandOverTimeout = services.HandOverTimeout }, RandomSeed());
         _loop.OnStall = new StallLog(_log, NodeId, services.StateMachines.Keys).OnStall;
+        _loop.OnSynced += Metrics.CountSync;
 
         var requests = new KeyValueRequests(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes);
         _condition = new NodeCondition(NodeId, _loop.Counters, Metrics, () => Leader, RefusalByPeer, () => _observer.MissingMembers, _network.IsConnected)

@@ -271,7 +271,6 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>Runs the application's listeners. What they throw is their own affair.</summary>
     internal void RecordSync(TimeSpan duration)
     {
-        CountSync(duration);
         try
         {
             _syncDurations.Record(duration.TotalSeconds);

@@ -24,7 +24,7 @@ public sealed partial class EngineMetrics
     [Obsolete(UseTheMeter), EditorBrowsable(EditorBrowsableState.Never)]
     public long DiskSyncCountOf(int bucket) => Interlocked.Read(ref _syncCounts[bucket]);
 
-    private void CountSync(TimeSpan duration)
+    internal void CountSync(TimeSpan duration)
     {
         int found = Array.BinarySearch(SyncBounds, duration.TotalSeconds);
         Interlocked.Increment(ref _syncCounts[found < 0 ? ~found : found]);

@@ -61,10 +61,10 @@ public sealed partial class NodeLoop : ILoopHost
         _poller = options.PollsSockets ? Poller.TryCreate() : null;
         _inbox = new Inbox<RealThreads>(options.InboxItemsMax, options.InboxBytesMax, _poller);
         _onScrubbed = ports.OnScrubbed;
-        Action<TimeSpan>? onDiskSync = ports.OnDiskSync is { } report ? new SyncReports(report).Add : null;
+        OnSynced = ports.OnDiskSync is { } report ? new SyncReports(report).Add : null;
         _disk = new DiskWorker<RealThreads>(
             ports.Storage, new LogWorkOptions { Flush = options.Flush, Scrub = options.Scrub }, $"dengine-disk-{start.Id.Value}",
-            ticket => _body!.PostDurable(ticket), isFull => _body!.PostDiskFull(isFull), Fail, onDiskSync, OnLogScrubbed,
+            ticket => _body!.PostDurable(ticket), isFull => _body!.PostDiskFull(isFull), Fail, took => OnSynced?.Invoke(took), OnLogScrubbed,
             freeBytes => _body!.PostRoom(freeBytes));
         ISnapshotStorage snapshots = ports.Snapshots;
         _snapshots = new SnapshotWorker(
@@ -88,6 +88,9 @@ public sealed partial class NodeLoop : ILoopHost
 
     /// <summary>Told what has held the loop up for half an election timeout, on the loop or on the pool. Set it before <see cref="Start"/>.</summary>
     internal Action<LoopStall>? OnStall { get; set; }
+
+    /// <summary>Told how long a sync took, on the disk's thread and before it is acknowledged. Runs no code of the application. Add before <see cref="Start"/>.</summary>
+    internal event Action<TimeSpan>? OnSynced;
 
     /// <summary>What waits for the loop, and how long. Any thread.</summary>
     public InboxLoad InboxLoad => _inbox.Load;
