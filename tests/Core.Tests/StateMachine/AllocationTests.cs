@@ -19,14 +19,14 @@ public sealed class AllocationTests
     /// <summary>A record (80), and its key and value (40).</summary>
     private const int KeptByAPut = 120;
 
-    /// <summary>The note of what a put has replaced in a published leaf.</summary>
-    private const int Noted = 48;
+    /// <summary>The notes of what up to eight puts of a run have replaced in published leaves.</summary>
+    private const int Noted = 160;
 
     /// <summary>A published root and its views of the two trees.</summary>
-    private const int Published = 160 + (2 * 48);
+    private const int Published = 160 + (2 * 56);
 
     /// <summary>One leaf and two branches copied, and a published root.</summary>
-    private const int CopiedByARunOfOne = 424 + (2 * 680) + Published;
+    private const int CopiedByARunOfOne = 456 + (2 * 712) + Published;
 
     private readonly Applier _applier = new(new KeyValueStore(), new SessionOptions());
     private readonly KeyValueStore _store = new();
@@ -58,7 +58,7 @@ public sealed class AllocationTests
     {
         Fill();
         PutAll(publish: false);
-        Assert.InRange(AllocatedBy(() => PutAll(publish: false)), KeptByAPut * Rounds, (KeptByAPut + Noted) * Rounds);
+        Assert.InRange(AllocatedBy(() => PutAll(publish: false)), KeptByAPut * Rounds, (KeptByAPut + (Noted / 8)) * Rounds);
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class AllocationTests
             least = Math.Min(least, AllocatedOnce(() => ApplyAll(entries.AsSpan((Rounds * run) + 64, Rounds))));
         }
 
-        Assert.InRange(least, 0, (KeptByAPut + Noted) * Rounds + 2 * CopiedByARunOfOne);
+        Assert.InRange(least, 0, (KeptByAPut + (Noted / 8)) * Rounds + 2 * CopiedByARunOfOne);
     }
 
     [Fact]
