@@ -31,7 +31,7 @@ internal static class Worker
 
         // The runtime settings of the server's project: no spinning in the pool, and 4 MiB for the youngest generation. The generator keeps 16 MiB.
         start.Environment.TryAdd("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0");
-        start.Environment.TryAdd("DOTNET_GCgen0MaxBudget", configPath is null ? "1000000" : "400000");
+        start.Environment.TryAdd("DOTNET_GCGen0MaxBudget", configPath is null ? "1000000" : "400000");
 
         // A killed runtime would leave its diagnostic socket and pipes in the temporary directory.
         start.Environment.TryAdd("DOTNET_EnableDiagnostics", "0");
