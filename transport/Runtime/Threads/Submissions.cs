@@ -12,7 +12,8 @@ internal sealed class Submissions<TWork, TThreads>
     /// <summary>Longer waits are not taken by the runtime.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromHours(1);
 
-    private readonly Gate<TThreads> _gate = new();
+    /// <summary>Threads that a test schedules have to wait through <typeparamref name="TThreads"/>.</summary>
+    private readonly Gate<TThreads> _gate = new(typeof(TThreads) == typeof(RealThreads) ? FutexAlarm.TryCreate() : null);
     private readonly WorkQueue<TWork> _queue = new();
 
     /// <summary>Any thread. What comes after <see cref="Stop"/> is dropped.</summary>
@@ -22,6 +23,12 @@ internal sealed class Submissions<TWork, TThreads>
         {
             if (_queue.TrySubmit(work)) _gate.Wake();
         }
+    }
+
+    /// <summary>The worker's time to wait has changed. Any thread.</summary>
+    public void Wake()
+    {
+        using (_gate.Hold()) _gate.Wake();
     }
 
     /// <summary>Nothing more will be submitted. Any thread.</summary>
