@@ -36,19 +36,20 @@ internal sealed class LogLoop(LogWork work, ILogLoopHost host)
     {
         TimeSpan now = host.Now;
         if (work.IsDue(now) || work.IsScrubDue(now)) return TimeSpan.Zero;
+
+        // A sync in the background may have ended just now.
         TimeSpan next = work.NextAt ?? TimeSpan.MaxValue;
         if (work.NextScrubAt < next) next = work.NextScrubAt.Value;
-        return next - now;
+        return next <= now ? TimeSpan.Zero : next - now;
     }
 
     private void Step()
     {
-        TimeSpan began = host.Now;
-        LogStep step = work.Step(began);
+        LogStep step = work.Step(host.Now);
         if (work.IsFull != _isFull) host.OnFullChanged(_isFull = work.IsFull);
         if (work.FreeBytes != _room) host.OnRoom(_room = work.FreeBytes);
         host.OnBuffered(work.BufferedEntries);
-        if (step.Synced) host.OnSynced(host.Now - began);
+        if (step.Synced) host.OnSynced(host.Now - work.SyncBeganAt);
         if (step.Ticket > 0) host.OnDurable(step.Ticket);
     }
 }

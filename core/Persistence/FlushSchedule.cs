@@ -10,22 +10,30 @@ namespace DEngine.Core.Persistence;
 public sealed class FlushSchedule(FlushLimits? limits)
 {
     private bool _isPromise;
-    private TimeSpan _deadline;
+
+    /// <summary>For what no sync covers yet; null: there is nothing.</summary>
+    private TimeSpan? _deadline;
+
+    /// <summary>Entries that the sync in the background covers; null: none is under way.</summary>
+    private int? _syncingEntries;
 
     /// <summary>Entries that have been written and not synced.</summary>
     public int BufferedEntries { get; private set; }
 
     /// <summary>Something has been written and not synced.</summary>
-    public bool IsDirty { get; private set; }
+    public bool IsDirty => _deadline is not null || IsSyncing;
+
+    /// <summary>A sync is under way in the background, and the next one is not due before it has ended.</summary>
+    internal bool IsSyncing => _syncingEntries is not null;
 
     /// <summary>Whether what has been written must be synced before it is acknowledged: a promise, or as much as may be lost already (S3).</summary>
     public bool MustSyncFirst => IsDirty && (limits is null || _isPromise || BufferedEntries >= limits.BufferedEntriesMax);
 
     /// <summary>When a sync is due in the background, at the latest; null: nothing waits for one.</summary>
-    public TimeSpan? Deadline => IsDirty ? _deadline : null;
+    public TimeSpan? Deadline => IsSyncing ? null : _deadline;
 
     /// <summary>Whether a sync is due, acknowledged or not.</summary>
-    public bool IsDue(TimeSpan now) => IsDirty && (limits is null || BufferedEntries >= limits.Threshold || now >= _deadline);
+    public bool IsDue(TimeSpan now) => Deadline is { } deadline && (limits is null || BufferedEntries >= limits.Threshold || now >= deadline);
 
     /// <summary>A batch has been handed to the operating system.</summary>
     public void OnWritten(PersistBatch batch, TimeSpan now)
@@ -33,16 +41,15 @@ public sealed class FlushSchedule(FlushLimits? limits)
         // These must survive a loss of power too. A node that forgets its vote can vote twice; one that forgets that it is recovering counts without entries
         // that it has acknowledged; one that forgets the members may not know that it is one (Z4).
         _isPromise |= batch.HardState is not null || batch.Recovery is not null || batch.HasMembership;
-        if (!IsDirty && limits is not null) _deadline = now + limits.Interval;
-        IsDirty = true;
+        _deadline ??= limits is null ? TimeSpan.Zero : now + limits.Interval;
         BufferedEntries += batch.EntryCount;
     }
 
     /// <summary>Everything that has been written is durable.</summary>
-    public void OnSynced()
-    {
-        IsDirty = false;
-        _isPromise = false;
-        BufferedEntries = 0;
-    }
+    public void OnSynced() => (_deadline, _syncingEntries, _isPromise, BufferedEntries) = (null, null, false, 0);
+
+    internal void OnSyncBegun() => (_deadline, _syncingEntries) = (null, BufferedEntries);
+
+    /// <summary>What was written before <see cref="OnSyncBegun"/> is durable.</summary>
+    internal void OnSyncEnded() => (_syncingEntries, BufferedEntries) = (null, BufferedEntries - _syncingEntries!.Value);
 }

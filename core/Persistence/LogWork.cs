@@ -51,6 +51,12 @@ public sealed class LogWork
         _scrub = new ScrubSchedule(options.Scrub, now);
     }
 
+    /// <summary>Null: a sync that is due holds up the writes behind it. So it does with a log that is no <see cref="IBackgroundSync"/>.</summary>
+    internal ISyncThread? SyncThread { get; init; }
+
+    /// <summary>Of the last step that has synced: when the step began, or the sync in the background.</summary>
+    internal TimeSpan SyncBeganAt { get; private set; }
+
     /// <summary>Bytes that the device had free when it was looked at last.</summary>
     public long FreeBytes => _room.FreeBytes;
 
@@ -75,6 +81,7 @@ public sealed class LogWork
         get
         {
             if (IsOver) return null;
+            if (IsSyncDone) return TimeSpan.MinValue;
             TimeSpan? write = _waiting.Count > 0 && !_isRefused ? TimeSpan.MinValue : IsFull ? _retryAt : null;
 
             // Others make room on a device, and take it; and a node that refuses commands for want of it writes nothing (seed 21470).
@@ -85,6 +92,8 @@ public sealed class LogWork
 
     /// <summary>When the next <see cref="Scrub"/> is due; null: never.</summary>
     public TimeSpan? NextScrubAt => _isStopping ? null : _scrub.NextAt;
+
+    private bool IsSyncDone => _flush.IsSyncing && SyncThread!.IsDone;
 
     /// <summary>Takes a batch over. They come in the order of their tickets.</summary>
     public void Add(PersistBatch batch)
@@ -108,12 +117,7 @@ public sealed class LogWork
     /// <exception cref="IOException">The device failed: nothing may be assumed of what is not durable yet.</exception>
     public LogStep Step(TimeSpan now)
     {
-        if (_flush.IsDue(now))
-        {
-            Sync();
-            return new LogStep(0, Synced: true, Refused: false);
-        }
-
+        if (IsSyncDone || _flush.IsDue(now)) return new LogStep(0, Synced: StepSync(now), Refused: false);
         if (IsFull) _room.Look();
         if (now >= _lookAt)
         {
@@ -149,7 +153,12 @@ public sealed class LogWork
         _isRefused = isRefused;
         if (isRefused) _hasGivenUp |= _isStopping;
         bool syncs = _flush.MustSyncFirst;
-        if (syncs) Sync();
+        if (syncs)
+        {
+            SyncBeganAt = now;
+            Sync();
+        }
+
         LookForRoom(now);
         return new LogStep(ticket, syncs, isRefused);
     }
@@ -192,6 +201,29 @@ public sealed class LogWork
             // Nothing is lost without the note: the next opening takes the worst for it.
             return false;
         }
+    }
+
+    /// <summary>Begins or ends the sync of what has been acknowledged.</summary>
+    /// <returns>It has ended.</returns>
+    private bool StepSync(TimeSpan now)
+    {
+        if (!_flush.IsSyncing) SyncBeganAt = now;
+        if (SyncThread is null || _storage is not IBackgroundSync log)
+        {
+            Sync();
+        }
+        else if (_flush.IsSyncing)
+        {
+            log.EndSync();
+            _flush.OnSyncEnded();
+        }
+        else
+        {
+            log.BeginSync(SyncThread);
+            _flush.OnSyncBegun();
+        }
+
+        return !_flush.IsSyncing;
     }
 
     /// <summary>Whether the log is full now, so that a snapshot makes room, and no more commands come meanwhile.</summary>

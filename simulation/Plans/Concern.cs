@@ -194,4 +194,7 @@ internal enum Concern
 
     /// <summary>Which followers suspect their leader after a fault, by the fault's ordinal; and in which runs crashes reset connections.</summary>
     Suspicion = 3700,
+
+    /// <summary>How long a sync in the background takes, and when it takes effect; by node and number.</summary>
+    BackgroundSync,
 }

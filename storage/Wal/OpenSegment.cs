@@ -19,6 +19,7 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
 
     private long _zeroedThrough = zeroedThrough;
     private long _refusedThrough;
+    private ISyncThread? _syncing;
 
     public long Sequence => header.Sequence;
 
@@ -60,8 +61,25 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
 
     public void Sync()
     {
+        WaitForSync();
         TryEraseRefused();
-        file.Sync();
+        SyncFile();
+    }
+
+    /// <summary>Has another thread sync what has been appended so far.</summary>
+    public void BeginSync(ISyncThread thread)
+    {
+        TryEraseRefused();
+        _syncing = thread;
+        thread.Begin(SyncFile);
+    }
+
+    /// <summary>Comes before every other sync: the system reports a failure to only one of two that overlap (D6).</summary>
+    public void WaitForSync()
+    {
+        ISyncThread? thread = _syncing;
+        _syncing = null;
+        thread?.Wait();
     }
 
     /// <summary>
@@ -71,10 +89,11 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     public void EraseRefused()
     {
         if (_refusedThrough <= End.Offset) return;
+        WaitForSync();
         WriteZeros(file, End.Offset, _refusedThrough);
 
         // It syncs the records before it too, so it is final like their own sync (D6).
-        FinalSync.Of(file, "The log");
+        SyncFile();
         _refusedThrough = 0;
     }
 
@@ -90,6 +109,8 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
             offset += count;
         }
     }
+
+    private void SyncFile() => FinalSync.Of(file, "The log");
 
     private void TryEraseRefused()
     {

@@ -23,6 +23,8 @@ public sealed partial class WriteAheadLog
         OpenSegment open = Usable();
         try
         {
+            // A repair syncs.
+            open.WaitForSync();
             bool isAhead = _scrub.TryFind(_closed, Durable(open), _damaged, out SegmentSummary segment);
             ScrubStep step = isAhead ? _scrub.Step(segment, segment.Sequence == open.Sequence, bytesMax) : EndPass();
             if (step.Damage.Length > 0) _damaged.Add(segment.Sequence);

@@ -158,7 +158,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         OpenSegment segment = Usable();
         try
         {
-            if (_syncedThrough != segment.End) SyncSegment(segment);
+            if (_syncedThrough != segment.End || _background is not null) SyncSegment(segment);
             TellWhole();
             TellReach(mustSync: false);
         }
@@ -348,13 +348,13 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// committed (D11). Only after the log's own sync: a copy that is ahead of the log proves that the log has lost something. A new term or vote is durable
     /// here too before it is acted upon (D4).
     /// </summary>
-    private void TellReach(bool mustSync)
+    private void TellReach(bool mustSync, long committedMax = long.MaxValue)
     {
         if (_isReachWithheld) return;
         bool isVoteNews = _hardStates.Written != _hardState;
         try
         {
-            _hardStates.Write(_hardState, _syncedThrough, _committed);
+            _hardStates.Write(_hardState, _syncedThrough, Math.Min(_committed, committedMax));
         }
         catch (DiskFullException error)
         {
@@ -412,15 +412,8 @@ public sealed partial class WriteAheadLog : ILogStorage
 
     private void SyncSegment(OpenSegment segment)
     {
-        try
-        {
-            segment.Sync();
-        }
-        catch (DiskFullException error)
-        {
-            // Space that was promised at the write is denied at the sync: like any failed sync it leaves unknown what there is.
-            throw new IOException("The log could not be synced: its device is full.", error);
-        }
+        _background = null;
+        segment.Sync();
         _syncedThrough = segment.End;
     }
 

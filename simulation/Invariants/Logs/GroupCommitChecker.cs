@@ -19,6 +19,7 @@ internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> c
     private Sum _asked;
     private Sum _written;
     private bool _hasSkipped;
+    private bool _isSyncing;
     private TimeSpan _now;
     private long _groupBytes;
     private int _waitingAtWrite;
@@ -44,11 +45,13 @@ internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> c
         _unsyncedEntries += write.EntryCount;
     }
 
-    public void OnSync() => (_entriesSince, _unsyncedEntries) = (null, 0);
+    public void OnSync(bool isInBackground) => (_entriesSince, _unsyncedEntries, _isSyncing) = (null, 0, isInBackground);
+
+    public void OnSyncEnded() => _isSyncing = false;
 
     public void EndStep(LogWork work)
     {
-        if (plan.Flush is { } limits && _entriesSince is { } since && !work.IsOver)
+        if (plan.Flush is { } limits && _entriesSince is { } since && !work.IsOver && !_isSyncing)
         {
             bool isLate = _unsyncedEntries >= limits.Threshold ? !work.IsDue(_now) : !(work.NextAt <= since + limits.Interval);
             if (isLate) throw new ViolationException($"LIM {node} puts off the sync of {_unsyncedEntries} entries, which wait since {since}");

@@ -46,6 +46,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
         }
 
         if (!operation.File.StartsWith("wal-", StringComparison.Ordinal)) return;
+        if (operation.Kind == DiskOperationKind.Sync) _copy?.OnSegmentSynced();
         if (operation.Kind == DiskOperationKind.Write) (_lastWrite, _records) = (operation, null);
         if (operation.Kind == DiskOperationKind.Rename && !_mayHaveLeftovers && IsNamed(operation.File, ".log") && CountSpares() >= plan.RecycledSegmentsMax)
             throw new ViolationException($"LIM {node} keeps {operation.File} for later use beside {CountSpares()} others");
@@ -94,6 +95,13 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
     {
         if (isFinished) _copy?.OnFinished();
         if (_copy is not null && VoteCopy.Read(disk) is { } said) _copy.OnSynced(said, _records is { } last ? AddressBehind(last) : null);
+    }
+
+    public void OnSyncBegun() => _copy?.OnSyncBegun(_records is { } last ? AddressBehind(last) : null);
+
+    public void OnSyncEnded()
+    {
+        if (_copy is not null && VoteCopy.Read(disk) is { } said) _copy.OnSyncEnded(said);
     }
 
     private static long AddressBehind(in DiskOperation write) =>

@@ -18,6 +18,8 @@ internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isReco
     private VoteCopy _due = started;
     private bool _isRecovering = isRecovering;
     private bool _isInMemory = isInMemory;
+    private (long Reach, long Committed)? _covered;
+    private int _segmentSyncs;
 
     public void OnWritten(PersistBatch write)
     {
@@ -30,6 +32,18 @@ internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isReco
             Standing = beginsRecovery || replacesEnd ? VoteCopy.Incomplete : _due.Standing,
             Committed = Math.Max(beginsRecovery ? 0 : _due.Committed, write.Committed),
         };
+    }
+
+    /// <param name="end">The address behind the last record; null: not known.</param>
+    public void OnSyncBegun(long? end) => (_covered, _segmentSyncs) = (end is { } reach ? (reach, _due.Committed) : null, 0);
+
+    public void OnSegmentSynced() => _segmentSyncs++;
+
+    /// <summary>A sync in the background vouches for nothing that was written after it began. Any further one has gone further.</summary>
+    public void OnSyncEnded(VoteCopy said)
+    {
+        if (_segmentSyncs > 1 || _covered is not { } covered || (said.Reach, said.Committed) == covered) return;
+        throw new ViolationException($"COPY {node} has synced up to {covered} in the background, and the copy says {said}");
     }
 
     /// <summary>The log's use has ended in order: nothing is in memory only.</summary>

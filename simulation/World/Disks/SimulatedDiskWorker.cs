@@ -25,6 +25,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     private bool _isAtStep;
     private bool _isStopping;
     private long _steps;
+    private long _syncs;
 
     /// <summary>The disk does nothing for the log until then.</summary>
     public TimeSpan HangsUntil { get; set; }
@@ -55,7 +56,10 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
                 RoomLookBytes = 1,
                 RoomMarginBytes = plan.Disk.MarginBytes,
             },
-            world.Queue.Now);
+            world.Queue.Now)
+        {
+            SyncThread = new SimulatedSyncThread(() => world.Queue.Now, DrawSync),
+        };
         UnsyncedSince = null;
         ScheduleScrub();
     }
@@ -97,8 +101,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     /// <summary>The time has come that the work had asked for.</summary>
     public void OnWake()
     {
-        if (_wakeAt is { } asked && world.Queue.Now < asked) return;
-        _wakeAt = null;
+        if (_wakeAt <= world.Queue.Now) _wakeAt = null;
         if (!_isAtStep) Begin();
     }
 
@@ -155,6 +158,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         if (step.Refused && !node.Node!.IsStorageFull) world.FaultWatcher?.OnDiskFault(world.Queue.Now, node, DiskFaultKind.Full, DiskOperationKind.Write);
         node.SetStorageFull(_work.IsFull);
         node.OnRoom(_work.FreeBytes);
+        if (step.Synced) UnsyncedSince = null;
         UnsyncedSince = _log.IsDirty ? UnsyncedSince ?? world.Queue.Now : null;
         if (step.Ticket > 0 && plan.Disk.Flush is { } limits && _log.UnsyncedEntries >= limits.BufferedEntriesMax)
             throw new ViolationException($"LIM {node.Id} has acknowledged {_log.UnsyncedEntries} entries that are not synced; fewer than {limits.BufferedEntriesMax} are allowed");
@@ -187,6 +191,14 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         TimeSpan latency = random.Between(plan.Disk.LatencyMin, plan.Disk.LatencyMax);
         if (random.Chance(plan.Disk.Stall)) latency *= 10;
         world.Queue.After(latency, new SimulationEvent(EventKind.DiskDone, node.Position, node.Life));
+    }
+
+    private (TimeSpan DoneAt, bool IsEarly) DrawSync()
+    {
+        DeterministicRandom random = _draws.Of(Concern.BackgroundSync, node.Position, ++_syncs);
+        TimeSpan doneAt = world.Queue.Now + (random.Between(plan.Disk.LatencyMin, plan.Disk.LatencyMax) * (1 + random.Next(4)));
+        world.Queue.At(doneAt, new SimulationEvent(EventKind.FlushDue, node.Position, node.Life));
+        return (doneAt, random.Chance(0.5));
     }
 
     private void WakeLater()

@@ -14,10 +14,14 @@ namespace DEngine.Simulation.World.Disks;
 /// </summary>
 internal sealed class WatchedLog(
     ILogStorage log, SimulatedDisk disk, WriteOrderChecker order, SyncChecker syncs, LogFileChecker files, GroupCommitChecker groups,
-    Action<PersistBatch> onWritten) : ILogStorage
+    Action<PersistBatch> onWritten) : ILogStorage, IBackgroundSync
 {
     /// <summary>The last write that reached the segment had records, and was taken. One that a full disk refuses may leave zeros, which need no sync.</summary>
     private bool _endsWithRecords;
+
+    /// <summary>Entries that the sync in the background covers.</summary>
+    private int _syncingEntries;
+    private bool _isWrittenSinceBegin;
 
     /// <summary>Entries written and not synced.</summary>
     public int UnsyncedEntries { get; private set; }
@@ -64,17 +68,34 @@ internal sealed class WatchedLog(
         onWritten(batch);
         if (batch.HardState is not null) syncs.OnVoteWritten();
         UnsyncedEntries += batch.EntryCount;
-        IsDirty = true;
+        IsDirty = _isWrittenSinceBegin = true;
         HasUnsyncedPromise |= batch.HardState is not null;
         foreach (ref readonly Entry entry in batch.Entries) HasUnsyncedPromise |= entry.Kind == EntryKind.Membership;
     }
 
     public void Sync()
     {
-        groups.OnSync();
+        groups.OnSync(isInBackground: false);
         log.Sync();
         OnSynced();
         files.OnSynced(isFinished: false);
+    }
+
+    public void BeginSync(ISyncThread thread)
+    {
+        groups.OnSync(isInBackground: true);
+        files.OnSyncBegun();
+        (_syncingEntries, _isWrittenSinceBegin) = (UnsyncedEntries, false);
+        ((IBackgroundSync)log).BeginSync(thread);
+    }
+
+    public void EndSync()
+    {
+        ((IBackgroundSync)log).EndSync();
+        groups.OnSyncEnded();
+        files.OnSyncEnded();
+        UnsyncedEntries -= _syncingEntries;
+        if (!_isWrittenSinceBegin) OnSynced();
     }
 
     public void Finish()

@@ -79,6 +79,7 @@ internal static class EngineSettings
         PassItemsMax = options.Batching.MaxBatchSize,
         SnapshotsRetained = options.Snapshot.CleanupRetainCount,
         Flush = ToFlush(options.Persistence),
+        SyncsInBackground = true,
         Scrub = ToScrub(options.Storage),
         InboxBytesMax = options.Backpressure.MaxPendingWriteBytes,
         InboxItemsMax = Math.Max(1024, (int)Math.Min(4_000_000L, (long)options.Backpressure.MaxPendingWrites + options.Backpressure.MaxPendingReads)),

@@ -22,6 +22,7 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
     private readonly Action<ScrubStep>? _onScrubbed;
     private readonly Action<long>? _onRoom;
     private readonly Submissions<PersistBatch, TThreads> _submissions = new();
+    private readonly SyncThread? _syncThread;
     private readonly Thread _thread;
     private long _syncs;
     private long _committed;
@@ -36,11 +37,13 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
     /// <param name="onSynced">Told how long each group commit took. On the worker's thread.</param>
     /// <param name="onScrubbed">Told of each piece that has been read again. On the worker's thread.</param>
     /// <param name="onRoom">Told how many bytes are free, when that is looked at. On the worker's thread.</param>
+    /// <param name="syncThreadName">Of the thread that syncs a memory-first log beside its writes; null: there is none.</param>
     public DiskWorker(
         ILogStorage storage, LogWorkOptions options, string name, Action<long> onDurable, Action<bool> onFullChanged, Action<Exception> onFailed,
-        Action<TimeSpan>? onSynced = null, Action<ScrubStep>? onScrubbed = null, Action<long>? onRoom = null)
+        Action<TimeSpan>? onSynced = null, Action<ScrubStep>? onScrubbed = null, Action<long>? onRoom = null, string? syncThreadName = null)
     {
-        _loop = new LogLoop(new LogWork(storage, options, Now), this);
+        _syncThread = syncThreadName is null ? null : new SyncThread(syncThreadName, _submissions.Wake);
+        _loop = new LogLoop(new LogWork(storage, options, Now) { SyncThread = _syncThread }, this);
         _onScrubbed = onScrubbed;
         _onRoom = onRoom;
         _onDurable = onDurable;
@@ -86,6 +89,10 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
         {
             // After any error it is unknown whether this log is durable from here on.
             _onFailed(error);
+        }
+        finally
+        {
+            _syncThread?.Stop();
         }
     }
 

@@ -65,7 +65,7 @@ public sealed partial class NodeLoop : ILoopHost
         _disk = new DiskWorker<RealThreads>(
             ports.Storage, new LogWorkOptions { Flush = options.Flush, Scrub = options.Scrub }, $"dengine-disk-{start.Id.Value}",
             ticket => _body!.PostDurable(ticket), isFull => _body!.PostDiskFull(isFull), Fail, took => OnSynced?.Invoke(took), OnLogScrubbed,
-            freeBytes => _body!.PostRoom(freeBytes));
+            freeBytes => _body!.PostRoom(freeBytes), options.SyncsInBackground ? $"dengine-sync-{start.Id.Value}" : null);
         ISnapshotStorage snapshots = ports.Snapshots;
         _snapshots = new SnapshotWorker(
             now => new SnapshotWork(snapshots, options.SnapshotsRetained, () => _node!.BeginRestore(), options.Scrub, now),

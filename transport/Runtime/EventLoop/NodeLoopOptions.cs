@@ -24,6 +24,9 @@ public sealed record NodeLoopOptions
     /// <summary>How much may be acknowledged before it is synced (memory-first persistence); null: nothing.</summary>
     public FlushLimits? Flush { get; init; }
 
+    /// <summary>The log's disk allows a file to be synced and written at once, which the contract of a disk does not demand.</summary>
+    internal bool SyncsInBackground { get; init; }
+
     /// <summary>How fast what is on disk is read again, to find damage; null: not at all.</summary>
     public ScrubLimits? Scrub { get; init; }
 

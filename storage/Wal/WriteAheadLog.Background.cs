@@ -1,0 +1,47 @@
+using DEngine.Core.Persistence;
+
+namespace DEngine.Storage.Wal;
+
+/// <content>
+/// A sync on another thread. It vouches only for what was written before it began: later records, and the commit index that came with them, may or may not be
+/// durable with it.
+/// </content>
+public sealed partial class WriteAheadLog : IBackgroundSync
+{
+    /// <summary>What the sync under way covers; null: there is none, or a sync on this thread has covered more.</summary>
+    private (LogAddress End, long Committed)? _background;
+
+    void IBackgroundSync.BeginSync(ISyncThread thread)
+    {
+        OpenSegment segment = Usable();
+        try
+        {
+            _background = (segment.End, _committed);
+            segment.BeginSync(thread);
+        }
+        catch (IOException)
+        {
+            Fail();
+            throw;
+        }
+    }
+
+    void IBackgroundSync.EndSync()
+    {
+        OpenSegment segment = Usable();
+        if (_background is not var (end, committed)) return;
+        _background = null;
+        try
+        {
+            segment.WaitForSync();
+            _syncedThrough = end;
+            TellWhole();
+            TellReach(mustSync: false, committed);
+        }
+        catch (IOException)
+        {
+            Fail();
+            throw;
+        }
+    }
+}
