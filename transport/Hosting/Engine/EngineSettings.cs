@@ -31,6 +31,9 @@ internal static class EngineSettings
     /// <summary>An entry takes some 50 bytes there.</summary>
     private static readonly WriteAheadLogOptions WitnessLog = new() { SegmentBytes = 16 << 10, ZeroAheadBytes = 4 << 10, RecycledSegmentsMax = 0 };
 
+    /// <summary>Zeros hold up the sync that they come with, so they are written in small pieces, and never where a segment of a full log can be used again.</summary>
+    private static readonly WriteAheadLogOptions DataLog = new() { ZeroAheadBytes = 256 << 10, RecycledSegmentsMax = 4 };
+
     public static NodeOptions ToNode(DEngineOptions options) => new()
     {
         Raft = new RaftOptions
@@ -85,7 +88,7 @@ internal static class EngineSettings
         InboxItemsMax = Math.Max(1024, (int)Math.Min(4_000_000L, (long)options.Backpressure.MaxPendingWrites + options.Backpressure.MaxPendingReads)),
     };
 
-    public static WriteAheadLogOptions ToLog(DEngineOptions options, long machineRun) => (IsWitness(options) ? WitnessLog : new()) with
+    public static WriteAheadLogOptions ToLog(DEngineOptions options, long machineRun) => (IsWitness(options) ? WitnessLog : DataLog) with
     {
         AcknowledgesUnsynced = options.Persistence.Strategy == PersistenceStrategy.MemFirst,
         BootId = machineRun,
