@@ -5,7 +5,7 @@ namespace DEngine.Core.EventLoop;
 
 /// <summary>
 /// The body of the snapshots' thread: does what the node asks, one step at a time, and reports what has come of it. It rests for as long as it works, and twice
-/// as long while it saves: a snapshot can wait, and other threads need processor and disk.
+/// as long while it saves: a snapshot can wait, and other threads need processor and disk. It does not rest once the log is outgrowing the save.
 /// </summary>
 internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
 {
@@ -25,7 +25,7 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
         while (TakeSubmitted(timeToWait))
         {
             TimeSpan began = host.Now;
-            int rest = work.IsSaving ? 2 : 1;
+            int rest = work.IsHurried ? 0 : work.IsSaving ? 2 : 1;
             if (work.Step() is { } result) host.OnResult(result);
             Rest((host.Now - began) * rest);
             if (work.NextScrubAt <= host.Now) Scrub();

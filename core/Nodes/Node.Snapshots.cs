@@ -15,11 +15,15 @@ public sealed partial class Node
     /// <summary>A snapshot that is due by the log's bytes has to cover this part of their limit.</summary>
     private const int BytesWorthwhile = 4;
 
+    /// <summary>A save is hurried when this part of the log's limit has been applied since it began.</summary>
+    private const int BytesToHurry = 8;
+
     /// <summary>A witness's snapshot costs next to nothing, so its log stays short.</summary>
     private const int WitnessEntriesMax = 256;
 
     private readonly SnapshotPolicy _snapshotPolicy;
     private bool _isSaving;
+    private bool _isHurried;
     private long _appliedBytes;
     private long _bytesInCapture;
     private long _bytesInSnapshot;
@@ -126,7 +130,7 @@ public sealed partial class Node
     private void Save()
     {
         using MachineTimer.Scope timed = _timer.Time(nameof(IStateMachine.Capture), AppliedIndex);
-        _isSaving = true;
+        (_isSaving, _isHurried) = (true, false);
         _bytesInCapture = _appliedBytes;
         Machines?.OnSaving();
         _ports.Snapshots.Submit(new SnapshotRequest.Save(_applier.Capture(_raft.MembershipAt(AppliedIndex)), MayUseReserve: IsRoomShort));
@@ -152,6 +156,7 @@ public sealed partial class Node
     private void SaveSnapshotIfDue()
     {
         _raft.IsRoomShort = _snapshotPolicy.IsEnabled && IsRoomShort;
+        if (_isSaving) HurryIfOutgrown();
         if (_isSaving || _now < _nextSaveAt || !IsClusterNamed || !CanCapture) return;
         if (IsSnapshotOwed)
         {
@@ -167,6 +172,13 @@ public sealed partial class Node
         else if (since >= WitnessEntriesMax && _applier.LacksData) SaveSnapshot();
         else if (since > 0 && _raft.IsRoomShort && IsWorthItsRoom) SaveSnapshot();
         else if (IsOutOfRoom && _now >= _nextForRoomAt) MakeRoom();
+    }
+
+    private void HurryIfOutgrown()
+    {
+        if (_isHurried || _appliedBytes - _bytesInCapture <= _snapshotPolicy.LogBytesMax / BytesToHurry) return;
+        _isHurried = true;
+        _ports.Snapshots.Submit(new SnapshotRequest.Hurry());
     }
 
     /// <summary>

@@ -53,4 +53,7 @@ public abstract record SnapshotRequest
     /// <summary>Remove a snapshot that was received and is not taken over. Not answered.</summary>
     /// <param name="Snapshot">Which.</param>
     public sealed record Remove(SnapshotId Snapshot) : SnapshotRequest;
+
+    /// <summary>The log grows fast behind the snapshot that is being saved, and stays in memory until the next one is whole: the save is not to rest any more.</summary>
+    internal sealed record Hurry : SnapshotRequest;
 }

@@ -49,6 +49,9 @@ public sealed class SnapshotWork(
     /// <summary>A snapshot of the node's own state is being written, or is to be.</summary>
     public bool IsSaving => _saving is not null || _captures.Count > 0;
 
+    /// <summary>See <see cref="SnapshotRequest.Hurry"/>.</summary>
+    internal bool IsHurried { get; private set; }
+
     /// <summary>There is a step to do.</summary>
     public bool HasWork => HasSnapshotWork || _jobs.Count > 0;
 
@@ -57,6 +60,7 @@ public sealed class SnapshotWork(
     public void Add(SnapshotRequest request)
     {
         if (request is SnapshotRequest.Save save) _captures.Enqueue(save);
+        else if (request is SnapshotRequest.Hurry) IsHurried = IsSaving;
         else if (request is SnapshotRequest.ForMachine work) _jobs.Enqueue(work.Job);
         else _requests.Enqueue(request);
     }
@@ -206,6 +210,7 @@ public sealed class SnapshotWork(
     {
         _saving?.Dispose();
         _saving = null;
+        IsHurried = false;
     }
 
     private SnapshotResult Read(SnapshotRequest.Read read)
