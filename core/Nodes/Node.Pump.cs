@@ -23,6 +23,13 @@ public sealed partial class Node
     /// </summary>
     public void Pump(TimeSpan now)
     {
+        Send(now);
+        Apply(now);
+    }
+
+    /// <summary>The first half of <see cref="Pump"/>: up to the messages.</summary>
+    internal void Send(TimeSpan now)
+    {
         _now = now;
         Effects effects = _raft.Effects;
         _addresses.Refresh(now);
@@ -40,6 +47,11 @@ public sealed partial class Node
         // Promises made in this pass rest on the latest ticket: it covers everything that is in memory now (D1).
         _held.Add(_raft.LastTicket, effects.AfterPersist);
         ReleasePromises();
+    }
+
+    /// <summary>The second half of <see cref="Pump"/>.</summary>
+    internal void Apply(TimeSpan now)
+    {
         ApplyCommitted();
         Gate.AfterApplying(_raft, AppliedIndex, !MayShow, now);
         TendMachines(now);

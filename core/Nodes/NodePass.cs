@@ -4,7 +4,7 @@ namespace DEngine.Core.Nodes;
 
 /// <summary>
 /// The order of a pass, the same under threads and under the simulator. What has arrived is stepped first, then the clock's time passes, then the node decides,
-/// sends, applies and publishes (<see cref="Node.Pump"/>), and only then are links and callers woken, once each.
+/// sends, applies and publishes (<see cref="Node.Pump"/>), and only then are callers woken, once each.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodePass(Node node, IPassPort port)
@@ -22,7 +22,11 @@ public sealed class NodePass(Node node, IPassPort port)
         TimeSpan now = port.Now;
         port.StepArrivals(now);
         node.Tick(now);
-        node.Pump(now);
+        node.Send(now);
+
+        // Peers need not wait while this node applies.
+        if (node.AppliedIndex < node.Raft.CommitIndex) port.FlushLinks();
+        node.Apply(now);
         port.FlushLinks();
         port.WakeCallers();
         Count++;

@@ -154,6 +154,17 @@ public sealed class NodePassTests
     }
 
     [Fact]
+    public void Peers_do_not_wait_for_an_answer_while_the_node_applies()
+    {
+        ScriptedNode node = Following();
+        node.Append();
+        node.Settle();
+        var port = new Port(node, () => node.Commit());
+        new NodePass(node.Node, port).Run();
+        Assert.Equal((0, 1), (port.AppliedAtFirstFlush, node.Node.AppliedIndex));
+    }
+
+    [Fact]
     public void What_has_arrived_counts_before_a_timeout_does()
     {
         ScriptedNode node = Following();
@@ -165,6 +176,8 @@ public sealed class NodePassTests
     private sealed class Port(ScriptedNode node, Action step) : IPassPort
     {
         public TimeSpan Now => node.Now;
+
+        public long? AppliedAtFirstFlush { get; private set; }
 
         public void TakeArrivals()
         {
@@ -179,7 +192,11 @@ public sealed class NodePassTests
             step();
         }
 
-        public void FlushLinks() => node.Trace.Add(("flush", 0));
+        public void FlushLinks()
+        {
+            AppliedAtFirstFlush ??= node.Node.AppliedIndex;
+            node.Trace.Add(("flush", 0));
+        }
 
         public void WakeCallers() => node.Trace.Add(("wake", 0));
     }
