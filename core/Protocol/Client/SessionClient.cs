@@ -324,7 +324,7 @@ public sealed partial class SessionClient
         }
 
         ulong attempt = NewAttempt();
-        _byAttempt.Remove(operation.Attempt);
+        if (operation.Attempt != 0) _byAttempt.Remove(operation.Attempt);
         _byAttempt.Add(attempt, operation);
         operation.Attempt = attempt;
         operation.Attempts++;
@@ -413,7 +413,7 @@ public sealed partial class SessionClient
     {
         if (IsOrphan(operation)) _orphans.Remove(operation);
         else _bySequence.Remove(operation.Sequence);
-        _byAttempt.Remove(operation.Attempt);
+        if (operation.Attempt != 0) _byAttempt.Remove(operation.Attempt);
         Complete(operation, outcome, reply);
         Advance();
     }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using DEngine.Core.StateMachine;
 
 namespace DEngine.Core.Tests.StateMachine;
@@ -38,6 +39,23 @@ public sealed class StateHashTests
         Assert.Equal(
             [0xb075753a84ca0fbe, 0x4f36db8e4df378fd, 0x089b4cf3acbda816, 0x85a0580d0a930b9b],
             (ulong[])[Of(bytes.AsSpan(0, 5)), Of(bytes.AsSpan(0, 31)), Of(bytes), Of(bytes, bytes)]);
+    }
+
+    [Fact]
+    public void A_number_counts_as_its_eight_bytes()
+    {
+        var random = new Random(1);
+        StateHash numbers = default, strings = default;
+        byte[] bytes = new byte[sizeof(ulong)];
+        for (int i = 0; i < 10_000; i++)
+        {
+            random.NextBytes(bytes);
+            ulong number = BinaryPrimitives.ReadUInt64LittleEndian(bytes) >> (i % 64);
+            BinaryPrimitives.WriteUInt64LittleEndian(bytes, number);
+            numbers.Add(number);
+            strings.Add(bytes);
+            Assert.Equal(strings.Value(), numbers.Value());
+        }
     }
 
     private static ulong Of(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second = default)

@@ -18,7 +18,7 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
     private SendBuffer _pending = new();
     private SendBuffer _sending = new();
     private int _greeting;
-    private bool _isOpen;
+    private volatile bool _isOpen;
     private bool _isUnflushed;
     private long _dropped;
 
@@ -30,7 +30,8 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
     {
         get
         {
-            using (_gate.Hold()) return _isOpen;
+            TThreads.Step();
+            return _isOpen;
         }
     }
 
