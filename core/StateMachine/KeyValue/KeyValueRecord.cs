@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Runtime.CompilerServices;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
@@ -76,6 +77,7 @@ public sealed class KeyValueRecord
 
     internal void AddTo(ref StateHash hash) => Facts.AddTo(ref hash, KeyBytes, Value.Span);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal KeyValueEntry ToEntry(bool withValue = true) =>
         new(Key, withValue ? Value : default, ModifyRevision) { CreateRevision = CreateRevision, Version = Version, Lease = Lease };
 }

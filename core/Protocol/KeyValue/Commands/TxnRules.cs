@@ -55,10 +55,12 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax)
     public RequestMistake? MistakeOf(in KeyRange keys) =>
         MistakeOfKey(keys.IsSingleKey ? keys.Start.Length : Math.Max(1, Math.Max(keys.Start.Length, keys.End.Length) - 1));
 
+    public bool IsKeyLength(int bytes) => bytes > 0 && bytes <= keyBytesMax;
+
     public RequestMistake? MistakeOfKey(int bytes) =>
-        bytes == 0 ? new(MistakeKind.EmptyKey, "A key has at least one byte.")
-        : bytes > keyBytesMax ? new(MistakeKind.TooLarge, $"The key has {bytes} bytes; at most {keyBytesMax} are allowed (raft.limits.max_key_bytes).")
-        : null;
+        IsKeyLength(bytes) ? null
+        : bytes == 0 ? new(MistakeKind.EmptyKey, "A key has at least one byte.")
+        : new(MistakeKind.TooLarge, $"The key has {bytes} bytes; at most {keyBytesMax} are allowed (raft.limits.max_key_bytes).");
 
     public RequestMistake? MistakeOfValue(int bytes) => bytes <= valueBytesMax ? null
         : new(MistakeKind.TooLarge, $"The value has {bytes} bytes; at most {valueBytesMax} are allowed (raft.limits.max_value_bytes).");

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using System.Runtime.CompilerServices;
@@ -32,15 +33,14 @@ internal struct KeyHeads
 
     /// <summary>Narrows a search among so many keys: those before <c>Low</c> are below the key, those from <c>High</c> on are above it.</summary>
     /// <returns>With <c>IsExact</c>, the key is the one at <c>Low</c>.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly (int Low, int High, bool IsExact) Locate(ReadOnlySpan<byte> key, int count)
     {
-        if (!key.StartsWith(Prefix)) return key.SequenceCompareTo(Prefix) < 0 ? (0, 0, false) : (count, count, false);
+        if (!HasPrefix(key)) return key.SequenceCompareTo(Prefix) < 0 ? (0, 0, false) : (count, count, false);
         uint head = HeadOf(key);
         ReadOnlySpan<uint> heads = _heads;
         var sought = Vector256.Create(head);
-        int low = 0;
-        for (int i = 0; i < TreeNode.Capacity; i += Vector256<uint>.Count)
-            low += BitOperations.PopCount(Vector256.LessThan(Vector256.Create(heads[i..]), sought).ExtractMostSignificantBits());
+        int low = CountBelow(heads, sought) + CountBelow(heads[8..], sought) + CountBelow(heads[16..], sought) + CountBelow(heads[24..], sought);
         int high = low;
         while (high < count && heads[high] == head) high++;
         return (low, high, high > low && (byte)head <= HeadBytes);
@@ -76,6 +76,17 @@ internal struct KeyHeads
         heads[^1] = Unused;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int CountBelow(ReadOnlySpan<uint> eightHeads, Vector256<uint> sought) =>
+        BitOperations.PopCount(Vector256.LessThan(Vector256.Create(eightHeads), sought).ExtractMostSignificantBits());
+
+    /// <summary>A short prefix is compared as one number: a comparison by length branches differently at each level of the tree.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private readonly bool HasPrefix(ReadOnlySpan<byte> key) => _prefixLength < sizeof(ulong) && key.Length >= sizeof(ulong)
+        ? ((BinaryPrimitives.ReadUInt64LittleEndian(key) ^ BinaryPrimitives.ReadUInt64LittleEndian(_shortPrefix)) & ((1UL << (8 * _prefixLength)) - 1)) == 0
+        : key.StartsWith(Prefix);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private readonly uint HeadOf(ReadOnlySpan<byte> key)
     {
         ReadOnlySpan<byte> rest = key[_prefixLength..];
