@@ -22,9 +22,9 @@ internal sealed partial class EngineClient : IKeyValueClient
     /// <summary>A loop that has not answered a cancellation by then hangs, and the outcome is unknown.</summary>
     private static readonly TimeSpan CancelPatience = TimeSpan.FromSeconds(1);
 
-    private readonly PendingWrite.Spares _writes = new();
-    private readonly PendingRead.Spares _reads = new();
-    private readonly PendingProposal.Spares _proposals = new();
+    private readonly PendingWrite.Spares _writes;
+    private readonly PendingRead.Spares _reads;
+    private readonly PendingProposal.Spares _proposals;
     private readonly NodeLoop _loop;
     private readonly IKeyValueReader _store;
     private readonly KeyValueRequests _requests;
@@ -49,6 +49,8 @@ internal sealed partial class EngineClient : IKeyValueClient
         NodeCondition condition,
         EngineMetrics metrics)
     {
+        var answers = new AnswerQueue(loop.FlushAfterPass);
+        (_writes, _reads, _proposals) = (new(answers), new(answers), new(answers));
         _loop = loop;
         _store = store;
         _requests = requests;
@@ -74,11 +76,16 @@ internal sealed partial class EngineClient : IKeyValueClient
 
     public ReadConsistency ConsistencyOf(ReadConsistency? asked) => _consistencyOf(asked);
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
+    public ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
     {
-        KeyValueReply reply = await WriteAsync(_requests.Put(key.Span, value.Span), cancellationToken).ConfigureAwait(false);
-        return reply.Revision;
+        try
+        {
+            return WriteAsync(_requests.Put(key.Span, value.Span), static reply => reply.Revision, cancellationToken);
+        }
+        catch (DEngineException mistake)
+        {
+            return ValueTask.FromException<long>(mistake);
+        }
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -98,21 +105,34 @@ internal sealed partial class EngineClient : IKeyValueClient
 
     public ValueTask<KeyValueEntry?> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
     {
+        // A read in memory cannot fail. Without a try block the entry is built in its place, and not copied three times.
+        if (_store is not KeyValueStore || !HasStore || !_requests.Rules.IsKeyLength(key.Length)) return GetCheckedAsync(key, consistency, cancellationToken);
+        return GetUncheckedAsync(key, _consistencyOf(consistency), cancellationToken);
+    }
+
+    private ValueTask<KeyValueEntry?> GetCheckedAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency, CancellationToken cancellationToken)
+    {
         try
         {
             ThrowUnlessStore();
             _requests.CheckKey(key.Span);
-            ReadConsistency asked = _consistencyOf(consistency);
-            if (!_loop.TryGet(_store, asked, key.Span, out KeyValueRecord? record)
-                || (Access.IsEnabled && Access.Judge(_caller, KeyRange.Key(key), MayRead) != AccessVerdict.Allowed))
-                return GetConfirmedAsync(key, asked, cancellationToken);
-            _metrics.CountRead(asked);
-            return new(record?.ToEntry());
+            return GetUncheckedAsync(key, _consistencyOf(consistency), cancellationToken);
         }
         catch (Exception failure) when (failure is DEngineException or IOException or ObjectDisposedException)
         {
             return ValueTask.FromException<KeyValueEntry?>(failure is ObjectDisposedException ? NotReady() : failure);
         }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private ValueTask<KeyValueEntry?> GetUncheckedAsync(ReadOnlyMemory<byte> key, ReadConsistency asked, CancellationToken cancellationToken)
+    {
+        if (!_loop.TryGet(_store, asked, key.Span, out KeyValueRecord? record)
+            || (Access.IsEnabled && Access.Judge(_caller, KeyRange.Key(key), MayRead) != AccessVerdict.Allowed))
+            return GetConfirmedAsync(key, asked, cancellationToken);
+        _metrics.CountRead(asked);
+        if (record is null) return default;
+        return new(record.ToEntry());
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -206,8 +226,11 @@ internal sealed partial class EngineClient : IKeyValueClient
         }
     }
 
+    private ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellationToken) =>
+        WriteAsync(command, static reply => reply, cancellationToken);
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellationToken)
+    private async ValueTask<T> WriteAsync<T>(CommandBuffer command, Func<KeyValueReply, T> resultOf, CancellationToken cancellationToken)
     {
         ThrowUnlessStore();
         using Activity? activity = StartWrite(command);
@@ -222,9 +245,10 @@ internal sealed partial class EngineClient : IKeyValueClient
         if (result.IsCancelled && await TryCancelAsync(pending, pending.Late).ConfigureAwait(false)) result = await pending.Late.ConfigureAwait(false);
         EndWrite(activity, result.Outcome);
         activity?.SetReply(result.Reply);
-        if (result is { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.Ok }) return result.Reply;
+        if (result is { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.Ok }) return resultOf(result.Reply);
         if (result.Reply.Status == KeyValueStatus.QuotaExceeded) throw StoreErrors.QuotaExceeded();
-        if (result.Refusal is not AccessVerdict.Allowed and var verdict) return await WriteAgainAsync(command, verdict, cancellationToken).ConfigureAwait(false);
+        if (result.Refusal is not AccessVerdict.Allowed and var verdict)
+            return resultOf(await WriteAgainAsync(command, verdict, cancellationToken).ConfigureAwait(false));
         throw ErrorOf(result.Outcome, "the key-value store", cancellationToken);
     }
 

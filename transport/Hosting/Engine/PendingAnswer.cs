@@ -13,11 +13,12 @@ namespace DEngine.Engine;
 /// A request that waits for the loop, awaited without a task of its own. Decided once: by the loop or by a cancellation, whichever comes first. Reused
 /// only when the loop decided, since otherwise the loop still has it.
 /// </summary>
-internal abstract class PendingAnswer<TSelf, TResult, TThreads> : IValueTaskSource<TResult>
+internal abstract class PendingAnswer<TSelf, TResult, TThreads> : IValueTaskSource<TResult>, IDecidedAnswer
     where TSelf : PendingAnswer<TSelf, TResult, TThreads>, new()
     where TThreads : struct, IThreads
 {
-    private ManualResetValueTaskSourceCore<TResult> _core = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<TResult> _core;
+    private TResult _result = default!;
     private CancellationTokenRegistration _registration;
     private Spares? _home;
     private int _decided;
@@ -68,8 +69,26 @@ internal abstract class PendingAnswer<TSelf, TResult, TThreads> : IValueTaskSour
         TThreads.Step();
         bool isFirst = Interlocked.Exchange(ref _decided, 1) == 0;
         TThreads.Step();
-        if (isFirst) _core.SetResult(result);
-        else _late!.SetResult(result);
+        if (!isFirst)
+        {
+            _late!.SetResult(result);
+        }
+        else if (_home!.Queue is { } queue)
+        {
+            _result = result;
+            queue.Add(this);
+        }
+        else
+        {
+            _core.SetResult(result);
+        }
+    }
+
+    void IDecidedAnswer.RunCaller()
+    {
+        (TResult result, _result) = (_result, default!);
+        _core.RunContinuationsAsynchronously = false;
+        _core.SetResult(result);
     }
 
     /// <summary>The result for a caller that has cancelled.</summary>
@@ -86,11 +105,14 @@ internal abstract class PendingAnswer<TSelf, TResult, TThreads> : IValueTaskSour
     }
 
     /// <summary>Answers that are not in use.</summary>
-    internal sealed class Spares
+    /// <param name="queue">Takes the loop's answers to their callers; null: each goes to the pool by itself.</param>
+    internal sealed class Spares(AnswerQueue? queue = null)
     {
         private const int CountMax = 4096;
 
         private readonly ConcurrentQueue<TSelf> _spares = new();
+
+        public AnswerQueue? Queue => queue;
 
         /// <summary>One that is ready for a request.</summary>
         public TSelf Take()
@@ -98,6 +120,7 @@ internal abstract class PendingAnswer<TSelf, TResult, TThreads> : IValueTaskSour
             TThreads.Step();
             if (!_spares.TryDequeue(out TSelf? answer)) answer = new TSelf { _home = this };
             answer._core.Reset();
+            answer._core.RunContinuationsAsynchronously = true;
             answer._isCancelled = false;
             Volatile.Write(ref answer._decided, 0);
             return answer;
