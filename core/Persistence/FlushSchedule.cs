@@ -14,8 +14,8 @@ public sealed class FlushSchedule(FlushLimits? limits)
     /// <summary>For what no sync covers yet; null: there is nothing.</summary>
     private TimeSpan? _deadline;
 
-    /// <summary>Entries that the sync in the background covers; null: none is under way.</summary>
-    private int? _syncingEntries;
+    /// <summary>What the sync in the background covers; null: none is under way.</summary>
+    private (int Entries, TimeSpan Deadline)? _syncing;
 
     /// <summary>Entries that have been written and not synced.</summary>
     public int BufferedEntries { get; private set; }
@@ -24,7 +24,7 @@ public sealed class FlushSchedule(FlushLimits? limits)
     public bool IsDirty => _deadline is not null || IsSyncing;
 
     /// <summary>A sync is under way in the background, and the next one is not due before it has ended.</summary>
-    internal bool IsSyncing => _syncingEntries is not null;
+    internal bool IsSyncing => _syncing is not null;
 
     /// <summary>Whether what has been written must be synced before it is acknowledged: a promise, or as much as may be lost already (S3).</summary>
     public bool MustSyncFirst => IsDirty && (limits is null || _isPromise || BufferedEntries >= limits.BufferedEntriesMax);
@@ -34,6 +34,12 @@ public sealed class FlushSchedule(FlushLimits? limits)
 
     /// <summary>Whether a sync is due, acknowledged or not.</summary>
     public bool IsDue(TimeSpan now) => Deadline is { } deadline && (limits is null || BufferedEntries >= limits.Threshold || now >= deadline);
+
+    /// <summary>
+    /// The sync in the background covers an entry that has waited its interval. Writes wait for it now: so the interval bounds what can be lost, and a leader
+    /// notices a device that hangs.
+    /// </summary>
+    internal bool IsOverdue(TimeSpan now) => now >= _syncing?.Deadline;
 
     /// <summary>A batch has been handed to the operating system.</summary>
     public void OnWritten(PersistBatch batch, TimeSpan now)
@@ -46,10 +52,10 @@ public sealed class FlushSchedule(FlushLimits? limits)
     }
 
     /// <summary>Everything that has been written is durable.</summary>
-    public void OnSynced() => (_deadline, _syncingEntries, _isPromise, BufferedEntries) = (null, null, false, 0);
+    public void OnSynced() => (_deadline, _syncing, _isPromise, BufferedEntries) = (null, null, false, 0);
 
-    internal void OnSyncBegun() => (_deadline, _syncingEntries) = (null, BufferedEntries);
+    internal void OnSyncBegun() => (_deadline, _syncing) = (null, (BufferedEntries, _deadline!.Value));
 
     /// <summary>What was written before <see cref="OnSyncBegun"/> is durable.</summary>
-    internal void OnSyncEnded() => (_syncingEntries, BufferedEntries) = (null, BufferedEntries - _syncingEntries!.Value);
+    internal void OnSyncEnded() => (_syncing, BufferedEntries) = (null, BufferedEntries - _syncing!.Value.Entries);
 }

@@ -117,7 +117,7 @@ public sealed class LogWork
     /// <exception cref="IOException">The device failed: nothing may be assumed of what is not durable yet.</exception>
     public LogStep Step(TimeSpan now)
     {
-        if (IsSyncDone || _flush.IsDue(now)) return new LogStep(0, Synced: StepSync(now), Refused: false);
+        if (IsSyncDone || _flush.IsOverdue(now) || _flush.IsDue(now)) return new LogStep(0, Synced: StepSync(now), Refused: false);
         if (IsFull) _room.Look();
         if (now >= _lookAt)
         {

@@ -2,7 +2,8 @@ namespace DEngine.Storage.Disk;
 
 /// <summary>
 /// The seam below the file log and snapshot files: one data directory. Names are flat: no separators, no "." first. Synchronous, called by
-/// one thread at a time; calls may block. <see cref="RealDisk"/> is a directory, <see cref="MemoryDisk"/> ends with the process.
+/// one thread at a time, but for the sync of a memory-first log, which runs beside writes to its file. Calls may block.
+/// <see cref="RealDisk"/> is a directory, <see cref="MemoryDisk"/> ends with the process.
 /// </summary>
 /// <remarks>
 /// Durability is what the caller asks for and nothing more: bytes after <see cref="IDiskFile.Sync"/>, the existence and name of a file

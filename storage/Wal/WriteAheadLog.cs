@@ -12,7 +12,8 @@ namespace DEngine.Storage.Wal;
 /// <summary>
 /// The log as segment files on an <see cref="IDisk"/> (docs/wal-format.md). <see cref="Write"/> hands one batch to the operating system by
 /// one write, so that it outlives the process at once; <see cref="Sync"/> makes everything so far durable: group commit is several writes
-/// before a sync. Neither allocates in the steady state. One thread at a time; any I/O error but "full" ends its usefulness (D6).
+/// before a sync. Neither allocates in the steady state. One thread at a time, which may hand a sync to another; any I/O error
+/// but "full" ends its usefulness (D6).
 /// </summary>
 public sealed partial class WriteAheadLog : ILogStorage
 {

@@ -24,6 +24,7 @@ internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> c
     private long _groupBytes;
     private int _waitingAtWrite;
     private TimeSpan? _entriesSince;
+    private TimeSpan? _syncingSince;
     private int _unsyncedEntries;
 
     public void OnSubmitted(PersistBatch batch) => _asked = _asked.With(batch);
@@ -34,6 +35,8 @@ internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> c
     {
         if (countWaiting() != _waitingAtWrite && _groupBytes >= plan.WriteBytesMax)
             throw new ViolationException($"LIM {node} takes another batch into a group of {_groupBytes} bytes; {plan.WriteBytesMax} end one");
+        if (write.EntryCount > 0 && _now >= _syncingSince + plan.Flush?.Interval)
+            throw new ViolationException($"LIM {node} writes on at {_now}, while entries wait for their sync since {_syncingSince}");
         _waitingAtWrite = countWaiting();
         foreach (Entry fill in write.Fills) _groupBytes += fill.Size;
         foreach (ref readonly Entry entry in write.Entries) _groupBytes += entry.Size;
@@ -45,9 +48,13 @@ internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> c
         _unsyncedEntries += write.EntryCount;
     }
 
-    public void OnSync(bool isInBackground) => (_entriesSince, _unsyncedEntries, _isSyncing) = (null, 0, isInBackground);
+    public void OnSync(bool isInBackground)
+    {
+        _syncingSince = isInBackground ? _entriesSince : null;
+        (_entriesSince, _unsyncedEntries, _isSyncing) = (null, 0, isInBackground);
+    }
 
-    public void OnSyncEnded() => _isSyncing = false;
+    public void OnSyncEnded() => (_isSyncing, _syncingSince) = (false, null);
 
     public void EndStep(LogWork work)
     {

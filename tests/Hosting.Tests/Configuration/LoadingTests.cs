@@ -155,7 +155,7 @@ public sealed class LoadingTests : IDisposable
         Assert.Equal(
         [
             "cluster.listen_address: 0.0.0.0:9081 can be reached from other machines, and without TLS whoever reaches it can read and write everything",
-            "raft.persistence.flush_workers: has no effect in this version: one thread writes and syncs, in order",
+            "raft.persistence.flush_workers: has no effect in this version: one sync runs at a time",
         ], result.Notices);
     }
 

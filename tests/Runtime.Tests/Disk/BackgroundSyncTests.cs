@@ -48,6 +48,30 @@ public sealed class BackgroundSyncTests : IDisposable
         Assert.Empty(_failures);
     }
 
+    [Fact]
+    public async Task No_write_is_acknowledged_while_an_entry_older_than_the_interval_is_not_synced()
+    {
+        TimeSpan interval = TimeSpan.FromMilliseconds(20);
+        var thread = new SyncThread("sync under test", () => { });
+        var work = new LogWork(_log, new LogWorkOptions { Flush = new FlushLimits(1, interval, BufferedEntriesMax) }, TimeSpan.Zero) { SyncThread = thread };
+        work.Add(Put(1));
+        Assert.Equal(1, work.Step(TimeSpan.Zero).Ticket);
+        work.Step(TimeSpan.Zero);
+        await _disk.Hangs.WaitAsync(Patience.Long);
+        work.Add(Put(2));
+        Assert.Equal(2, work.Step(interval / 2).Ticket);
+
+        work.Add(Put(3));
+        LogStep late = default;
+        var writer = new Thread(() => late = work.Step(interval));
+        writer.Start();
+        await Patience.UntilAsync(() => writer.ThreadState != ThreadState.Running);
+        _disk.EndSync(fails: false);
+        writer.Join();
+        thread.Stop();
+        Assert.Equal((0, true), (late.Ticket, late.Synced));
+    }
+
     /// <summary>The sync that follows on the log's own thread would succeed, as on Linux, where a failure is reported once.</summary>
     [Theory]
     [InlineData("nothing")]

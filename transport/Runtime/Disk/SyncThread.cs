@@ -20,7 +20,7 @@ internal sealed class SyncThread(string name, Action onDone) : ISyncThread
 
     public void Begin(Action sync)
     {
-        if (_thread is null) (_thread = NodeThread.Create(name, Run)).Start();
+        _thread ??= Start();
         _isDone = false;
         _syncs.Submit(sync);
     }
@@ -40,6 +40,13 @@ internal sealed class SyncThread(string name, Action onDone) : ISyncThread
     {
         _syncs.Stop();
         _thread?.Join();
+    }
+
+    private Thread Start()
+    {
+        Thread thread = NodeThread.Create(name, Run);
+        thread.Start();
+        return thread;
     }
 
     private void Run()

@@ -121,7 +121,7 @@ internal static class ConfigurationSchema
             o => o.Persistence.MaxBufferedEntries, (o, v) => o.Persistence.MaxBufferedEntries = v,
             "The most acknowledged entries that MemFirst leaves unsynced; beyond it, acknowledgements wait."),
         Integer("raft.persistence.flush_workers", 1, 64, "threads",
-            o => o.Persistence.FlushWorkers, (o, v) => o.Persistence.FlushWorkers = v, "Threads that sync in the background.", "one thread writes and syncs, in order"),
+            o => o.Persistence.FlushWorkers, (o, v) => o.Persistence.FlushWorkers = v, "Threads that sync in the background.", "one sync runs at a time"),
     ];
 
     private static IEnumerable<ConfigurationField<DEngineOptions>> RaftSnapshot() =>
