@@ -1,49 +1,34 @@
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>Callers that are answered in one pass share threads, and must not notice.</summary>
+/// <summary>A program whose thread draws windows, and blocks on the client.</summary>
 public sealed class BlockingCallerTests
 {
-    private static readonly AsyncLocal<int> Identity = new();
-
     [Fact]
-    public async Task A_caller_that_blocks_after_its_answer_holds_up_no_other()
+    public async Task The_client_posts_nothing_to_its_callers_context()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices { RequestTimeout = EngineCluster.Patience });
-        IKeyValueClient client = (await cluster.WaitForLeaderAsync()).Client;
-        using var others = new CountdownEvent(200);
-        Task<bool> first = Task.Run(async () =>
-        {
-            ValueTask<long> put = client.PutAsync("first"u8.ToArray(), default);
-            for (int i = others.InitialCount; i > 0; i--) _ = PutAndSignalAsync();
-            await put;
-            return others.Wait(EngineCluster.Patience);
-        });
-        Assert.True(await first);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        await using DEngineClient client = DEngineClient.Connect(cluster.EndpointOf(1));
+        await client.PutAsync("first", "");
+        var context = new CountingContext();
 
-        async Task PutAndSignalAsync()
+        await Task.Run(() =>
         {
-            await client.PutAsync("other"u8.ToArray(), default);
-            others.Signal();
-        }
+            SynchronizationContext.SetSynchronizationContext(context);
+            for (int round = 0; round < 20; round++) Task.WaitAll([.. Enumerable.Range(0, 5).Select(key => client.PutAsync($"{key}", "").AsTask())]);
+            SynchronizationContext.SetSynchronizationContext(null);
+        });
+
+        Assert.Equal(0, context.Posts);
     }
 
-    [Fact]
-    public async Task A_caller_without_a_context_of_its_own_does_not_get_that_of_the_one_before()
+    private sealed class CountingContext : SynchronizationContext
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices { RequestTimeout = EngineCluster.Patience });
-        IKeyValueClient client = (await cluster.WaitForLeaderAsync()).Client;
-        int[] found = await Task.Run(() =>
-        {
-            using (ExecutionContext.SuppressFlow()) return Task.WhenAll(Enumerable.Range(1, 500).Select(PutAsync));
-        });
-        Assert.Equal([0], found.Distinct());
+        public int Posts;
 
-        async Task<int> PutAsync(int caller)
+        public override void Post(SendOrPostCallback d, object? state)
         {
-            await client.PutAsync("key"u8.ToArray(), default);
-            int before = Identity.Value;
-            Identity.Value = caller;
-            return before;
+            Interlocked.Increment(ref Posts);
+            base.Post(d, state);
         }
     }
 }

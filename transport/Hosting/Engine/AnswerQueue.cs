@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Engine;
 
@@ -7,8 +6,7 @@ namespace DEngine.Engine;
 /// Takes the answers of a pass to the thread pool in one piece. One by one, each would wake a thread that preempts the loop, runs one caller and sleeps again.
 /// Before a caller runs, another thread is asked for whenever answers remain, so a caller that blocks holds up no other.
 /// </summary>
-/// <param name="flushAfterPass">Has the loop call <see cref="Flush"/> at the end of its pass.</param>
-internal sealed class AnswerQueue(Action<IFlushable> flushAfterPass) : IFlushable, IThreadPoolWorkItem
+internal sealed class AnswerQueue : IThreadPoolWorkItem
 {
     /// <summary>Then the thread goes back to the pool, which has other work too.</summary>
     private const int AnswersInTurnMax = 256;
@@ -21,13 +19,13 @@ internal sealed class AnswerQueue(Action<IFlushable> flushAfterPass) : IFlushabl
     public void Add(IDecidedAnswer answer)
     {
         _answers.Enqueue(answer);
-        if (_isDirty) return;
         _isDirty = true;
-        flushAfterPass(this);
     }
 
+    /// <summary>Loop thread: what was added goes to its callers.</summary>
     public void Flush()
     {
+        if (!_isDirty) return;
         _isDirty = false;
         RequestThread();
     }
@@ -48,7 +46,8 @@ internal sealed class AnswerQueue(Action<IFlushable> flushAfterPass) : IFlushabl
         }
     }
 
-    private void RequestThread()
+    /// <summary>Any thread.</summary>
+    public void RequestThread()
     {
         if (Interlocked.Exchange(ref _isThreadRequested, 1) == 0) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }

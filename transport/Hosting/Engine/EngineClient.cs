@@ -49,7 +49,8 @@ internal sealed partial class EngineClient : IKeyValueClient
         NodeCondition condition,
         EngineMetrics metrics)
     {
-        var answers = new AnswerQueue(loop.FlushAfterPass);
+        var answers = new AnswerQueue();
+        loop.OnAnswersDue += answers.Flush;
         (_writes, _reads, _proposals) = (new(answers), new(answers), new(answers));
         _loop = loop;
         _store = store;

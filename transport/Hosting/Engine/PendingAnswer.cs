@@ -98,7 +98,13 @@ internal abstract class PendingAnswer<TSelf, TResult, TThreads> : IValueTaskSour
     {
         _late = new TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously);
         TThreads.Step();
-        if (Interlocked.Exchange(ref _decided, 1) != 0) return;
+        if (Interlocked.Exchange(ref _decided, 1) != 0)
+        {
+            // The loop may hang between its decision and the end of its pass.
+            _home!.Queue?.RequestThread();
+            return;
+        }
+
         _isCancelled = true;
         TThreads.Step();
         _core.SetResult(Cancelled);

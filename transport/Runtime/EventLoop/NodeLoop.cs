@@ -2,6 +2,7 @@ using System.Buffers;
 using System.ComponentModel;
 using DEngine.Core.EventLoop;
 using DEngine.Core.Nodes;
+using DEngine.Core.Pacing;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
@@ -24,7 +25,7 @@ namespace DEngine.Runtime.EventLoop;
 /// for <see cref="LoopBody"/> to say.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class NodeLoop : ILoopHost
+public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
 
@@ -75,7 +76,7 @@ public sealed partial class NodeLoop : ILoopHost
         var node = new NodePorts(ports.Network, _disk, _snapshots, replies, ports.Observer, new PublishedPermit())
         {
             Clock = () => _clock.Now,
-            CallWatcher = _stalls,
+            CallWatcher = this,
         };
         _node = new Node(start, node, new DeterministicRandom(seed), ports.Clock.Now);
         _body = new LoopBody(_node, replies, new LoopPorts(this, _inbox, ports.Network, ports.Observer, ArrayPool<byte>.Shared), options.PassItemsMax);
@@ -91,6 +92,9 @@ public sealed partial class NodeLoop : ILoopHost
 
     /// <summary>Told how long a sync took, on the disk's thread and before it is acknowledged. Runs no code of the application. Add before <see cref="Start"/>.</summary>
     internal event Action<TimeSpan>? OnSynced;
+
+    /// <summary>On the loop, when a pass ends and before the application's code runs, which may wait for a caller. Add before <see cref="Start"/>.</summary>
+    internal event Action? OnAnswersDue;
 
     /// <summary>What waits for the loop, and how long. Any thread.</summary>
     public InboxLoad InboxLoad => _inbox.Load;
@@ -206,7 +210,16 @@ public sealed partial class NodeLoop : ILoopHost
     {
         foreach (IFlushable receiver in _dirty) receiver.Flush();
         _dirty.Clear();
+        OnAnswersDue?.Invoke();
     }
+
+    void IMachineCallWatcher.OnCall(in MachineCall call)
+    {
+        OnAnswersDue?.Invoke();
+        _stalls.OnCall(call);
+    }
+
+    void IMachineCallWatcher.OnReturn(TimeSpan took) => _stalls.OnReturn(took);
 
     void ILoopHost.OnEnding()
     {
