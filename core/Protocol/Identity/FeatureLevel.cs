@@ -11,13 +11,16 @@ namespace DEngine.Protocol.Identity;
 public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable<FeatureLevel>
 {
     /// <summary>Of this program: it reads everything up to this level. Raise it with the version when a format gets something new.</summary>
-    public static FeatureLevel Newest => Second;
+    public static FeatureLevel Newest => Third;
 
     /// <summary>The first that was published: every program knows it.</summary>
     public static FeatureLevel First => new(0, 1);
 
     /// <summary>Adds history, transactions and leases to the store, and versions and halts to state machines.</summary>
     public static FeatureLevel Second => new(0, 2);
+
+    /// <summary>An order names its caller, only a user opens a session while logins are required, and only granted leases count against their limit.</summary>
+    public static FeatureLevel Third => new(0, 3);
 
     /// <summary>Readable by every version, or not known.</summary>
     public static FeatureLevel None => default;

@@ -394,7 +394,8 @@ internal sealed class StepParser(RunPlan plan)
     public static FeatureLevel ReadLevel(Words words) =>
         words.Skip($"{FeatureLevel.First}") ? FeatureLevel.First
         : words.Skip($"{FeatureLevel.Second}") ? FeatureLevel.Second
-        : throw words.Wrong($"'{words.Peek}' is no feature level; {FeatureLevel.First} and {FeatureLevel.Second} are");
+        : words.Skip($"{FeatureLevel.Third}") ? FeatureLevel.Third
+        : throw words.Wrong($"'{words.Peek}' is no feature level; {FeatureLevel.First}, {FeatureLevel.Second} and {FeatureLevel.Third} are");
 
     public static MessageKind? ReadKind(Words words)
     {

@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Releases;
 /// <summary>Real nodes, some of which run as a program that knows level 0.1 only.</summary>
 public sealed class FeatureLevelTests
 {
-    private const string Needed = "Install DEngine 0.2";
+    private const string Needed = "Install DEngine 0.3";
 
     [Fact]
     public async Task The_level_rises_by_an_upgrade_when_every_node_is_updated_and_then_no_node_can_go_back()
@@ -25,19 +25,19 @@ public sealed class FeatureLevelTests
         }
 
         await cluster.LeaderAsync();
-        for (int node = 1; node <= 3; node++) await RestartAsync(node, FeatureLevel.Second);
+        for (int node = 1; node <= 3; node++) await RestartAsync(node, FeatureLevel.Newest);
         await RestartAsync(3, FeatureLevel.First);
         Assert.Equal("0.1", await UpgradeAsync(cluster));
         await cluster.UntilLoggedAsync("node 3 runs a program");
-        await RestartAsync(3, FeatureLevel.Second);
+        await RestartAsync(3, FeatureLevel.Newest);
         Assert.Equal("0.1", await LevelAsync(cluster.Any));
-        Assert.Equal("0.2", await UpgradeAsync(cluster));
-        await EngineCluster.UntilAsync(async () => await LevelAsync(cluster.Engines[2]!) == "0.2");
+        Assert.Equal("0.3", await UpgradeAsync(cluster));
+        await EngineCluster.UntilAsync(async () => await LevelAsync(cluster.Engines[2]!) == "0.3");
 
         await cluster.StopNodeAsync(3);
         var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => StartAsync(cluster, 3, FeatureLevel.First));
         Assert.Contains(Needed, refusal.Message, StringComparison.Ordinal);
-        EmbeddedEngine third = await StartAsync(cluster, 3, FeatureLevel.Second);
+        EmbeddedEngine third = await StartAsync(cluster, 3, FeatureLevel.Newest);
         await third.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
         foreach (string key in written) Assert.Equal("v", (await third.Client.GetAsync(key))?.ValueText);
         Assert.Empty(cluster.Fatal);
@@ -47,9 +47,9 @@ public sealed class FeatureLevelTests
     public async Task A_new_cluster_is_at_the_newest_level_and_refuses_an_old_program_that_is_to_join()
     {
         await using var cluster = new EngineCluster(2);
-        EmbeddedEngine founder = await StartAsync(cluster, 1, FeatureLevel.Second, FirstIsAlone);
+        EmbeddedEngine founder = await StartAsync(cluster, 1, FeatureLevel.Newest, FirstIsAlone);
         await founder.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
-        Assert.Equal("0.2", await LevelAsync(founder));
+        Assert.Equal("0.3", await LevelAsync(founder));
 
         await StartAsync(cluster, 2, FeatureLevel.First, SecondIsLearner);
         var refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => founder.JoinMemberAsync(2, cluster.EndpointOf(2)));
@@ -62,9 +62,9 @@ public sealed class FeatureLevelTests
     public async Task A_listed_learner_does_not_hold_a_new_cluster_back_and_is_not_promoted_with_an_old_program()
     {
         await using var cluster = new EngineCluster(2, SecondIsLearner);
-        EmbeddedEngine founder = await StartAsync(cluster, 1, FeatureLevel.Second);
+        EmbeddedEngine founder = await StartAsync(cluster, 1, FeatureLevel.Newest);
         await founder.Client.PutAsync("a", "1");
-        Assert.Equal("0.2", await LevelAsync(founder));
+        Assert.Equal("0.3", await LevelAsync(founder));
 
         EmbeddedEngine learner = await StartAsync(cluster, 2, FeatureLevel.First);
         await cluster.UntilLoggedAsync("[Node 1] Node 2 takes no entries and does not count");
@@ -75,7 +75,7 @@ public sealed class FeatureLevelTests
 
     [Theory]
     [InlineData(1)]
-    [InlineData(2)]
+    [InlineData(3)]
     public async Task A_restored_cluster_is_at_the_newest_level_and_an_old_program_starts_only_from_an_old_backup(byte minor)
     {
         using var backup = new MemoryStream();
@@ -98,11 +98,11 @@ public sealed class FeatureLevelTests
 
         // The second voter never starts, so the old program forms no cluster.
         Exception? refusal = await Record.ExceptionAsync(() => StartAsync(cluster, 1, FeatureLevel.First));
-        Assert.Equal(minor == 2, refusal?.Message.Contains(Needed, StringComparison.Ordinal) ?? false);
+        Assert.Equal(minor == 3, refusal?.Message.Contains(Needed, StringComparison.Ordinal) ?? false);
         if (refusal is null) await cluster.StopNodeAsync(1);
-        EmbeddedEngine restored = await StartAsync(cluster, 1, FeatureLevel.Second, FirstIsAlone);
+        EmbeddedEngine restored = await StartAsync(cluster, 1, FeatureLevel.Newest, FirstIsAlone);
         await restored.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
-        Assert.Equal(("0.2", "1"), (await LevelAsync(restored), (await restored.Client.GetAsync("a"))?.ValueText));
+        Assert.Equal(("0.3", "1"), (await LevelAsync(restored), (await restored.Client.GetAsync("a"))?.ValueText));
     }
 
     private static void FirstIsAlone(DEngineOptions options) => options.Cluster.InitialCluster = [options.Cluster.InitialCluster[0]];

@@ -16,8 +16,8 @@ internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(termina
     {
         UpgradeAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.UpgradeAnswer)!;
         Terminal.Out.WriteLine($"the cluster is at feature level {answer.FeatureLevel}, the newest that all its nodes know");
-        if (answer.FeatureLevel == $"{FeatureLevel.First}")
-            Terminal.Out.WriteLine($"a node runs an older version than DEngine {FeatureLevel.Second}: update it, and ask again; the leader's log names it");
+        if (answer.FeatureLevel != $"{FeatureLevel.Newest}")
+            Terminal.Out.WriteLine($"a node runs an older version than DEngine {FeatureLevel.Newest}: update it, and ask again; the leader's log names it");
         return ExitCode.Done;
     }
 }
