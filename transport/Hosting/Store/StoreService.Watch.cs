@@ -1,14 +1,10 @@
-using System.Runtime.CompilerServices;
-using DEngine.Core.StateMachine.Access;
-using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Engine;
 using DEngine.Network.Access;
 using DEngine.Protocol.KeyValue;
-using DEngine.Protocol.Messages;
 
 namespace DEngine.Store;
 
-/// <content>Watches, as their readers' tasks run them.</content>
+/// <content>Watches.</content>
 internal sealed partial class StoreService
 {
     /// <summary>Null: the node has no store.</summary>
@@ -17,72 +13,11 @@ internal sealed partial class StoreService
     /// <summary>Any thread.</summary>
     public int OpenWatches => Watches?.Count ?? 0;
 
-    /// <summary>
-    /// A watch for a caller that can go to another node: it also ends when this node hears no leader for long. A refusal comes from the first
-    /// <c>MoveNextAsync</c>. With progress, that call gives the position before the first event at once, also for a revision that the store has not reached.
-    /// </summary>
+    /// <summary>For a caller that can go to another node.</summary>
     public IAsyncEnumerable<WatchBatch> WatchAsync(Caller caller, WatchRequest request, CancellationToken cancellationToken) =>
         WatchAsync(caller, request, isRemote: true, cancellationToken);
 
-    /// <summary>The same. Unless the caller is remote, the watch waits for a leader however long it takes.</summary>
-    public async IAsyncEnumerable<WatchBatch> WatchAsync(Caller caller, WatchRequest request, bool isRemote, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        WatchHub hub = Watches ?? throw EngineClient.NoStore();
-        await Access.DemandAsync(caller, "watch", request.Keys, MayRead, cancellationToken).ConfigureAwait(false);
-        OpenWatch watch = hub.Open(request, isRemote);
-        try
-        {
-            // A cancellation frees the watch's place even if its reader never comes back.
-            using CancellationTokenRegistration closing = cancellationToken.UnsafeRegister(_ => hub.Close(watch), null);
-            request = await BeginAsync(hub, watch, cancellationToken).ConfigureAwait(false);
-            request.Options.Probe?.OnOpened(watch.Wake);
-            var cursor = new WatchCursor(request);
-            List<WatchBatch> batches = request.Options.WithProgress ? [cursor.Progress()] : [];
-            while (true)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                bool isBehind = hub.Read(watch, cursor, batches);
-                Access.Demand(caller, "watch", request.Keys, MayRead);
-                if (batches.Count == 0 && hub.Guard.Now >= watch.ProgressAt) batches.Add(cursor.Progress());
-                foreach (WatchBatch batch in batches)
-                {
-                    cancellationToken.ThrowIfCancellationRequested();
-                    yield return batch;
-                }
-
-                if (batches.Count > 0 && request.Options.WithProgress) (watch.ProgressAt, watch.ToldRevision) = (hub.Guard.Now + hub.ProgressInterval, batches[^1].Revision);
-                batches.Clear();
-                if (isBehind) continue;
-                request.Options.Probe?.OnCaughtUp(cursor.NextRevision - 1);
-                await watch.WaitAsync().ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            hub.Close(watch);
-        }
-    }
-
-    private static bool MayRead(Rights rights, KeyRange keys) => rights.MayRead(keys);
-
-    /// <returns>The watch's request, with the revision that "now" stands for.</returns>
-    private async ValueTask<WatchRequest> BeginAsync(WatchHub hub, OpenWatch watch, CancellationToken cancellationToken)
-    {
-        bool isFromNow = watch.Request.Options.FromRevision == 0;
-
-        // Never eventual, whatever the default of reads is: a node that lags would deliver what was acknowledged before.
-        if (isFromNow)
-            await reads.ConfirmAsync(reads.ConsistencyOf(null) == ReadConsistency.Lease ? ReadConsistency.Lease : ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
-
-        // A node that has just started hides its state. A remote caller with a revision is better off elsewhere, and the first read tells it so.
-        while (hub.Guard.IsHidden && (isFromNow || !watch.IsRemote))
-        {
-            hub.Guard.ThrowIfRefused();
-            await reads.ConfirmAsync(ReadConsistency.Eventual, cancellationToken).ConfigureAwait(false);
-        }
-
-        // A node that lags may not have applied the upgrade yet.
-        if (!hub.Guard.IsHidden && !hub.Newest.Header.HasHistory) await reads.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        return isFromNow ? watch.Request.Behind(new WatchBatch(hub.Newest.AppliedIndex, [])) : watch.Request;
-    }
+    /// <inheritdoc cref="WatchReader.WatchAsync"/>
+    public IAsyncEnumerable<WatchBatch> WatchAsync(Caller caller, WatchRequest request, bool isRemote, CancellationToken cancellationToken) =>
+        new WatchReader(Watches, reads).WatchAsync(caller, request, isRemote, cancellationToken);
 }

@@ -1,0 +1,80 @@
+using System.Runtime.CompilerServices;
+using DEngine.Core.StateMachine.Access;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Engine;
+using DEngine.Network.Access;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Store;
+
+/// <summary>Runs a watch on its reader's task: checks the caller, finds the start, and delivers what the hub has found.</summary>
+/// <param name="watches">Null: the node has no store.</param>
+/// <param name="reads">Judges callers, and confirms that the published state is recent.</param>
+internal sealed class WatchReader(WatchHub? watches, EngineClient reads)
+{
+    /// <summary>
+    /// A refusal comes from the first <c>MoveNextAsync</c>. With progress, that call gives the position before the first event at once, also for a revision that
+    /// the store has not reached. A remote caller can go to another node, so its watch ends when this one falls behind; any other waits however long it takes.
+    /// </summary>
+    public async IAsyncEnumerable<WatchBatch> WatchAsync(Caller caller, WatchRequest request, bool isRemote, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        WatchHub hub = watches ?? throw EngineClient.NoStore();
+        await reads.Access.DemandAsync(caller, "watch", request.Keys, MayRead, cancellationToken).ConfigureAwait(false);
+        OpenWatch watch = hub.Open(request, isRemote);
+        try
+        {
+            // A cancellation frees the watch's place even if its reader never comes back.
+            using CancellationTokenRegistration closing = cancellationToken.UnsafeRegister(_ => hub.Close(watch), null);
+            request = await BeginAsync(hub, watch, cancellationToken).ConfigureAwait(false);
+            request.Options.Probe?.OnOpened(watch.Wake);
+            var cursor = new WatchCursor(request);
+            List<WatchBatch> batches = request.Options.WithProgress ? [cursor.Progress()] : [];
+            while (true)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                bool isBehind = hub.Read(watch, cursor, batches);
+                reads.Access.Demand(caller, "watch", request.Keys, MayRead);
+                if (batches.Count == 0 && hub.Guard.Now >= watch.ProgressAt) batches.Add(cursor.Progress());
+                foreach (WatchBatch batch in batches)
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    yield return batch;
+                }
+
+                if (batches.Count > 0 && request.Options.WithProgress) (watch.ProgressAt, watch.ToldRevision) = (hub.Guard.Now + hub.ProgressInterval, batches[^1].Revision);
+                batches.Clear();
+                if (isBehind) continue;
+                request.Options.Probe?.OnCaughtUp(cursor.NextRevision - 1);
+                await watch.WaitAsync().ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            hub.Close(watch);
+        }
+    }
+
+    private static bool MayRead(Rights rights, KeyRange keys) => rights.MayRead(keys);
+
+    /// <returns>The watch's request, with the revision that "now" stands for.</returns>
+    private async ValueTask<WatchRequest> BeginAsync(WatchHub hub, OpenWatch watch, CancellationToken cancellationToken)
+    {
+        bool isFromNow = watch.Request.Options.FromRevision == 0;
+
+        // Never eventual, whatever the default of reads is: a node that lags would deliver what was acknowledged before.
+        if (isFromNow)
+            await reads.ConfirmAsync(reads.ConsistencyOf(null) == ReadConsistency.Lease ? ReadConsistency.Lease : ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
+
+        // A node that has just started hides its state. A remote caller with a revision is better off elsewhere, and the first read tells it so.
+        while (hub.Guard.IsHidden && (isFromNow || !watch.IsRemote))
+        {
+            hub.Guard.ThrowIfRefused();
+            await reads.ConfirmAsync(ReadConsistency.Eventual, cancellationToken).ConfigureAwait(false);
+        }
+
+        // A node that lags may not have applied the upgrade yet.
+        if (!hub.Guard.IsHidden && !hub.Newest.Header.HasHistory) await reads.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        return isFromNow ? watch.Request.Behind(new WatchBatch(hub.Newest.AppliedIndex, [])) : watch.Request;
+    }
+}
