@@ -3,6 +3,7 @@ using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Store;
+using DEngine.Threads;
 
 namespace DEngine;
 
@@ -49,13 +50,13 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
     /// <inheritdoc/>
     public IAsyncEnumerable<LeaseInfo> ListLeasesAsync(CancellationToken cancellationToken = default) => _calls.ListLeasesAsync(cancellationToken);
 
-    async ValueTask<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
+    async Call<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
         WriteResult written = await SubmitAsync(command, static (_, result) => result, cancellationToken).ConfigureAwait(false);
         return written.Outcome is OperationOutcome.Applied or OperationOutcome.Malformed ? written.OtherReply : throw ErrorOf(written.Outcome);
     }
 
-    async ValueTask<StoreAnswer> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
+    async Call<StoreAnswer> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         var read = new RemoteRead { Query = StoreCodec.Encode(query), Consistency = consistency ?? _options.DefaultConsistency };
         await ReadAsync(read, _options.RequestTimeout, cancellationToken).ConfigureAwait(false);

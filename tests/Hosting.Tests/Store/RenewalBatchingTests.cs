@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Store;
+using DEngine.Threads;
 
 namespace DEngine.Hosting.Tests.Store;
 
@@ -15,7 +16,7 @@ public sealed class RenewalBatchingTests
         {
             var command = new Command(ids, token);
             _sent.Writer.TryWrite(command);
-            return command.Reply.Task;
+            return command.Reply.Call;
         },
         _time);
 
@@ -37,12 +38,12 @@ public sealed class RenewalBatchingTests
     [Fact]
     public async Task A_caller_is_not_answered_by_a_command_that_left_before_its_call()
     {
-        Task<long> early = _batcher.RenewAsync(7, CancellationToken.None);
+        Task<long> early = _batcher.RenewAsync(7, CancellationToken.None).AsTask();
         Command first = await NextAsync();
-        Task<long> late = _batcher.RenewAsync(7, CancellationToken.None);
+        Task<long> late = _batcher.RenewAsync(7, CancellationToken.None).AsTask();
 
-        first.Reply.SetResult([1000]);
-        (await NextAsync()).Reply.SetResult([0]);
+        first.Reply.Complete([1000]);
+        (await NextAsync()).Reply.Complete([0]);
 
         Assert.Equal((1000, 0), (await early, await late));
     }
@@ -51,16 +52,16 @@ public sealed class RenewalBatchingTests
     public async Task A_command_that_hangs_and_a_caller_that_leaves_hold_up_no_other()
     {
         using CancellationTokenSource stuck = new(), leaving = new();
-        Task<long> hanging = _batcher.RenewAsync(1, stuck.Token);
+        Task<long> hanging = _batcher.RenewAsync(1, stuck.Token).AsTask();
         Command first = await NextAsync();
-        Task<long> left = _batcher.RenewAsync(2, leaving.Token), stayed = _batcher.RenewAsync(3, CancellationToken.None);
+        Task<long> left = _batcher.RenewAsync(2, leaving.Token).AsTask(), stayed = _batcher.RenewAsync(3, CancellationToken.None).AsTask();
 
         _time.MoveTo(RenewalBatcher.GatheringTimeMax);
         Command second = await NextAsync();
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => left);
         Assert.False(second.Token.IsCancellationRequested);
-        second.Reply.SetResult([.. second.Ids.Select(id => id * 100)]);
+        second.Reply.Complete([.. second.Ids.Select(id => id * 100)]);
 
         Assert.Equal((2, 300), (second.Ids.Length, await stayed));
         await stuck.CancelAsync();
@@ -71,12 +72,12 @@ public sealed class RenewalBatchingTests
     [Fact]
     public async Task A_command_that_fails_fails_only_its_own_callers()
     {
-        Task<long> failed = _batcher.RenewAsync(1, CancellationToken.None);
+        Task<long> failed = _batcher.RenewAsync(1, CancellationToken.None).AsTask();
         Command first = await NextAsync();
-        Task<long> next = _batcher.RenewAsync(2, CancellationToken.None);
+        Task<long> next = _batcher.RenewAsync(2, CancellationToken.None).AsTask();
 
-        first.Reply.SetException(new OverloadedException("Too much."));
-        (await NextAsync()).Reply.SetResult([200]);
+        first.Reply.Fail(new OverloadedException("Too much."));
+        (await NextAsync()).Reply.Complete([200]);
 
         await Assert.ThrowsAsync<OverloadedException>(() => failed);
         Assert.Equal(200, await next);
@@ -86,6 +87,6 @@ public sealed class RenewalBatchingTests
 
     private sealed record Command(long[] Ids, CancellationToken Token)
     {
-        public TaskCompletionSource<long[]> Reply { get; } = new();
+        public CallSource<long[]> Reply { get; } = new();
     }
 }

@@ -3,6 +3,7 @@ using System.Text;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Primitives;
 using DEngine.Store;
+using DEngine.Threads;
 
 namespace DEngine;
 
@@ -27,19 +28,19 @@ public sealed class StoreAuth
     public Task DisableAsync(CancellationToken cancellationToken = default) => ChangeAsync(new(AccessAction.Disable), cancellationToken);
 
     /// <summary>Whether logins are required. Any caller may ask.</summary>
-    public async Task<StoreAuthStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
-        (await _calls.GetAccessAsync(AccessQuestion.AuthStatus, "", cancellationToken).ConfigureAwait(false)).Status;
+    public Task<StoreAuthStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
+        AskAsync(AccessQuestion.AuthStatus, "", static view => view.Status, cancellationToken).AsTask();
 
     /// <summary>Adds a user without a role.</summary>
     /// <param name="name">1 to 255 bytes.</param>
     /// <param name="password">Only its hash leaves this process. Null: only a certificate with the user's name logs it in.</param>
     /// <param name="cancellationToken">Stops the waiting.</param>
-    public async Task AddUserAsync(string name, string? password, CancellationToken cancellationToken = default) =>
-        await ChangeAsync(new(AccessAction.AddUser, name) { Password = await HashAsync(password).ConfigureAwait(false) }, cancellationToken).ConfigureAwait(false);
+    public Task AddUserAsync(string name, string? password, CancellationToken cancellationToken = default) =>
+        SetPasswordAsync(new(AccessAction.AddUser, name), password, cancellationToken).AsTask();
 
     /// <summary>Sets a user's password, or with null removes it. The user's tokens and logins end.</summary>
-    public async Task ChangePasswordAsync(string name, string? password, CancellationToken cancellationToken = default) =>
-        await ChangeAsync(new(AccessAction.ChangePassword, name) { Password = await HashAsync(password).ConfigureAwait(false) }, cancellationToken).ConfigureAwait(false);
+    public Task ChangePasswordAsync(string name, string? password, CancellationToken cancellationToken = default) =>
+        SetPasswordAsync(new(AccessAction.ChangePassword, name), password, cancellationToken).AsTask();
 
     /// <summary>Deletes a user. Its tokens, logins and watches end.</summary>
     public Task DeleteUserAsync(string name, CancellationToken cancellationToken = default) => ChangeAsync(new(AccessAction.DeleteUser, name), cancellationToken);
@@ -65,26 +66,20 @@ public sealed class StoreAuth
         ChangeAsync(new(AccessAction.RevokePermission, Role: role) { Keys = keys }, cancellationToken);
 
     /// <summary>All users, in ascending order of name.</summary>
-    public async Task<IReadOnlyList<StoreUser>> ListUsersAsync(CancellationToken cancellationToken = default) =>
-        (await _calls.GetAccessAsync(AccessQuestion.ListUsers, "", cancellationToken).ConfigureAwait(false)).Users;
+    public Task<IReadOnlyList<StoreUser>> ListUsersAsync(CancellationToken cancellationToken = default) =>
+        AskAsync(AccessQuestion.ListUsers, "", static view => view.Users, cancellationToken).AsTask();
 
     /// <summary>All roles, in ascending order of name.</summary>
-    public async Task<IReadOnlyList<StoreRole>> ListRolesAsync(CancellationToken cancellationToken = default) =>
-        (await _calls.GetAccessAsync(AccessQuestion.ListRoles, "", cancellationToken).ConfigureAwait(false)).Roles;
+    public Task<IReadOnlyList<StoreRole>> ListRolesAsync(CancellationToken cancellationToken = default) =>
+        AskAsync(AccessQuestion.ListRoles, "", static view => view.Roles, cancellationToken).AsTask();
 
     /// <summary>A user; null if there is none of that name. Every user may ask for itself.</summary>
-    public async Task<StoreUser?> GetUserAsync(string name, CancellationToken cancellationToken = default)
-    {
-        AccessView view = await _calls.GetAccessAsync(AccessQuestion.GetUser, name, cancellationToken).ConfigureAwait(false);
-        return view.Users.FirstOrDefault(user => user.Name == name);
-    }
+    public Task<StoreUser?> GetUserAsync(string name, CancellationToken cancellationToken = default) =>
+        AskAsync(AccessQuestion.GetUser, name, view => view.Users.FirstOrDefault(user => user.Name == name), cancellationToken).AsTask();
 
     /// <summary>A role; null if there is none of that name. Every user may ask for its own roles.</summary>
-    public async Task<StoreRole?> GetRoleAsync(string name, CancellationToken cancellationToken = default)
-    {
-        AccessView view = await _calls.GetAccessAsync(AccessQuestion.GetRole, name, cancellationToken).ConfigureAwait(false);
-        return view.Roles.FirstOrDefault(role => role.Name == name);
-    }
+    public Task<StoreRole?> GetRoleAsync(string name, CancellationToken cancellationToken = default) =>
+        AskAsync(AccessQuestion.GetRole, name, view => view.Roles.FirstOrDefault(role => role.Name == name), cancellationToken).AsTask();
 
     private static InvalidRequestException ErrorOf(AccessStatus status, AccessCommand command) => status switch
     {
@@ -102,18 +97,26 @@ public sealed class StoreAuth
         _ => throw new InvariantViolationException($"{status} is no refusal"),
     };
 
-    private async Task<PasswordHash?> HashAsync(string? password)
+    private async Call<T> AskAsync<T>(AccessQuestion question, string name, Func<AccessView, T> resultOf, CancellationToken cancellationToken) =>
+        resultOf(await _calls.GetAccessAsync(question, name, cancellationToken));
+
+    private async Call<bool> SetPasswordAsync(AccessCommand command, string? password, CancellationToken cancellationToken)
     {
-        if (password is null) return null;
+        if (password is null) return await SendAsync(command, cancellationToken);
         byte[] bytes = Encoding.UTF8.GetBytes(password);
         if (bytes.Length is 0 or > PasswordHash.PasswordBytesMax)
             throw new InvalidRequestException($"A password has 1 to {PasswordHash.PasswordBytesMax} bytes. A user for a certificate needs none.");
-        return await Task.Run(() => PasswordHash.Of(bytes, RandomNumberGenerator.GetBytes(PasswordHash.SaltBytes), Iterations)).ConfigureAwait(false);
+        Task<PasswordHash> hashing = Task.Factory.StartNew(
+            () => PasswordHash.Of(bytes, RandomNumberGenerator.GetBytes(PasswordHash.SaltBytes), Iterations),
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        return await SendAsync(command with { Password = await Call.Of(new ValueTask<PasswordHash>(hashing)) }, cancellationToken);
     }
 
-    private async Task ChangeAsync(AccessCommand command, CancellationToken cancellationToken)
+    private Task<bool> ChangeAsync(AccessCommand command, CancellationToken cancellationToken) => SendAsync(command, cancellationToken).AsTask();
+
+    private async Call<bool> SendAsync(AccessCommand command, CancellationToken cancellationToken)
     {
         if (command.Mistake is { } mistake) throw new InvalidRequestException(mistake);
-        if (await _calls.ChangeAsync(command, cancellationToken).ConfigureAwait(false) is not AccessStatus.Ok and var status) throw ErrorOf(status, command);
+        return await _calls.ChangeAsync(command, cancellationToken) is not AccessStatus.Ok and var status ? throw ErrorOf(status, command) : true;
     }
 }

@@ -1,20 +1,22 @@
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Threads;
 
 namespace DEngine.Store;
 
 /// <summary>The way to a node's store: within the process, or over the native protocol. All else that a client does is the same for both.</summary>
+/// <remarks>Its calls complete without the pool, on a thread that holds no lock and that the application cannot block.</remarks>
 internal interface IStoreChannel
 {
     /// <summary>Carries a <see cref="StoreCommand"/> through a session.</summary>
     /// <returns>The store's reply; null: the node or its leader has not taken the command.</returns>
     /// <exception cref="DEngineException">As for any write.</exception>
-    ValueTask<byte[]?> ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken);
+    Call<byte[]?> ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken);
 
     /// <summary>An answer that <see cref="StoreAnswer.MayBeOutdated"/> comes only from a state that a linearizable read has confirmed.</summary>
     /// <exception cref="DEngineException">As for any read.</exception>
-    ValueTask<StoreAnswer> QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken);
+    Call<StoreAnswer> QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="IKeyValueClient.WatchAsync"/>
     IAsyncEnumerable<WatchBatch> WatchAsync(WatchRequest request, CancellationToken cancellationToken);

@@ -1,4 +1,5 @@
 using DEngine.Protocol.KeyValue;
+using DEngine.Threads;
 
 namespace DEngine.Store;
 
@@ -8,7 +9,7 @@ namespace DEngine.Store;
 /// </summary>
 /// <param name="send">Renews leases, and answers with the time to live of each in milliseconds.</param>
 /// <param name="time">For <see cref="GatheringTimeMax"/>.</param>
-internal sealed class RenewalBatcher(Func<long[], CancellationToken, Task<long[]>> send, TimeProvider time)
+internal sealed class RenewalBatcher(Func<long[], CancellationToken, Call<long[]>> send, TimeProvider time)
 {
     /// <summary>A batch gathers callers while the one before it is under way, but no longer than this: that one may hang.</summary>
     public static readonly TimeSpan GatheringTimeMax = TimeSpan.FromMilliseconds(10);
@@ -18,42 +19,45 @@ internal sealed class RenewalBatcher(Func<long[], CancellationToken, Task<long[]
     private Task _previous = Task.CompletedTask;
 
     /// <returns>The lease's time to live in milliseconds; 0: it does not exist.</returns>
-    public async Task<long> RenewAsync(long id, CancellationToken cancellationToken)
+    public async Call<long> RenewAsync(long id, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var renewal = new Renewal(id);
         Batch batch;
+        Task? previous = null;
         lock (_gate)
         {
             if (_open is null || _open.Waiting.Count == StoreLimits.RenewalsMax)
             {
                 _open = new Batch();
-                _previous = SendAsync(_open, _previous);
+                (previous, _previous) = (_previous, _open.Task);
             }
 
             batch = _open;
             batch.Waiting.Add(renewal);
         }
 
-        using CancellationTokenRegistration leaving = cancellationToken.Register(() => Leave(batch, renewal, cancellationToken));
-        return await renewal.Task.ConfigureAwait(false);
+        using CancellationTokenRegistration leaving = cancellationToken.UnsafeRegister(_ => Leave(batch, renewal, cancellationToken), null);
+        if (previous is not null) _ = SendAsync(batch, previous);
+        return await renewal.Call;
     }
 
     private void Leave(Batch batch, Renewal renewal, CancellationToken cancellationToken)
     {
+        CancellationTokenSource? abandoned;
         lock (_gate)
         {
             batch.Waiting.Remove(renewal);
-            if (batch.Waiting.Count == 0 && batch.Abandoned is { } abandoned) _ = abandoned.CancelAsync();
+            abandoned = batch.Waiting.Count == 0 ? batch.Abandoned : null;
         }
 
-        renewal.TrySetCanceled(cancellationToken);
+        abandoned?.Cancel();
+        renewal.Fail(new OperationCanceledException(cancellationToken));
     }
 
-    private async Task SendAsync(Batch batch, Task previous)
+    private async Call<bool> SendAsync(Batch batch, Task previous)
     {
-        // Yields, for the first caller still holds the gate.
-        await previous.WaitAsync(GatheringTimeMax, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        await Call.After(previous.WaitAsync(GatheringTimeMax, time));
         Renewal[] renewals;
         lock (_gate)
         {
@@ -62,21 +66,21 @@ internal sealed class RenewalBatcher(Func<long[], CancellationToken, Task<long[]
             batch.Abandoned = new CancellationTokenSource();
         }
 
-        if (renewals.Length == 0) return;
         try
         {
-            long[] timesToLiveMs = await send(Array.ConvertAll(renewals, static renewal => renewal.Id), batch.Abandoned.Token).ConfigureAwait(false);
-            for (int i = 0; i < renewals.Length; i++) renewals[i].TrySetResult(timesToLiveMs[i]);
+            long[] timesToLiveMs = renewals.Length == 0 ? [] : await send(Array.ConvertAll(renewals, static renewal => renewal.Id), batch.Abandoned.Token);
+            for (int i = 0; i < renewals.Length; i++) renewals[i].Complete(timesToLiveMs[i]);
         }
         catch (Exception error)
         {
             // Else the last caller is just leaving, and gets a cancellation with its own token.
-            if (batch.Abandoned.IsCancellationRequested) return;
-            foreach (Renewal renewal in renewals) renewal.TrySetException(error);
+            if (!batch.Abandoned.IsCancellationRequested) Array.ForEach(renewals, renewal => renewal.Fail(error));
         }
+
+        return batch.TrySetResult();
     }
 
-    private sealed class Batch
+    private sealed class Batch : TaskCompletionSource
     {
         public HashSet<Renewal> Waiting { get; } = [];
 
@@ -84,7 +88,7 @@ internal sealed class RenewalBatcher(Func<long[], CancellationToken, Task<long[]
         public CancellationTokenSource? Abandoned { get; set; }
     }
 
-    private sealed class Renewal(long id) : TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class Renewal(long id) : CallSource<long>
     {
         public long Id => id;
     }

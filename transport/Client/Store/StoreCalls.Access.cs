@@ -1,6 +1,7 @@
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Threads;
 
 namespace DEngine.Store;
 
@@ -9,16 +10,16 @@ internal sealed partial class StoreCalls
 {
     public StoreAuth Auth => field ??= new StoreAuth(this);
 
-    public async Task<AccessView> GetAccessAsync(AccessQuestion question, string name, CancellationToken cancellationToken)
+    public async Call<AccessView> GetAccessAsync(AccessQuestion question, string name, CancellationToken cancellationToken)
     {
         // A name that no user or role can have would not fit on the wire.
         var query = new StoreQuery.Users(question, AccessFields.MistakeOfName("user", name) is null ? name : "");
-        return (await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false)).Access!;
+        return (await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken)).Access!;
     }
 
-    public async Task<AccessStatus> ChangeAsync(AccessCommand command, CancellationToken cancellationToken)
+    public async Call<AccessStatus> ChangeAsync(AccessCommand command, CancellationToken cancellationToken)
     {
         if (command.NamesKeys) ThrowIf(rules.MistakeOf(command.Keys));
-        return (AccessStatus)(await ExecuteAsync(command.Encode(), cancellationToken).ConfigureAwait(false)).Detail;
+        return (AccessStatus)(await ExecuteAsync(command.Encode(), cancellationToken)).Detail;
     }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Threads;
 
 namespace DEngine.Store;
 
@@ -12,33 +13,33 @@ internal sealed partial class StoreCalls
 
     private RenewalBatcher? _renewals;
 
-    private RenewalBatcher Renewals => _renewals ?? LazyInitializer.EnsureInitialized(ref _renewals, () => new RenewalBatcher(SendRenewalsAsync, TimeProvider.System));
+    private RenewalBatcher Renewals => _renewals ?? LazyInitializer.EnsureInitialized(ref _renewals, () => new RenewalBatcher(SendRenewalsAsync, TimerThread.Shared));
 
-    public async ValueTask<LeaseInfo> GrantLeaseAsync(TimeSpan timeToLive, long id, CancellationToken cancellationToken)
+    public async Call<LeaseInfo> GrantLeaseAsync(TimeSpan timeToLive, long id, CancellationToken cancellationToken)
     {
         ThrowIf(TxnRules.MistakeOf(timeToLive));
         long timeToLiveMs = TxnCodec.Milliseconds(timeToLive);
-        StoreReply reply = await ExecuteAsync(new StoreCommand.Grant(id, timeToLiveMs).Encode(), cancellationToken).ConfigureAwait(false);
+        StoreReply reply = await ExecuteAsync(new StoreCommand.Grant(id, timeToLiveMs).Encode(), cancellationToken);
         return Fresh(reply.Detail, timeToLiveMs) with { KeyCount = 0 };
     }
 
-    public async ValueTask<LeaseInfo?> RenewLeaseAsync(long id, CancellationToken cancellationToken)
+    public async Call<LeaseInfo?> RenewLeaseAsync(long id, CancellationToken cancellationToken)
     {
-        long timeToLiveMs = await Renewals.RenewAsync(id, cancellationToken).ConfigureAwait(false);
-        if (timeToLiveMs == RenewAlone) timeToLiveMs = (await ExecuteAsync(new StoreCommand.Renew([id]).Encode(), cancellationToken).ConfigureAwait(false)).Detail;
+        long timeToLiveMs = await Renewals.RenewAsync(id, cancellationToken);
+        if (timeToLiveMs == RenewAlone) timeToLiveMs = (await ExecuteAsync(new StoreCommand.Renew([id]).Encode(), cancellationToken)).Detail;
         return timeToLiveMs == 0 ? null : Fresh(id, timeToLiveMs);
     }
 
-    public async ValueTask<bool> RevokeLeaseAsync(long id, CancellationToken cancellationToken) =>
-        (await TryExecuteAsync(new StoreCommand.Revoke(id).Encode(), cancellationToken).ConfigureAwait(false)).Status == StoreStatus.Ok;
+    public async Call<bool> RevokeLeaseAsync(long id, CancellationToken cancellationToken) =>
+        (await TryExecuteAsync(new StoreCommand.Revoke(id).Encode(), cancellationToken)).Status == StoreStatus.Ok;
 
-    public async ValueTask<LeaseInfo?> GetLeaseAsync(long id, bool withKeys, CancellationToken cancellationToken)
+    public async Call<LeaseInfo?> GetLeaseAsync(long id, bool withKeys, CancellationToken cancellationToken)
     {
         List<ReadOnlyMemory<byte>> keys = [];
         while (true)
         {
             var query = new StoreQuery.Lease(id, withKeys ? keys.LastOrDefault() : default(ReadOnlyMemory<byte>?));
-            StoreAnswer answer = await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
+            StoreAnswer answer = await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken);
             if (answer.Leases is not [var lease]) return null;
             keys.AddRange(lease.Keys);
             if (!answer.More) return lease with { Keys = keys };
@@ -49,18 +50,18 @@ internal sealed partial class StoreCalls
     {
         for (long fromId = long.MinValue; ;)
         {
-            StoreAnswer answer = await QueryAsync(new StoreQuery.Leases(fromId), ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
+            StoreAnswer answer = await QueryAsync(new StoreQuery.Leases(fromId), ReadConsistency.Linearizable, cancellationToken);
             foreach (LeaseInfo lease in answer.Leases) yield return lease;
             if (!answer.More) yield break;
             fromId = answer.Leases[^1].Id + 1;
         }
     }
 
-    private async Task<long[]> SendRenewalsAsync(long[] ids, CancellationToken cancellationToken)
+    private async Call<long[]> SendRenewalsAsync(long[] ids, CancellationToken cancellationToken)
     {
         try
         {
-            return (await ExecuteAsync(new StoreCommand.Renew(ids).Encode(), cancellationToken).ConfigureAwait(false)).Numbers;
+            return (await ExecuteAsync(new StoreCommand.Renew(ids).Encode(), cancellationToken)).Numbers;
         }
         catch (PermissionDeniedException) when (ids.Length > 1)
         {

@@ -1,6 +1,7 @@
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Threads;
 
 namespace DEngine.Store;
 
@@ -13,26 +14,26 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     public static StoreCalls Of(IKeyValueClient client) => (client as IStoreClient)?.Calls ?? throw new NotSupportedException(
         $"{client.GetType().Name} implements only the first members of IKeyValueClient. Implement the others too, by passing them on to a client of DEngine.");
 
-    public async ValueTask<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options, CancellationToken cancellationToken)
+    public async Call<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options, CancellationToken cancellationToken)
     {
         options ??= RangeOptions.Default;
         ThrowIf(rules.MistakeOf(keys) ?? TxnRules.MistakeOf(options));
-        return (await QueryAsync(new StoreQuery.Ranges([new RangeQuery(keys, options)]), options.Consistency, cancellationToken).ConfigureAwait(false)).Pages[0];
+        return (await QueryAsync(new StoreQuery.Ranges([new RangeQuery(keys, options)]), options.Consistency, cancellationToken)).Pages[0];
     }
 
-    public async ValueTask<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency, CancellationToken cancellationToken)
+    public async Call<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(transaction);
         ThrowIf(rules.MistakeOf(transaction));
         CommandBuffer command = new StoreCommand.Transact(transaction).Encode();
         if (command.Length > rules.TransactionBytesMax)
             throw new InvalidRequestException($"The transaction has {command.Length} bytes; at most {rules.TransactionBytesMax} are allowed.", ErrorCodes.TooLarge);
-        if (transaction.IsReadOnly) return await EvaluateAsync(transaction, consistency, cancellationToken).ConfigureAwait(false);
+        if (transaction.IsReadOnly) return await EvaluateAsync(transaction, consistency, cancellationToken);
 
-        var outcome = new TxnOutcome(transaction, await ExecuteAsync(command, cancellationToken).ConfigureAwait(false));
+        var outcome = new TxnOutcome(transaction, await ExecuteAsync(command, cancellationToken));
         try
         {
-            return outcome.ToResult(await ReadPagesAsync(outcome, [], cancellationToken).ConfigureAwait(false));
+            return outcome.ToResult(await ReadPagesAsync(outcome, [], cancellationToken));
         }
         catch (Exception error) when (error is DEngineException or OperationCanceledException or ObjectDisposedException or IOException)
         {
@@ -41,10 +42,10 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         }
     }
 
-    public async ValueTask<long> CompactAsync(long revision, CancellationToken cancellationToken)
+    public async Call<long> CompactAsync(long revision, CancellationToken cancellationToken)
     {
         if (revision < 1) throw new InvalidRequestException($"A revision to compact to is 1 or more, not {revision}.");
-        return (await ExecuteAsync(new StoreCommand.Compact(revision).Encode(), cancellationToken).ConfigureAwait(false)).Detail;
+        return (await ExecuteAsync(new StoreCommand.Compact(revision).Encode(), cancellationToken)).Detail;
     }
 
     public IAsyncEnumerable<WatchBatch> WatchAsync(KeyRange keys, KeyWatchOptions? options, CancellationToken cancellationToken)
@@ -64,22 +65,22 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         if (mistake is not null) throw mistake.ToException();
     }
 
-    private async ValueTask<TxnResult> EvaluateAsync(Txn transaction, ReadConsistency? consistency, CancellationToken cancellationToken)
+    private async Call<TxnResult> EvaluateAsync(Txn transaction, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
-        StoreAnswer answer = await QueryAsync(new StoreQuery.Evaluate(transaction), consistency, cancellationToken).ConfigureAwait(false);
+        StoreAnswer answer = await QueryAsync(new StoreQuery.Evaluate(transaction), consistency, cancellationToken);
         var outcome = new TxnOutcome(transaction, answer.Reply!);
-        return outcome.ToResult(await ReadPagesAsync(outcome, [.. answer.Pages], cancellationToken).ConfigureAwait(false));
+        return outcome.ToResult(await ReadPagesAsync(outcome, [.. answer.Pages], cancellationToken));
     }
 
     /// <summary>Reads the pages that are missing. Each names its revision, so any node that has reached it gives the same, and needs no quorum for it.</summary>
-    private async ValueTask<List<RangeResult>> ReadPagesAsync(TxnOutcome outcome, List<RangeResult> pages, CancellationToken cancellationToken)
+    private async Call<List<RangeResult>> ReadPagesAsync(TxnOutcome outcome, List<RangeResult> pages, CancellationToken cancellationToken)
     {
         for (long bytes = 0; pages.Count < outcome.Reads.Count;)
         {
             if (bytes > StoreLimits.ResultBytesMax)
                 throw new InvalidRequestException($"The entries that the transaction reads exceed {StoreLimits.ResultBytesMax >> 20} MiB. Read them in several.", ErrorCodes.TooLarge);
             var query = new StoreQuery.Ranges([.. outcome.Reads.Skip(pages.Count)]);
-            StoreAnswer answer = await QueryAsync(query, ReadConsistency.Eventual, cancellationToken).ConfigureAwait(false);
+            StoreAnswer answer = await QueryAsync(query, ReadConsistency.Eventual, cancellationToken);
             pages.AddRange(answer.Pages);
             if (pages.Count < outcome.Reads.Count) bytes += answer.Pages.Sum(static page => page.Entries.Sum(static entry => (long)entry.Key.Length + entry.Value.Length));
         }
@@ -87,26 +88,26 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         return pages;
     }
 
-    private async ValueTask<StoreAnswer> QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
+    private async Call<StoreAnswer> QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
-        StoreAnswer answer = await channel.QueryAsync(query, consistency, cancellationToken).ConfigureAwait(false);
+        StoreAnswer answer = await channel.QueryAsync(query, consistency, cancellationToken);
         return answer.Status == StoreStatus.Ok ? answer : throw StoreErrors.Of(answer.Status, answer.Detail);
     }
 
-    private async ValueTask<StoreReply> ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
+    private async Call<StoreReply> ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
-        StoreReply reply = await TryExecuteAsync(command, cancellationToken).ConfigureAwait(false);
+        StoreReply reply = await TryExecuteAsync(command, cancellationToken);
         return reply.Status == StoreStatus.Ok ? reply : throw StoreErrors.Of(reply.Status, reply.Detail);
     }
 
     /// <summary>The reply, also if it is a refusal of the store's.</summary>
-    private async ValueTask<StoreReply> TryExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
+    private async Call<StoreReply> TryExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
-        byte[]? bytes = await channel.ExecuteAsync(command, cancellationToken).ConfigureAwait(false);
+        byte[]? bytes = await channel.ExecuteAsync(command, cancellationToken);
         if (bytes is not null && StoreReply.TryRead(bytes) is { } reply) return reply;
 
         // A refusal does not say why, for older programs have no word for it.
-        bool isUpgraded = bytes is null && (await QueryAsync(Nothing, ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false)).CompactRevision > 0;
+        bool isUpgraded = bytes is null && (await QueryAsync(Nothing, ReadConsistency.Linearizable, cancellationToken)).CompactRevision > 0;
         throw isUpgraded
             ? new InvalidRequestException("The cluster does not take this request: a key or value is beyond its limits (raft.limits), or it has only just been upgraded.")
             : StoreErrors.UpgradeRequired();

@@ -5,6 +5,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
+using DEngine.Threads;
 using DEngine.Tracing;
 
 namespace DEngine.Engine;
@@ -29,7 +30,7 @@ internal sealed partial class EngineClient : IStoreClient, IStoreChannel
         return remote;
     }
 
-    async ValueTask<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
+    async Call<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
         ThrowUnlessStore();
         using Activity? activity = StartWrite(command);
@@ -50,8 +51,8 @@ internal sealed partial class EngineClient : IStoreClient, IStoreChannel
         };
     }
 
-    ValueTask<StoreAnswer> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken) =>
-        Service.QueryAsync(_caller, query, consistency, cancellationToken);
+    Call<StoreAnswer> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken) =>
+        Call.Of(Service.QueryAsync(_caller, query, consistency, cancellationToken));
 
     IAsyncEnumerable<WatchBatch> IStoreChannel.WatchAsync(WatchRequest request, CancellationToken cancellationToken) =>
         Service.WatchAsync(_caller, request, _isForRemoteCallers, cancellationToken);

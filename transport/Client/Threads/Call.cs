@@ -1,0 +1,82 @@
+using System.Runtime.CompilerServices;
+
+namespace DEngine.Threads;
+
+/// <summary>
+/// The result of a call that needs no thread of the pool. An <c>async Call</c> method that awaits one goes on at once, on the thread that completes it: so it
+/// must not block, and must run no code of the application. Any other method that awaits one goes on in the pool. Await it, or convert it, once.
+/// </summary>
+[AsyncMethodBuilder(typeof(CallBuilder<>))]
+internal readonly struct Call<T> : ICriticalNotifyCompletion
+{
+    private readonly CallSource<T>? _source;
+    private readonly T _result;
+
+    public Call(T result) => _result = result;
+
+    public Call(CallSource<T> source) => (_source, _result) = (source, default!);
+
+    public bool IsCompleted => _source is null || _source.Task.IsCompleted;
+
+    /// <summary>For the application. A thread that blocks on it is woken without the pool, and continuations run in the pool.</summary>
+    public static implicit operator ValueTask<T>(Call<T> call) => call._source is null ? new(call._result) : new(call._source.Task);
+
+    public Task<T> AsTask() => _source?.Task ?? Task.FromResult(_result);
+
+    /// <summary>A call never goes on in a captured context, so this only lets it be awaited like a task.</summary>
+    public Call<T> ConfigureAwait(bool _) => this;
+
+    public Call<T> GetAwaiter() => this;
+
+    /// <summary>Blocks until there is one.</summary>
+    public T GetResult() => _source is null ? _result : _source.Task.GetAwaiter().GetResult();
+
+    public void OnCompleted(Action continuation) => AsTask().ConfigureAwait(false).GetAwaiter().OnCompleted(continuation);
+
+    public void UnsafeOnCompleted(Action continuation)
+    {
+        if (continuation.Target is ICallMethod) _source!.ContinueWith(continuation);
+        else AsTask().ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(continuation);
+    }
+}
+
+/// <summary>Makes a <see cref="Call{T}"/> of what is none.</summary>
+internal static class Call
+{
+    /// <summary>Completes on the thread that completes the task, also if that sends its continuations to the pool.</summary>
+    public static Call<T> Of<T>(ValueTask<T> task)
+    {
+        if (task.IsCompletedSuccessfully) return new Call<T>(task.Result);
+        var source = new CallSource<T>();
+        _ = task.AsTask().ContinueWith(source.CompleteAs, CancellationToken.None, TaskContinuationOptions.HideScheduler, AtOnce.Scheduler);
+        return source.Call;
+    }
+
+    /// <summary>Completes when the task has ended in any way.</summary>
+    /// <returns>Whether it has succeeded.</returns>
+    public static Call<bool> After(Task task)
+    {
+        var source = new CallSource<bool>();
+        _ = task.ContinueWith(
+            ended => source.Complete(ended.Exception is null && !ended.IsCanceled), CancellationToken.None, TaskContinuationOptions.HideScheduler, AtOnce.Scheduler);
+        return source.Call;
+    }
+
+    public static Call<T> Failed<T>(Exception error)
+    {
+        var source = new CallSource<T>();
+        source.Fail(error);
+        return source.Call;
+    }
+
+    private sealed class AtOnce : TaskScheduler
+    {
+        public static AtOnce Scheduler { get; } = new();
+
+        protected override void QueueTask(Task task) => TryExecuteTask(task);
+
+        protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => TryExecuteTask(task);
+
+        protected override IEnumerable<Task> GetScheduledTasks() => [];
+    }
+}

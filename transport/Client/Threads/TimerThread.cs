@@ -1,0 +1,87 @@
+namespace DEngine.Threads;
+
+/// <summary>
+/// Time whose timers fire on one thread of their own, whatever blocks the pool. Their callbacks must not block, and must run no code of the application. They
+/// fire once: a period is not supported. Any thread.
+/// </summary>
+internal sealed class TimerThread : TimeProvider
+{
+    private readonly MonotonicClock _clock = new();
+    private readonly SortedSet<Timer> _timers = new(Comparer<Timer>.Create(static (one, other) => (one.Due, one.Number).CompareTo((other.Due, other.Number))));
+    private long _lastNumber;
+
+    private TimerThread() => new Thread(Run) { IsBackground = true, Name = "dengine-timers" }.UnsafeStart();
+
+    public static TimerThread Shared { get; } = new();
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+    {
+        var timer = new Timer(this, Interlocked.Increment(ref _lastNumber), () => callback(state));
+        timer.Change(dueTime, period);
+        return timer;
+    }
+
+    private void Run()
+    {
+        while (true) FireNext();
+    }
+
+    private void FireNext()
+    {
+        Timer? first;
+        lock (_timers)
+        {
+            first = _timers.Min;
+            TimeSpan left = first is null ? TimeSpan.MaxValue : first.Due - _clock.Now;
+            if (left > TimeSpan.Zero)
+            {
+                Monitor.Wait(_timers, Timeouts.Milliseconds(left));
+                return;
+            }
+
+            _timers.Remove(first!);
+        }
+
+        first!.Fire();
+    }
+
+    private sealed class Timer(TimerThread thread, long number, Action fire) : ITimer
+    {
+        private bool _isDisposed;
+
+        public TimeSpan Due { get; private set; }
+
+        public long Number => number;
+
+        public Action Fire => fire;
+
+        public bool Change(TimeSpan dueTime, TimeSpan period)
+        {
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(period, TimeSpan.Zero);
+            lock (thread._timers)
+            {
+                thread._timers.Remove(this);
+                if (_isDisposed || dueTime == Timeout.InfiniteTimeSpan) return !_isDisposed;
+                Due = thread._clock.Now + dueTime;
+                thread._timers.Add(this);
+                if (thread._timers.Min == this) Monitor.Pulse(thread._timers);
+                return true;
+            }
+        }
+
+        public void Dispose()
+        {
+            lock (thread._timers)
+            {
+                _isDisposed = true;
+                thread._timers.Remove(this);
+            }
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            Dispose();
+            return default;
+        }
+    }
+}
