@@ -39,6 +39,14 @@ done
 version=$(basename "$work"/packages/DEngine.Core.*.nupkg .nupkg)
 version=${version#DEngine.Core.}
 
+# Our packages share internals, so they pin each other. Of all others an application may take later versions.
+for package in "${libraries[@]}" "${extensions[@]}"; do
+  dependencies=$(unzip -p "$work/packages/$package.$version.nupkg" "$package.nuspec" | sed -n '/<dependency /p')
+  [ "$package" = DEngine.Protocol ] || grep -q 'id="DEngine' <<<"$dependencies" || fail "$package depends on none of our packages"
+  ! grep 'id="DEngine' <<<"$dependencies" | grep -vF "version=\"[$version]\"" || fail "$package does not pin our packages to $version"
+  ! grep -v 'id="DEngine' <<<"$dependencies" | grep -E 'version="[[(]' || fail "$package shuts applications out of later versions"
+done
+
 # Beside the registry that is configured; and nothing that an earlier run has left is used.
 printf '<configuration><packageSources><add key="packed" value="packages" /></packageSources></configuration>\n' >"$work/nuget.config"
 export NUGET_PACKAGES=$work/cache
@@ -108,7 +116,6 @@ for library in "${libraries[@]}"; do
   for file in README.md LICENSE "lib/net10.0/*.dll" "lib/net10.0/*.xml"; do
     compgen -G "$unpacked/$file" >/dev/null || fail "$library has no $file"
   done
-  ! grep -E 'version="[[(]' "$unpacked"/*.nuspec || fail "$library shuts applications out of later versions"
 done
 
 trimmed() {

@@ -1,4 +1,4 @@
-# From the root of the repository: docker build -f examples/deployment/Dockerfile -t dengine:0.2.0 .
+# From the root of the repository: docker build -f examples/deployment/Dockerfile -t dengine:0.3.0 .
 
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
