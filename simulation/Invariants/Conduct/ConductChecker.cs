@@ -176,7 +176,7 @@ internal sealed class ConductChecker
 
     public void OnStorageFull() => _disk.HasBeenFull = true;
 
-    public void OnDurable(long ticket) => _disk.OnDurable(ticket);
+    public void OnDurable(long ticket) => _disk.OnDurable(ticket, _now);
 
     public void OnSubmitted(SnapshotRequest request, bool isInPass)
     {

@@ -41,6 +41,9 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
 
         bool isTaken = heard.Term == before.Term && (before.VotedFor.IsNone ? !before.Leader.IsNone : before.VotedFor != heard.From);
         bool hasReason = heard.Term < before.Term || !raft.Counts || mayProtect || last < raft.Log.Last || raft.IsRecovering || isTaken || voter != raft.Identity;
+
+        // A node that waits for its disk could not vote in a further term yet.
+        hasReason |= isPreVote && heard.Term > before.Term && (raft.DurableTicket < raft.LastTicket || !raft.Effects.Persist.IsEmpty);
         if (!hasReason) throw new ViolationException($"WAIT {raft.Id} refuses the {heard.Kind} of {heard.From} for term {heard.Term} without a reason: '{refusal}'");
     }
 

@@ -91,7 +91,7 @@ public sealed class TrafficConductTests
         checker.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)), Stance.Of(_stage.Raft(2)), vote: null);
         disk.OnSubmitted(ticket: 1, Now);
         checker.OnPass(Now);
-        disk.OnDurable(ticket: 1);
+        disk.OnDurable(ticket: 1, Now);
         checker.OnPass(Now + Ms(1000));
         checker.OnPass(Now + Ms(1020));
         Red("WAIT", "owed n1 a HeartbeatResponse", () => checker.OnPass(Now + Ms(1200)));
