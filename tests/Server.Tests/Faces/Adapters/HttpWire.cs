@@ -1,0 +1,41 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Faces.Adapters;
+
+/// <summary>HTTP/1.1 to one node.</summary>
+internal sealed class HttpWire(string address) : IDisposable
+{
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 })
+    {
+        BaseAddress = new Uri($"http://{address}"),
+        Timeout = 2 * RealCluster.Patience,
+    };
+
+    /// <summary>A POST, or without a body a GET. The answer comes line by line.</summary>
+    public async IAsyncEnumerable<(int Status, string Line)> SendAsync(
+        string path, string? body, string? authorization, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using HttpRequestMessage request = new(body is null ? HttpMethod.Get : HttpMethod.Post, new Uri(path, UriKind.Relative));
+        if (body is not null) request.Content = new StringContent(body, Encoding.UTF8);
+        if (authorization is not null) request.Headers.TryAddWithoutValidation("Authorization", authorization);
+        using HttpResponseMessage answer = await ReachAsync(_http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken));
+        using StreamReader lines = new(await answer.Content.ReadAsStreamAsync(cancellationToken));
+        while (await ReachAsync(lines.ReadLineAsync(cancellationToken).AsTask()) is { } line) yield return ((int)answer.StatusCode, line);
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private static async Task<T> ReachAsync<T>(Task<T> step)
+    {
+        try
+        {
+            return await step;
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException)
+        {
+            throw new InvalidRequestException(error.Message, Cases.Unreachable);
+        }
+    }
+}

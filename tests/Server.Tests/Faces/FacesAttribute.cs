@@ -1,0 +1,13 @@
+using System.Reflection;
+using Xunit.Sdk;
+
+namespace DEngine.Server.Tests.Faces;
+
+/// <summary>Runs a theory on every face, but for those that lack the feature.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class FacesAttribute : DataAttribute
+{
+    public Face[] Except { get; set; } = [];
+
+    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => Enum.GetValues<Face>().Except(Except).Select(face => new object[] { face });
+}

@@ -1,0 +1,135 @@
+using System.Security.Cryptography;
+using DEngine.Configuration;
+using DEngine.Server.Tests.Processes;
+using static DEngine.Server.Tests.Faces.Cases;
+using static DEngine.Txn;
+
+namespace DEngine.Server.Tests.Faces;
+
+/// <summary>A request is taken up to a limit. Beyond it the request is refused, and changes nothing.</summary>
+[Collection(nameof(ThreeNodes))]
+public sealed class LimitCases(ThreeNodes cluster)
+{
+    private readonly string _at = $"{Fresh()}/";
+
+    [Theory]
+    [Faces]
+    public async Task The_largest_key_and_value_are_taken_and_one_byte_more_is_refused(Face face)
+    {
+        IKeyValueClient store = cluster.Connect(face);
+        byte[] key = System.Text.Encoding.UTF8.GetBytes(_at.PadRight(4096, 'k')), value = RandomNumberGenerator.GetBytes(1 << 20);
+        await store.PutAsync(key, value);
+        (byte[] longKey, byte[] longValue, byte[] small) = ([.. key, (byte)'k'], [.. value, 0], [1]);
+
+        // A node tells a native client only that its write is invalid.
+        string refusedWrite = face == Face.Native ? ErrorCodes.InvalidRequest : ErrorCodes.TooLarge;
+        Task[] writes =
+        [
+            store.PutAsync(longKey, small).AsTask(), store.PutAsync(key, longValue).AsTask(), store.DeleteAsync(longKey).AsTask(),
+            store.CompareAndSwapAsync(key, longValue, small).AsTask(), store.CommitAsync(Do(Delete(key)).Else(Put(longKey, small))).AsTask(),
+        ];
+        Assert.All(await Task.WhenAll(writes.Select(Cases.OutcomeAsync)), outcome => Assert.Contains(outcome, (string[])[ErrorCodes.TooLarge, refusedWrite]));
+        Assert.Equal(ErrorCodes.TooLarge, await store.GetRangeAsync(longKey).OutcomeAsync());
+        Assert.Equal(ErrorCodes.TooLarge, await store.CommitAsync(If(Exists(longKey))).OutcomeAsync());
+        Assert.Contains(await store.GetAsync(longKey).OutcomeAsync(), (string[])[ErrorCodes.TooLarge, refusedWrite]);
+        Assert.Equal(ErrorCodes.InvalidRequest, await store.PutAsync("", "v").OutcomeAsync());
+        Assert.Equal(ErrorCodes.InvalidRequest, await store.GetAsync("").OutcomeAsync());
+
+        KeyValueEntry entry = Assert.Single((await store.ScanAsync(_at)).Entries);
+        Assert.True(entry.Version == 1 && entry.Key.Span.SequenceEqual(key) && entry.Value.Span.SequenceEqual(value));
+
+        // Two such values are more than a request of etcd's may have.
+        if (!face.IsEtcd()) Assert.True((await store.CompareAndSwapAsync(key, value, value)).Succeeded);
+    }
+
+    [Theory]
+    [Faces]
+    public async Task A_transaction_has_128_conditions_and_operations_and_16_levels(Face face)
+    {
+        IKeyValueClient store = cluster.Connect(face);
+        Txn Puts(int count) => Do(Enumerable.Range(0, count).Select(i => Put($"{_at}{i}", "v")));
+        Txn Conditions(int count) => If(Enumerable.Repeat(Absent(_at), count)).Then(Put($"{_at}compared", "v"));
+        Txn Gets(int count) => Do(Enumerable.Repeat(Get(_at), count));
+        Txn Nested(int depth) => depth == 1 ? Do(Put($"{_at}deep", "v")) : Do(Nested(depth - 1));
+
+        foreach (Txn beyond in (Txn[])[Puts(129), Conditions(129), Gets(129), Nested(17)]) Assert.Equal(ErrorCodes.InvalidRequest, await store.CommitAsync(beyond).OutcomeAsync());
+        Assert.Equal("", await store.ShowAsync(_at));
+        foreach (Txn within in (Txn[])[Puts(128), Conditions(128), Gets(128), Nested(16)]) Assert.True((await store.CommitAsync(within)).Succeeded);
+        Assert.Equal(130, (await store.ScanAsync(_at)).Entries.Count);
+    }
+
+    [Theory]
+    [Faces]
+    public async Task A_time_to_live_has_at_most_nine_billion_seconds(Face face)
+    {
+        IKeyValueClient store = cluster.Connect(face);
+        TimeSpan longest = TimeSpan.FromSeconds(9_000_000_000);
+
+        Assert.Equal(longest, (await store.GrantLeaseAsync(longest)).TimeToLive);
+        Assert.Equal(ErrorCodes.InvalidRequest, await store.GrantLeaseAsync(longest + TimeSpan.FromSeconds(1)).OutcomeAsync());
+    }
+
+    [Fact]
+    public Task Beyond_the_quota_only_deletions_pass() => FaceCluster.RunAsync(2, options => options.Store.MaxBytes = 1000, async small =>
+    {
+        await RealCluster.UntilAsync(async () => (await small.Leader.GetStatusAsync()).Store.QuotaBytes > 0);
+        string value = new('v', 600);
+        foreach (IKeyValueClient store in AllFaces.Select(face => small.Connect(face)))
+        {
+            await store.PutAsync("a", value);
+
+            Assert.Equal(ErrorCodes.StorageFull, await store.PutAsync("b", value).OutcomeAsync());
+            Assert.Equal(ErrorCodes.StorageFull, await store.PutIfAbsentAsync("b", value).OutcomeAsync());
+            Assert.Equal(ErrorCodes.StorageFull, await store.CommitAsync(Do(Put("b", "small"), Put("c", value))).OutcomeAsync());
+
+            Assert.Equal($"a={value}", await store.ShowAsync(""));
+            Assert.True((await store.DeleteAsync("a")).Succeeded);
+        }
+    });
+
+    [Fact]
+    public Task Watches_of_all_faces_share_one_limit_and_an_ended_one_frees_its_place() => FaceCluster.RunAsync(1, options => options.Watch.MaxWatcherCount = 1, async small =>
+    {
+        IKeyValueClient[] stores = [.. AllFaces.Select(face => small.Connect(face))];
+        foreach (IKeyValueClient holder in stores)
+        {
+            Task<Watching> place = null!;
+            await RealCluster.UntilAsync(async () => await (place = Watching.BeginAsync(holder, "key")).OutcomeAsync() != ErrorCodes.Overloaded);
+            await using Watching watch = await place;
+
+            foreach (IKeyValueClient other in stores) Assert.Equal(ErrorCodes.Overloaded, await Watching.TryAsync(other, "key").OutcomeAsync());
+
+            Assert.Equal((await holder.PutAsync("key", "v"), "Put key=v"), await watch.NextAsync());
+        }
+    });
+
+    [Fact]
+    public Task An_overloaded_cluster_refuses_requests_and_a_refused_write_has_not_happened() => FaceCluster.RunAsync(2, OneAtATime, async small =>
+    {
+        foreach (Face face in AllFaces)
+        {
+            IKeyValueClient store = small.Connect(face, small.Leader);
+            List<string> written = [];
+            await store.PutAsync(_at, "v");
+
+            await FloodAsync(async key =>
+            {
+                await store.PutAsync($"{face}/{key}", "v");
+                lock (written) written.Add($"{face}/{key}");
+            });
+            await FloodAsync(async key => await store.GetAsync(key));
+
+            Assert.Equal(written.Order(StringComparer.Ordinal), await small.Trusted.ScanAllAsync(KeyRange.Prefix($"{face}/")).Select(entry => entry.KeyText).ToListAsync());
+            await store.PutAsync(_at, "served again");
+        }
+
+        static Task FloodAsync(Func<string, Task> request) => RealCluster.UntilAsync(async () =>
+        {
+            string[] outcomes = await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => request(Fresh()).OutcomeAsync()));
+            Assert.Empty(outcomes.Except([Ok, ErrorCodes.Overloaded]));
+            return outcomes.Contains(ErrorCodes.Overloaded);
+        });
+    });
+
+    private static void OneAtATime(DEngineOptions options) => (options.Backpressure.MaxPendingWrites, options.Backpressure.MaxPendingReads) = (1, 1);
+}

@@ -1,0 +1,115 @@
+using DEngine.Configuration;
+using DEngine.Protocol.Messages;
+using DEngine.Server.Tests.Processes;
+using static DEngine.Server.Tests.Faces.Cases;
+
+namespace DEngine.Server.Tests.Faces;
+
+/// <summary>A node that stops, or has no leader. Only there does an answer show which consistency a read has got.</summary>
+public sealed class OutageCases
+{
+    private const string Served = "v", Waits = ErrorCodes.NoLeader, Refused = ErrorCodes.InvalidRequest;
+
+    private static readonly TimeSpan Brief = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A native client always names a consistency, by default linearizable. Of etcd's, only "serializable" is eventual.</summary>
+    private static readonly (ReadPolicy Default, bool MayOverride, ReadConsistency? Asked, string Embedded, string Native, string Http, string Etcd)[] Reads =
+    [
+        (ReadPolicy.LinearizableRead, true, null, Waits, Waits, Waits, Waits),
+        (ReadPolicy.LinearizableRead, true, ReadConsistency.Lease, Waits, Waits, Waits, Waits),
+        (ReadPolicy.LinearizableRead, true, ReadConsistency.Eventual, Served, Served, Served, Served),
+        (ReadPolicy.EventualConsistency, true, null, Served, Waits, Served, Waits),
+        (ReadPolicy.EventualConsistency, true, ReadConsistency.Linearizable, Waits, Waits, Waits, Waits),
+        (ReadPolicy.LinearizableRead, false, ReadConsistency.Linearizable, Waits, Waits, Waits, Waits),
+        (ReadPolicy.LinearizableRead, false, ReadConsistency.Eventual, Waits, Waits, Refused, Served),
+        (ReadPolicy.EventualConsistency, false, null, Served, Served, Served, Waits),
+        (ReadPolicy.EventualConsistency, false, ReadConsistency.Eventual, Served, Served, Served, Served),
+        (ReadPolicy.EventualConsistency, false, ReadConsistency.Linearizable, Served, Served, Refused, Waits),
+    ];
+
+    [Fact]
+    public Task Without_a_leader_only_eventual_reads_are_served_and_each_face_has_its_answer_to_a_fixed_policy()
+    {
+        (ReadPolicy, bool) policy = (ReadPolicy.LinearizableRead, true);
+        return FaceCluster.RunAsync(2, options => (options.ReadConsistency.DefaultPolicy, options.ReadConsistency.AllowClientOverride) = policy, async cluster =>
+        {
+            await cluster.Nodes[1].Client.PutAsync("key", Served);
+            await cluster.Nodes[1].Client.GetAsync("key");
+            await cluster.Nodes.StopNodeAsync(2);
+            foreach (var rows in Reads.GroupBy(row => (row.Default, row.MayOverride)))
+            {
+                policy = rows.Key;
+                EmbeddedEngine alone = await cluster.Nodes.StartNodeAsync(1, FaceCluster.ServicesWith(Brief));
+                await RealCluster.UntilAsync(() => Task.FromResult(alone.Metrics.AppliedIndex > 0));
+                string?[] mistakes = await Task.WhenAll(
+                    from row in rows
+                    from face in AllFaces
+                    let expected = face switch { Face.Embedded => row.Embedded, Face.Native => row.Native, Face.Http => row.Http, _ => row.Etcd }
+                    from read in cluster.Connect(face, timeout: expected == Waits ? Brief : null).ReadsOf("key", row.Asked)
+                    select MistakeAsync($"{face} {read.Name}, {row.Asked} under {policy}", expected, read.ReadAsync()));
+                Assert.True(mistakes.All(mistake => mistake is null), string.Join('\n', mistakes.OfType<string>()));
+            }
+        });
+
+        static async Task<string?> MistakeAsync(string name, string expected, Task<string?> read)
+        {
+            string? found = await read.OutcomeAsync() is not Ok and var code ? code : await read;
+            return found == expected ? null : $"{name}: expected {expected}, found {found}";
+        }
+    }
+
+    [Fact]
+    public Task Without_a_majority_a_write_is_refused_and_never_happens_or_its_outcome_is_called_unknown() => FaceCluster.RunAsync(2, null, async cluster =>
+    {
+        foreach (uint node in (uint[])[1, 2]) await cluster.Nodes.StartNodeAsync(node, FaceCluster.ServicesWith(Brief));
+        EmbeddedEngine left = await cluster.Nodes.WaitForLeaderAsync();
+        IKeyValueClient[] stores = [.. AllFaces.Select(face => cluster.Connect(face, left, timeout: Brief))];
+        await UntilServedAsync();
+
+        await cluster.Nodes.StopNodeAsync(3 - left.NodeId);
+        (string Key, string Outcome)[] doubtful = await WriteAsync();
+        await RealCluster.UntilAsync(() => Task.FromResult(!left.IsLeader));
+        (string Key, string Outcome)[] refused = await WriteAsync();
+        EmbeddedEngine back = await cluster.Nodes.StartNodeAsync(3 - left.NodeId);
+        await UntilServedAsync();
+
+        Assert.Empty(doubtful.Select(write => write.Outcome).Except([ErrorCodes.UnknownOutcome, ErrorCodes.NoLeader]));
+        Assert.All(refused, write => Assert.Equal(ErrorCodes.NoLeader, write.Outcome));
+        foreach ((string key, _) in doubtful.Concat(refused).Where(write => write.Outcome == ErrorCodes.NoLeader)) Assert.Null(await back.Client.GetAsync(key));
+
+        Task UntilServedAsync() => Task.WhenAll(stores.Select(store => RealCluster.UntilAsync(async () => await store.PutAsync("served", "v").OutcomeAsync() == Ok)));
+
+        Task<(string, string)[]> WriteAsync() => Task.WhenAll(
+            from store in stores
+            from isPlain in (bool[])[true, false]
+            select TryAsync(Fresh(), key => isPlain ? store.PutAsync(key, "v").AsTask() : store.CommitAsync(Txn.Do(Txn.Put(key, "v"))).AsTask()));
+
+        static async Task<(string, string)> TryAsync(string key, Func<string, Task> write) => (key, await write(key).OutcomeAsync());
+    });
+
+    [Fact]
+    public Task A_node_that_stops_ends_its_watches_and_after_its_start_they_resume_without_a_gap() => FaceCluster.RunAsync(1, null, async cluster =>
+    {
+        IKeyValueClient embedded = cluster.Connect(Face.Embedded);
+        Watching[] watches = await Task.WhenAll(AllFaces.Select(face => Watching.BeginAsync(cluster.Connect(face), "key")));
+        long seen = await embedded.PutAsync("key", "1");
+        foreach (Watching watch in watches) Assert.Equal((seen, "Put key=1"), await watch.NextAsync());
+
+        await cluster.Nodes.StopNodeAsync(1);
+
+        Assert.Equal(ErrorCodes.NotReady, await embedded.PutAsync("key", "never").OutcomeAsync());
+        Assert.Equal(ErrorCodes.NotReady, await embedded.GrantLeaseAsync(TimeSpan.FromHours(1)).OutcomeAsync());
+        Assert.Equal(ErrorCodes.NotReady, await Watching.TryAsync(embedded, "key").OutcomeAsync());
+        foreach ((_, Func<Task<string?>> read) in embedded.ReadsOf("key", null)) Assert.Equal(ErrorCodes.NotReady, await read().OutcomeAsync());
+        long missed = await (await cluster.Nodes.StartNodeAsync(1)).Client.PutAsync("key", "2");
+        await cluster.Nodes.WaitForLeaderAsync();
+        foreach ((Face face, Watching before) in AllFaces.Zip(watches))
+        {
+            // The native client resumes by itself.
+            await using Watching ended = before;
+            if (face != Face.Native) Assert.Equal((face, ErrorCodes.NotReady), (face, await ended.NextAsync().OutcomeAsync()));
+            await using Watching? resumed = face == Face.Native ? null : await Watching.BeginAsync(cluster.Connect(face), "key", new() { FromRevision = seen + 1 });
+            Assert.Equal((missed, "Put key=2"), await (resumed ?? ended).NextAsync());
+        }
+    });
+}
