@@ -1,8 +1,7 @@
-using System.Buffers;
+using DEngine.Core.Orders;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
-using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Members;
@@ -11,42 +10,45 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>Users and roles: see <see cref="AccessControl"/>.</summary>
+/// <summary>What the leader judges by its caller before it is in the log: orders and sessions (A1). Commands are judged by <see cref="AccessControl"/>.</summary>
 public sealed partial class Node
 {
-    private (LogPosition Last, AccessState State) _foreseen = (LogPosition.Origin, AccessState.Blank);
-
     internal AccessControl Access => _applier.Access;
 
-    /// <summary>
-    /// The users that decide on administration. A node without a leader may hold the entry that turns authentication on, and not know that it is committed. Then
-    /// the last users in its log that required a login count. A later entry that turns authentication off does not, for it may be a repeat that is never applied.
-    /// </summary>
-    internal AccessState ForeseeAccess()
-    {
-        if (Access.State.IsEnabled || Store is null || AppliedIndex >= _raft.Log.LastIndex) return Access.State;
-        if (_foreseen.Last == _raft.Log.Last) return _foreseen.State;
-        var ahead = new AccessControl(store: null) { State = Access.State };
-        AccessState required = Access.State;
-        for (long index = Math.Max(AppliedIndex + 1, _raft.Log.FirstIndex); index <= _raft.Log.LastIndex; index++)
-        {
-            ref readonly Entry entry = ref _raft.Log[index];
-            if (entry.Kind != EntryKind.Command || entry.Stamp.Level < FeatureLevel.Second || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) continue;
-            ReadOnlySpan<byte> command = envelope.Command;
-            var caller = CallerMark.Take(ref command);
-            if (AccessCommand.IsIn(command)) ahead.TryAnswer(index, caller, command, new ArrayBufferWriter<byte>());
-            if (ahead.State.IsEnabled) required = ahead.State;
-        }
+    internal LoginKeeper Logins { get; }
 
-        _foreseen = (_raft.Log.Last, required);
-        return required;
+    /// <summary>Carries an operator's order to the leader. It has its result one election timeout after its deadline at the latest.</summary>
+    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline) => SubmitOrder(order, deadline, Access.Published.IsEnabled ? CallerMark.Trusted : default);
+
+    /// <summary>The same for a caller from the network.</summary>
+    internal PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline, CallerMark caller) => _orderClient.Add(new PendingOrder(order, deadline) { Caller = caller });
+
+    /// <summary>A witness, or a node that has not caught up, knows no users and has let anyone in.</summary>
+    internal OrderResponse ServeOrder(NodeId from, OrderRequest request, TimeSpan now) =>
+        _raft.IsLeader && Access.Published.IsEnabled && request.Order.Kind != OrderKind.JoinSelf && (!request.IsChecked || _raft.Membership.Find(from) is null)
+            ? new OrderResponse(request.Id, 0, new OrderAnswer(OrderStatus.Unchecked, from))
+            : _orderServer.Serve(request, now, _raft.IsLeader && request.Order.Kind != OrderKind.JoinSelf ? ObjectionTo(from, request) : null);
+
+    /// <summary>Each step of an order is judged anew, so an order ends with the right of its caller. Null: the step may be taken.</summary>
+    private OrderStatus? ObjectionTo(NodeId from, in OrderRequest request)
+    {
+        // A new leader may not have applied a change of rights that the last one has acknowledged.
+        if (_applier.Applied.Term != _raft.Term) return OrderStatus.Busy;
+        AccessState rights = Access.Published;
+        if (!rights.IsEnabled) return null;
+
+        // A program of 0.2 only says that it has checked. A newer one names the caller once it has heard that this one is as new.
+        if (request.Caller == default) return _raft.KnowsCallers(from) ? OrderStatus.Busy : null;
+        return rights.RightsOf(request.Caller) is not { } given ? OrderStatus.Unauthenticated : given.IsRoot ? null : OrderStatus.Denied;
     }
 
-    /// <summary>The node that takes an operator's order checks the login. A witness, or a node that has not caught up, knows no users and has let anyone in.</summary>
-    internal OrderResponse ServeOrder(NodeId from, OrderRequest request, TimeSpan now) =>
-        _raft.IsLeader && Access.State.IsEnabled && request.Order.Kind != OrderKind.JoinSelf && (!request.IsChecked || _raft.Membership.Find(from) is null)
-            ? new OrderResponse(request.Id, 0, new OrderAnswer(OrderStatus.Unchecked, from))
-            : _orderServer.Serve(request, now);
+    /// <summary>
+    /// A session may evict another, so none is opened for a stranger who has come through a node that lags. Below level 0.3 the nodes' own sessions look the same.
+    /// </summary>
+    private bool IsStrangersSession(EntryKind kind, ReadOnlySpan<byte> payload) =>
+        kind == EntryKind.RegisterSession && _raft.Membership.Level >= FeatureLevel.Third && Access.Published.RightsOf(CallerMark.Take(ref payload)) is null;
+
+    private ReadOnlyMemory<byte> OwnSessionOwner => Access.Published.IsEnabled ? CallerMark.Trusted.ToArray() : default;
 
     /// <summary>No session remembers that an unchecked command was refused, so another copy of its frame could be applied once authentication is off (X4).</summary>
     private bool IsRefusalOfOneCopy(ApplyStatus status, in Proposal proposal) => status == ApplyStatus.Malformed && Access.State.IsEnabled

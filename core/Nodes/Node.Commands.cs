@@ -82,7 +82,7 @@ public sealed partial class Node
 
     private void ExecuteNow(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan waited, TimeSpan now)
     {
-        if (RefusalOf(payload.Span, waited) is { } refusal) Refuse(target, refusal);
+        if (RefusalOf(kind, payload.Span, waited) is { } refusal) Refuse(target, refusal);
         else if (_raft.IsLeader) Propose(target, kind, payload, now);
         else Forward(target, kind, payload.Span, now);
     }
@@ -99,7 +99,7 @@ public sealed partial class Node
     private void ExecuteForwarded(ReplyTarget target, EntryKind kind, long leaderTerm, ReadOnlySpan<byte> payload, TimeSpan waited, TimeSpan now)
     {
         ForwardedCopy copy = LeadsIn(leaderTerm) ? _copies.Note(target.Peer, target.Id, _raft.Term) : ForwardedCopy.Barred;
-        if ((copy == ForwardedCopy.Barred ? CommandStatus.Unknown : RefusalOf(payload, waited)) is not { } refusal)
+        if ((copy == ForwardedCopy.Barred ? CommandStatus.Unknown : RefusalOf(kind, payload, waited)) is not { } refusal)
         {
             Propose(target, kind, payload.ToArray(), now);
             if (copy == ForwardedCopy.Later) _copies.OnLaterCopyProposed(_raft.Log.LastIndex);
@@ -117,11 +117,14 @@ public sealed partial class Node
     }
 
     /// <summary>Why a command is not taken; null: it is. What cannot reach the leader, or a majority, is kept back while its outcome is certain.</summary>
-    private CommandStatus? RefusalOf(ReadOnlySpan<byte> payload, TimeSpan waited)
+    private CommandStatus? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan waited)
     {
         if (_stopping || IsInDoubt) return CommandStatus.NoLeader;
         if (IsFull(payload.Length)) return CommandStatus.Overloaded;
         if (!_raft.IsLeader) return !_raft.Leader.IsNone && _ports.Network.IsConnected(_raft.Leader) ? null : CommandStatus.NoLeader;
+
+        // The client asks again, and is told the cause as soon as its node has caught up.
+        if (IsStrangersSession(kind, payload)) return CommandStatus.NoLeader;
         if (HasNoRoomFor(payload.Length)) return CommandStatus.StorageFull;
         if (RefusalByMachines(payload) is { } byMachines) return byMachines;
         if (IsBacklogged(payload, waited)) return CommandStatus.Overloaded;
@@ -309,7 +312,7 @@ public sealed partial class Node
     private sealed class OwnSessionPort(Node node) : ISessionPort
     {
         public void Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now) =>
-            node.Execute(ReplyTarget.OwnSession(attempt), kind, payload, now);
+            node.Execute(ReplyTarget.OwnSession(attempt), kind, kind == EntryKind.RegisterSession ? node.OwnSessionOwner : payload, now);
 
         public void Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
         {

@@ -23,6 +23,11 @@ public sealed partial class Node
         && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)
         && (StoreCommand.IsIn(envelope.Command) || AccessCommand.IsIn(envelope.Command) || CallerMark.IsIn(envelope.Command));
 
-    private void MaintainStore(TimeSpan now) =>
-        _storeKeeper?.Tick(_applier.Applied, mayPropose: !_stopping && !IsInDoubt && !_applier.LacksData && !HasNoRoomFor(0), now);
+    /// <summary>The entries that a leader writes by itself.</summary>
+    private void MaintainStore(TimeSpan now)
+    {
+        bool mayPropose = !_stopping && !IsInDoubt && !_applier.LacksData && !HasNoRoomFor(0);
+        Logins.Tick(mayPropose, now);
+        _storeKeeper?.Tick(_applier.Applied, mayPropose, now);
+    }
 }

@@ -16,7 +16,6 @@ using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
-using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -94,6 +93,7 @@ public sealed partial class Node
         _promotion = new LearnerPromotion(_raft, _options.Raft);
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
+        Logins = new LoginKeeper(_raft, _applier);
         Gate = new ReadGate(ports.Permit ?? new PlainPermit());
         if (_raft.IsRecovering) _pieces = [.. (start.Pieces ?? []).Select(piece => new LogPiece(piece))];
         _mayBeFilled = start.MayBeFilled;
@@ -107,6 +107,7 @@ public sealed partial class Node
             ApplyCommitted();
         }
 
+        Logins.Tick(mayPropose: false, now);
         if (!MayShow) Gate.Hide();
     }
 
@@ -172,7 +173,11 @@ public sealed partial class Node
     /// <param name="from">The peer.</param>
     /// <param name="sender">What it says of its directory.</param>
     /// <param name="now">The instant of arrival.</param>
-    public void OnGreeting(NodeId from, in DirectoryStamp sender, TimeSpan now) => _raft.OnGreeting(from, sender, _now = now);
+    public void OnGreeting(NodeId from, in DirectoryStamp sender, TimeSpan now)
+    {
+        _raft.OnGreeting(from, sender, _now = now);
+        Logins.OnGreeting(sender);
+    }
 
     /// <inheritdoc cref="RaftNode.Suspect"/>
     internal void Suspect(NodeId peer, TimeSpan now) => _raft.Suspect(peer, _now = now);
@@ -218,9 +223,6 @@ public sealed partial class Node
         _promotion.Tick(now);
         Machines?.HandOverIfHalted(now);
     }
-
-    /// <summary>Carries an operator's order to the leader. It has its result one election timeout after its deadline at the latest.</summary>
-    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline) => _orderClient.Add(new PendingOrder(order, deadline) { IsChecked = Access.State.IsEnabled });
 
     /// <summary>Starts handing leadership to <paramref name="target"/>, or to the best voter when none is named. False when that can't be.</summary>
     public bool TransferLeadership(NodeId target, TimeSpan now) => _raft.TransferLeadership(target, now);

@@ -78,7 +78,7 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
         if (order is { RequestId: { } id, Token: 0 } && now < order.RepeatUntil)
         {
             order.NextAt = now + options.HeartbeatInterval < order.RepeatUntil ? now + options.HeartbeatInterval : order.RepeatUntil;
-            sender.Send(order.Target, new OrderRequest(id, 0, order.Order) { IsChecked = order.IsChecked });
+            sender.Send(order.Target, RequestFor(order, id));
             return;
         }
 
@@ -95,12 +95,15 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
         }
 
         if (order.Target.IsNone) order.Target = raft.ProtectsLeader() && !raft.Leader.IsNone ? raft.Leader : NextToAsk();
-        var request = new OrderRequest(_nextId++, order.Token, order.Order) { IsChecked = order.IsChecked };
+        OrderRequest request = RequestFor(order, _nextId++);
         (order.RequestId, order.RepeatUntil) = (request.Id, now + options.ElectionTimeoutMin);
         order.NextAt = order.Token == 0 ? now + options.HeartbeatInterval : order.RepeatUntil;
         if (order.Target == raft.Id) OnResponse(raft.Id, serve(raft.Id, request, now), now);
         else sender.Send(order.Target, request);
     }
+
+    private OrderRequest RequestFor(PendingOrder order, ulong id) =>
+        new(id, order.Token, order.Order) { IsChecked = order.Caller != default, Caller = raft.KnowsCallers(order.Target) ? order.Caller : default };
 
     /// <summary>Each node of log and file in turn: any of them may know the leader.</summary>
     private NodeId NextToAsk()

@@ -18,7 +18,10 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, MessageS
     private readonly List<ServedOrder> _orders = [];
     private ulong _lastToken = firstToken >> 1;
 
-    public OrderResponse Serve(OrderRequest request, TimeSpan now)
+    /// <param name="request">From any node.</param>
+    /// <param name="now">The instant of arrival.</param>
+    /// <param name="objection">What a confirmed leader answers because of the caller; null: the caller may give the order.</param>
+    public OrderResponse Serve(OrderRequest request, TimeSpan now, OrderStatus? objection = null)
     {
         if (!raft.IsLeader)
         {
@@ -30,7 +33,7 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, MessageS
         if (_orders.Find(order => order.Token == request.Token && order.Term == raft.Term) is { } served)
         {
             _orders.Remove(served);
-            answer = Decide(served, request.Order, now);
+            answer = Decide(served, request.Order, objection, now);
             if (answer.Status != served.LastStatus) raft.Effects.Events.Add(new OrderAnswered(request.Order, answer));
             served.LastStatus = answer.Status;
         }
@@ -59,11 +62,12 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, MessageS
         return new JoinProbe(id, own.Address, own.Attributes == MemberAttributes.ReadOnly, own.IsVoter || own.IsPromotable, own.IsWitness || raft.LacksData);
     }
 
-    private OrderAnswer Decide(ServedOrder served, MemberOrder order, TimeSpan now)
+    private OrderAnswer Decide(ServedOrder served, MemberOrder order, OrderStatus? objection, TimeSpan now)
     {
         if (raft.ConfirmedRound < served.Round) return new OrderAnswer(OrderStatus.Confirming);
         if (raft.MayChangeMembership() != MembershipStatus.Proposed) return new OrderAnswer(OrderStatus.Busy);
         if (served.MembershipIndex != raft.MembershipIndex) return new OrderAnswer(OrderStatus.Busy);
+        if (objection is { } status) return new OrderAnswer(status);
         if (order.Node == raft.Id) served.OnReached(OwnProbe(served.ProbeId), raft.Identity);
         OrderAnswer answer = served.Decide(order, now);
         if (answer.Status == OrderStatus.NotHeard && order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id)

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 
@@ -21,8 +22,8 @@ public sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
 
     internal MemberOrder Order { get; set; } = order;
 
-    /// <inheritdoc cref="Protocol.Messages.OrderRequest.IsChecked"/>
-    internal bool IsChecked { get; init; }
+    /// <summary>Who has given it; <c>default</c>: this node knows of no logins.</summary>
+    internal CallerMark Caller { get; init; }
 
     internal TimeSpan Deadline { get; } = deadline;
 

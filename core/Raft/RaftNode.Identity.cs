@@ -1,6 +1,7 @@
 using DEngine.Core.Identity;
 using DEngine.Core.Members;
 using DEngine.Core.Replication;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -37,6 +38,13 @@ public sealed partial class RaftNode
     /// <summary>The history that this node's log belongs to: what its configuration says, or before that what its directory was made with.</summary>
     public HistoryId History => Membership.History.IsFormed ? Membership.History : _historyAtStart;
 
+    /// <summary>Kept by <see cref="Nodes.LoginKeeper"/>, and told with the <see cref="Stamp"/>.</summary>
+    internal LoginRule Logins
+    {
+        get;
+        set => (field, _stamp) = (value, _stamp with { Logins = value });
+    }
+
     /// <summary>What this node says of its directory in every greeting, and with every frame.</summary>
     public ref readonly DirectoryStamp Stamp
     {
@@ -49,7 +57,10 @@ public sealed partial class RaftNode
                 string? logged = IsKnownAs(Id, Identity) ? Membership.Named(Id).Address : null;
                 _stamp = new DirectoryStamp(
                     Identity, Incarnation, History, _past, Membership.Losses, (uint)_options.ElectionTimeoutMin.TotalMilliseconds,
-                    logged ?? Listed.Named(Id).Address);
+                    logged ?? Listed.Named(Id).Address)
+                {
+                    Logins = Logins,
+                };
             }
 
             return ref _stamp;

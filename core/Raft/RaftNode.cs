@@ -64,6 +64,7 @@ public sealed partial class RaftNode
         Identity = directory.Directory;
         Incarnation = directory.Incarnation.IsNone ? directory.Incarnation : directory.Incarnation with { Level = options.KnownLevel };
         _past = directory.Past;
+        Logins = directory.Logins;
         _historyAtStart = directory.History;
         _gate = new PeerGate(options.ElectionTimeoutMin);
         Listed = listed ?? membership;
@@ -85,7 +86,6 @@ public sealed partial class RaftNode
         _notices = new CommitNoticeTimer(options.CommitNoticeDelay);
         _rounds = new ConfirmationRounds(options.RoundsRemembered);
         _tickets = new PersistTickets(log.LastIndex, hardState);
-        _pace = new DiskPace(options.ElectionTimeoutMax);
         for (long index = snapshot.Last.Index + 1; index <= log.LastIndex; index++)
         {
             if (log[index].Kind == EntryKind.Membership) _memberships.Append(log[index]);

@@ -28,7 +28,6 @@ public sealed class Applier
 
     private readonly IStateMachine _stateMachine;
     private readonly StateMachineSet? _machines;
-    private readonly bool _hasStore;
     private readonly SessionOptions _sessionOptions;
     private SessionTable _sessions;
     private readonly ArrayBufferWriter<byte> _reply = new(256);
@@ -48,7 +47,7 @@ public sealed class Applier
         _stateMachine = stateMachine;
         _machines = (stateMachine as IMachineSetHolder)?.Set;
         IStore? store = IStoreHolder.StoreIn(stateMachine);
-        (_hasStore, Access) = (store is not null, new AccessControl(store));
+        (HasStore, Access) = (store is not null, new AccessControl(store));
         _sessionOptions = sessionOptions;
         _sessions = new SessionTable(sessionOptions);
         _digests = new AppliedDigests(digestSpacing);
@@ -64,6 +63,8 @@ public sealed class Applier
     internal FeatureLevel Level { get; private set; }
 
     internal AccessControl Access { get; }
+
+    internal bool HasStore { get; }
 
     /// <summary>Index of the newest entry applied, published or not; 0 before the first.</summary>
     public long AppliedIndex => Applied.Index;
@@ -113,7 +114,7 @@ public sealed class Applier
     private bool IsMigratedEntry => Time == TimeSpan.Zero && _sessions.Branch == MigratedBranch;
 
     /// <summary>Without a store, any bytes may be a command of the application's.</summary>
-    private bool HasAccessControl => _hasStore && Level >= FeatureLevel.Second;
+    private bool HasAccessControl => HasStore && Level >= FeatureLevel.Second;
 
     private ApplyContext Context => new(Applied.Index, Applied.Term, Time) { Level = Level };
 
@@ -237,7 +238,7 @@ public sealed class Applier
         hash.Add(((ulong)entry.Kind << 8) | (ulong)status);
         hash.Add(entry.Payload.Span);
         hash.Add(reply);
-        hash.Add(_stateMachine.StateDigest + Access.State.DigestAt(Level));
+        hash.Add(_stateMachine.StateDigest + Access.State.Digest);
         return hash.Value();
     }
 

@@ -139,4 +139,7 @@ internal enum Quantity : byte
 
     /// <summary>Committed commands whose caller lacked the login or the right when their turn came.</summary>
     AccessRefusals,
+
+    /// <summary>Orders that a node has taken from an administrator whose right had ended.</summary>
+    FormerAdministrators,
 }

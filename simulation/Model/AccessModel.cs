@@ -26,10 +26,20 @@ internal sealed class AccessModel
     public bool IsEnabled
     {
         get;
-        private set => (field, WasEverEnabled) = (value, WasEverEnabled || value);
+        private set => (field, WasEverEnabled, WasEverDisabled) = (value, WasEverEnabled || value, WasEverDisabled || (field && !value));
     }
 
     public bool WasEverEnabled { get; private set; }
+
+    public bool WasEverDisabled { get; private set; }
+
+    /// <summary>The logins that have the role root; null: anyone may administer.</summary>
+    public long[]? Administrators { get; private set; }
+
+    /// <summary>The users that have had it.</summary>
+    public SortedSet<string> EverAdministrators { get; } = new(StringComparer.Ordinal);
+
+    public bool May(string user, KeyRange keys, KeyAccess access) => Has(user, Root) || Covers(user, keys, access);
 
     public bool Has(string user, string role) => _granted.Contains((user, role));
 
@@ -51,6 +61,9 @@ internal sealed class AccessModel
 
         if (AccessCommand.TryRead(command) is not { } change) return null;
         AccessStatus status = Change(change, store.Index);
+        string[] administrators = [.. Logins.Keys.Where(user => Has(user, Root))];
+        EverAdministrators.UnionWith(administrators);
+        Administrators = IsEnabled ? Array.ConvertAll(administrators, user => Logins[user]) : null;
         var bytes = new ArrayBufferWriter<byte>();
         new StoreReply(StoreStatus.Ok, status == AccessStatus.Ok, store.Index, 0, [(long)status]).Write(new FieldWriter(bytes));
         return bytes.WrittenSpan.ToArray();

@@ -106,6 +106,7 @@ internal static class Phases
         world.RunUntil(world.Queue.Now + quiet, () => AtRest(world) && !LeftoverJudge.IsSnapshotDue(world, plan));
         string leftover = LeftoverJudge.FindLeftovers(world, plan);
         if (leftover.Length > 0) return leftover;
+        if (world.Administrators.FindOpen() is { Length: > 0 } open) return open;
         world.CheckAnswers();
         world.Divergence.JudgeEnd(world);
         string uncompared = ComparisonJudge.FindUncompared(world, quiet);

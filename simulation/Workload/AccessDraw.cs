@@ -9,8 +9,10 @@ internal static class AccessDraw
 {
     private const string Root = "root", User = "user", Role = "role";
 
-    private static readonly KeyRange[] Ranges =
+    public static readonly KeyRange[] Ranges =
         [KeyRange.All, KeyRange.Prefix("k"), "k0", KeyRange.Between("k1", "s/1"), KeyRange.From("s/1"), KeyRange.Prefix(StoreDraw.Prefix), KeyRange.From("l")];
+
+    private static readonly AccessCommand[] Withdrawals = [new(AccessAction.RevokeRole, User, Root), new(AccessAction.DeleteUser, User), new(AccessAction.ChangePassword, User)];
 
     /// <summary>First what is missing for a user with rights and a switch that is on, mostly; then anything.</summary>
     public static AccessCommand Change(AccessModel state, ref DeterministicRandom random)
@@ -26,6 +28,7 @@ internal static class AccessDraw
             }.OfType<AccessCommand>(),
         ];
         if (missing.Length > 0 && random.Chance(0.85)) return missing[random.Next(missing.Length)];
+        if (random.Chance(0.25)) return state.Has(User, Root) ? Withdrawals[random.Next(Withdrawals.Length)] : new(AccessAction.GrantRole, User, Root);
         AccessAction action = random.Chance(0.4) ? AccessAction.GrantPermission : random.Chance(0.4) ? AccessAction.RevokePermission
             : (AccessAction)random.Next((int)AccessAction.GrantPermission);
         var command = new AccessCommand(action);

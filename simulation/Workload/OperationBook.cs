@@ -42,6 +42,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         {
             CommittedStates states = JudgeReply(operation, reply, ofStore.Index);
             if (operation.Step.Store != StoreAction.Access) _store.OnApplied(operation, states, ofStore);
+            else world.Administrators.OnAcknowledged(states, ofStore.Index);
             return nameof(HistoryEventType.Ok);
         }
 

@@ -86,6 +86,7 @@ internal sealed partial class SimulatedWorld
         if (isPass && !node.IsWitness && !node.HasGoneWrong) ReadPromises.JudgeCounts(node.Branch, node.Id, running.Sessions, node.View());
         KeyLeases.Look();
         Orders.Look(node);
+        Administrators.Look(node, isPass);
         Divergence.Look(node);
         Limits.Look(running);
         home.Rounds.Look(node.Position, running);

@@ -57,6 +57,7 @@ internal sealed partial class SimulatedWorld
         Dials = new PeerDials(this, plan);
         Addresses = new SimulatedAddresses(plan);
         Orders = new OrderChecker(this, plan);
+        Administrators = new AdministratorChecker(this, plan);
         Excuses = new ExcuseBook(this, plan);
         Branches = new CommittedBranches(plan, Contents) { Forked = OnForked };
         Histories = new BranchHistories(History, Branches);
@@ -109,6 +110,8 @@ internal sealed partial class SimulatedWorld
     public SimulatedAddresses Addresses { get; }
 
     public OrderChecker Orders { get; }
+
+    public AdministratorChecker Administrators { get; }
 
     public SafetyChecker Checker { get; }
 

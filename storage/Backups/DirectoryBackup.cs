@@ -2,9 +2,12 @@ using DEngine.Core.Persistence;
 using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Identity;
@@ -37,6 +40,9 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     /// <summary>Those of the cluster.</summary>
     public SessionOptions Sessions { get; init; } = new();
 
+    /// <summary>Root's password in the backup; null: it stays as it is.</summary>
+    public PasswordHash? RootPassword { get; init; }
+
     /// <param name="machine">Empty.</param>
     /// <param name="receive">Told the bytes of the backup, in order; valid during the call.</param>
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
@@ -58,8 +64,10 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         using SnapshotFiles snapshots = new(copy);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);
         Applier applier = ApplyAll(found, machine);
+        if (RootAccount.IsMissing(directory.Logins, applier.Access.State, found.Members?.Losses ?? default)) Append(applier, RootAccount.Requiring);
+        if (RootPassword is { } password) Append(applier, RootAccount.Resetting(password));
         (machine as IMachineSetHolder)?.Set.PrepareCapture(snapshots, found.Snapshot);
-        using SnapshotCapture capture = applier.Capture(level: found.Level);
+        using SnapshotCapture capture = applier.Capture(level: applier.Level > found.Level ? applier.Level : found.Level);
         var writer = new BackupWriter(capture);
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
         string missing = found.Storage.Recovery switch
@@ -72,6 +80,15 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         };
         string mixed = $"Files of two directories have been mixed: the log is of {owner}, and this one is {directory.Identity}. What was saved may be of either, or of both.";
         return isMixed ? $"{mixed} {missing}".TrimEnd() : missing;
+    }
+
+    /// <summary>Applies changes of users as further entries. The backup begins a new history, so no other node has entries there.</summary>
+    private static void Append(Applier applier, IReadOnlyList<AccessCommand> commands)
+    {
+        var stamp = new EntryStamp(applier.Time, applier.Level > FeatureLevel.Second ? applier.Level : FeatureLevel.Second);
+        foreach (AccessCommand command in commands)
+            _ = applier.Apply(new Entry(applier.Applied with { Index = applier.AppliedIndex + 1 }, EntryKind.Command, RootAccount.PayloadOf(command), stamp), out _);
+        applier.Publish();
     }
 
     private Applier ApplyAll(NodeRecovery found, IStateMachine machine)

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using DEngine.Core.Persistence;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Storage.Disk;
 
@@ -72,7 +73,7 @@ public static class DirectoryIdentity
 
         disk.SyncDirectory();
         bool isRepaired = found is { IsDamaged: true, Record: not null };
-        return new DirectoryLife(next.Identity, next.Incarnation, next.Past, next.InLog, isRepaired, next.ProtectsMs);
+        return new DirectoryLife(next.Identity, next.Incarnation, next.Past, next.InLog, isRepaired, next.ProtectsMs) { Logins = next.Logins };
     }
 
     /// <summary>
@@ -88,6 +89,14 @@ public static class DirectoryIdentity
         Found found = Read(disk, FileName, hasLog: true);
         if (found.Record is { } record && (record.InLog != record.Incarnation.Starts || record.ProtectsMs != protectsMs))
             Overwrite(disk, record with { InLog = record.Incarnation.Starts, ProtectsMs = protectsMs }, found.Copy);
+    }
+
+    /// <summary>Keeps what the node knows of logins for its next start, durably.</summary>
+    /// <exception cref="IOException">The device failed.</exception>
+    internal static void Remember(IDisk disk, LoginRule logins)
+    {
+        Found found = Read(disk, FileName, hasLog: true);
+        if (found.Record is { } record && record.Logins != logins) Overwrite(disk, record with { Logins = logins }, found.Copy);
     }
 
     /// <summary>Whose the log beside the file must be, and the life that it must know of; default: not known. Changes nothing.</summary>

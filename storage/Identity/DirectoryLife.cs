@@ -1,3 +1,4 @@
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 
 namespace DEngine.Storage.Identity;
@@ -15,5 +16,8 @@ public readonly record struct DirectoryLife(
     NodeIdentity Directory, Incarnation Incarnation, PastLives Past = default, uint InLog = 0, bool IsRepaired = false, uint ProtectedMs = 0)
 {
     /// <summary>What a node is started with: the directory belongs to no history yet, and has promised what it promised in the life before.</summary>
-    public DirectoryStamp Stamp => new(Directory, Incarnation with { Level = FeatureLevel.Newest }, HistoryId.None, Past, ProtectsMs: ProtectedMs);
+    public DirectoryStamp Stamp => new(Directory, Incarnation with { Level = FeatureLevel.Newest }, HistoryId.None, Past, ProtectsMs: ProtectedMs) { Logins = Logins };
+
+    /// <summary>What the lives before have known of logins.</summary>
+    internal LoginRule Logins { get; init; }
 }

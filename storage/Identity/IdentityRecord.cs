@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using System.Text;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Storage.Identity;
 
@@ -29,6 +31,10 @@ internal readonly record struct IdentityRecord(
     private const int ChecksumOffset = Bytes - sizeof(uint);
     private const int InLogOffset = ChecksumOffset - sizeof(uint);
     private const int ProtectsOffset = InLogOffset - sizeof(uint);
+    private const int LoginsOffset = ProtectsOffset - LoginRule.Bytes;
+
+    /// <summary>Zeros in the record of an earlier version, which says nothing.</summary>
+    public LoginRule Logins { get; init; }
 
     public void Write(Span<byte> target)
     {
@@ -43,6 +49,8 @@ internal readonly record struct IdentityRecord(
         Past.Write(target[PastOffset..]);
         BinaryPrimitives.WriteUInt32LittleEndian(target[InLogOffset..], InLog);
         BinaryPrimitives.WriteUInt32LittleEndian(target[ProtectsOffset..], ProtectsMs);
+        var logins = new BodyWriter(target[LoginsOffset..ProtectsOffset]);
+        Logins.Write(ref logins);
         BinaryPrimitives.WriteUInt32LittleEndian(target[ChecksumOffset..], Crc32C.Compute(target[..ChecksumOffset]));
     }
 
@@ -61,6 +69,7 @@ internal readonly record struct IdentityRecord(
         uint inLog = BinaryPrimitives.ReadUInt32LittleEndian(bytes[InLogOffset..]);
         uint protects = BinaryPrimitives.ReadUInt32LittleEndian(bytes[ProtectsOffset..]);
         var identity = new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(bytes[DirectoryOffset..]));
-        return new IdentityRecord(owner, identity, incarnation, past, inLog, protects);
+        var logins = new BodyReader(bytes[LoginsOffset..ProtectsOffset]);
+        return new IdentityRecord(owner, identity, incarnation, past, inLog, protects) { Logins = LoginRule.Read(ref logins) };
     }
 }

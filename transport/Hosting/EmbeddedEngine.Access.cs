@@ -70,7 +70,7 @@ public sealed partial class EmbeddedEngine
     {
         try
         {
-            return await _loop.CallAsync(static (node, _) => node.ForeseeAccess(), cancellationToken).ConfigureAwait(false);
+            return await _loop.CallAsync(static (node, _) => node.Logins.Deciding(hasCaughtUp: true, isJudgedAgain: true)!, cancellationToken).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {

@@ -133,7 +133,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
         {
             Func<AccessState, DEngineException?>? recheck = Access.RecheckOfRequest();
             DEngineException? refusal = null;
-            TResult? answer = await _loop.CallAsync((node, now) => (refusal = recheck?.Invoke(node.ForeseeAccess())) is null ? ask(node, now) : default, cancellationToken)
+            TResult? answer = await _loop.CallAsync((node, now) => (refusal = recheck?.Invoke(node.Logins.Deciding(hasCaughtUp: true, isJudgedAgain: true)!)) is null ? ask(node, now) : default, cancellationToken)
                 .ConfigureAwait(false);
             return refusal is null ? answer! : throw refusal;
         }

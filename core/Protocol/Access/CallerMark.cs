@@ -55,6 +55,9 @@ internal readonly record struct CallerMark(CallerKind Kind, long Login = 0)
         return marked;
     }
 
+    /// <summary>The payload of the entry that opens this caller's session.</summary>
+    public byte[] ToArray() => Before([]).Span.ToArray();
+
     /// <summary>A new payload with the envelope's session, this mark and the envelope's command.</summary>
     public ReadOnlyMemory<byte> Into(in SessionEnvelope envelope) => Before(envelope.Command).Fill(envelope.SessionId, envelope.Sequence, envelope.AcknowledgedBelow);
 }

@@ -1,3 +1,5 @@
+using DEngine.Protocol.Access;
+
 namespace DEngine.Protocol.Identity;
 
 /// <summary>What a node says of the directory that it runs on, in every greeting and with every frame (Z4).</summary>
@@ -17,6 +19,9 @@ public readonly record struct DirectoryStamp(
     NodeIdentity Directory, Incarnation Incarnation, HistoryId History, PastLives Past = default, AcceptedLosses Losses = default, uint ProtectsMs = 0,
     string? Address = null)
 {
+    /// <summary>What the node knows of logins. Peers take it from greetings only, and a change needs no new one.</summary>
+    internal LoginRule Logins { get; init; }
+
     /// <summary>
     /// Whether the directory is in the known life, or in a later one. If not, the directory is an older image of the known one, or the stamp was made before
     /// the known life began.

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Numerics;
 
 namespace DEngine.Protocol.KeyValue;
 
@@ -7,9 +6,6 @@ namespace DEngine.Protocol.KeyValue;
 internal readonly struct FieldWriter(IBufferWriter<byte> output)
 {
     private const int NumberBytesMax = 10;
-
-    /// <summary>How many <see cref="Number"/> writes.</summary>
-    public static int BytesOf(long number) => (BitOperations.Log2((ulong)number) / 7) + 1;
 
     public FieldWriter Byte(byte value)
     {

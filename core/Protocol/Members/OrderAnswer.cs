@@ -70,6 +70,12 @@ public enum OrderStatus : byte
 
     /// <summary>Refused: authentication is on, and the node that was asked has no users to check its caller by. From level 0.2 on.</summary>
     Unchecked = 43,
+
+    /// <summary>Refused: the caller's user is gone, or has another password. Only for a request that names its caller.</summary>
+    Unauthenticated = 44,
+
+    /// <summary>Refused: the caller lacks the role root. Only for a request that names its caller.</summary>
+    Denied = 45,
 }
 
 /// <summary>What a node says about an order.</summary>

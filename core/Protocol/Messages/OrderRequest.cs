@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
@@ -16,20 +17,31 @@ public readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Or
 {
     public static MessageKind Kind => MessageKind.OrderRequest;
 
-    public static int ExtraBytesMax => MemberOrder.BytesMax + 1;
+    public static int ExtraBytesMax => MemberOrder.BytesMax + CallerMark.Size;
 
     public TermRule SentIn => TermRule.Any;
 
     /// <summary>The sender knew that authentication is on when it took the order, and so has checked its caller. Never below level 0.2.</summary>
     internal bool IsChecked { get; init; }
 
-    public static OrderRequest Read(ref BodyReader body) => new(body.UInt64(), body.UInt64(), MemberOrder.Read(ref body)) { IsChecked = body.LastMark() };
+    /// <summary>Who has given the order, for a leader that knows level 0.3; <c>default</c>: not said. It implies <see cref="IsChecked"/>.</summary>
+    internal CallerMark Caller { get; init; }
+
+    public static OrderRequest Read(ref BodyReader body)
+    {
+        OrderRequest read = new(body.UInt64(), body.UInt64(), MemberOrder.Read(ref body));
+        if (body.Remaining != CallerMark.Size) return read with { IsChecked = body.LastMark() };
+        ReadOnlySpan<byte> mark = body.Rest();
+        body.Require(CallerMark.IsIn(mark));
+        return read with { IsChecked = true, Caller = CallerMark.Take(ref mark) };
+    }
 
     public void Write(ref BodyWriter body)
     {
         body.UInt64(Id).UInt64(Token);
         Order.Write(ref body);
-        if (IsChecked) body.Byte(1);
+        if (Caller != default) body.Bytes(Caller.ToArray());
+        else if (IsChecked) body.Byte(1);
     }
 
     public string Describe() => $"{Order}";

@@ -21,6 +21,7 @@ internal sealed record AccessChange(long Index, CallerKind Caller, string? User,
 internal sealed class AccessControl(IStore? store)
 {
     private AccessState _published = AccessState.Blank;
+    private AccessState? _presumed;
 
     public AccessState State { get; set; } = AccessState.Blank;
 
@@ -32,7 +33,15 @@ internal sealed class AccessControl(IStore? store)
 
     public void Publish()
     {
-        if (_published != State) Volatile.Write(ref _published, State);
+        AccessState judging = State.IsEnabled ? State : _presumed ?? State;
+        if (_published != judging) Volatile.Write(ref _published, judging);
+    }
+
+    /// <summary>Publishes other rights than the applied ones for as long as those require no login; null ends that. Entries are still judged by the applied ones.</summary>
+    public void Presume(AccessState? presumed)
+    {
+        _presumed = presumed;
+        Publish();
     }
 
     /// <summary>Answers a command that is refused, or that changes users or roles. False: it is for the state machine.</summary>

@@ -23,7 +23,7 @@ namespace DEngine.Simulation.Invariants.Administration;
 internal sealed class AdministrationChecker(Node node, RaftOptions options, Func<IReadOnlyList<PeerRoute>>? routes, TimeSpan startedAt)
 {
     private readonly RaftNode _raft = node.Raft;
-    private readonly OrderServerChecker _server = new(node.Raft, options);
+    private readonly OrderServerChecker _server = new(node.Raft, options) { IsBehind = () => !node.Raft.Log.TryTermAt(node.AppliedIndex, out long term) || term != node.Raft.Term };
     private readonly OrderClientChecker _client = new(node.Raft, options);
     private readonly PromotionChecker _promotions = new(node.Raft, options);
     private readonly StandingChecker _standing = new(node.Raft, options);

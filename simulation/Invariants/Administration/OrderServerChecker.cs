@@ -26,6 +26,9 @@ internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
     private OrderResponse? _response;
     private (NodeId Target, ulong Id) _probe;
 
+    /// <summary>Whether the node has yet to apply an entry of its term.</summary>
+    public Func<bool> IsBehind { get; init; } = static () => false;
+
     public void BeforeRequest()
     {
         (_members, _membersIndex, _transferTarget) = (raft.Membership, raft.MembershipIndex, raft.TransferTarget);
@@ -76,6 +79,10 @@ internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
         if (!Majorities.Agree(_members, member => HasConfirmed(member.Id, served)))
             return answer.Status == OrderStatus.Confirming ? null : "before a quorum has confirmed it";
         if (_isBusy || membersIndex != _membersIndex) return answer.Status == OrderStatus.Busy ? null : "during or after another change";
+
+        // Whether a caller is rightly refused is for the AdministratorChecker.
+        if (answer.Status is OrderStatus.Unauthenticated or OrderStatus.Denied) return request.Caller == default ? "for no caller" : null;
+        if (answer.Status == OrderStatus.Busy && (IsBehind() || (request.IsChecked && request.Caller == default))) return null;
 
         bool isOfOther = order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id;
         bool isRefused = isOfOther && order.Kind == OrderKind.JoinSelf && answer.IsFinal && answer.Status != OrderStatus.Done;

@@ -21,6 +21,11 @@ internal sealed record CommittedState(ModelOutcome Outcome, ModelState Store, in
 {
     public ImmutableSortedDictionary<string, ModelRecord> Records => Store.Records;
 
+    /// <inheritdoc cref="AccessModel.Administrators"/>
+    public long[]? Administrators { get; init; }
+
+    public bool IsAdministrator(long login) => Administrators?.Contains(login) ?? true;
+
     public static ModelRecord? Of(KeyValueRecord? record) => record is null
         ? null
         : new(StoreModel.Text(record.Key.Span), StoreModel.Text(record.Value.Span), record.CreateRevision, record.ModifyRevision, record.Version, record.Lease);
@@ -107,10 +112,11 @@ internal sealed class CommittedStates
         };
         _entries.Add(entry);
         Positions.Add(entry.Position);
-        _states.Add(new CommittedState(outcome, _records.State, _sessions.Count));
+        _states.Add(new CommittedState(outcome, _records.State, _sessions.Count) { Administrators = Access.Administrators });
         if (status.ToString() != outcome.Status || !reply.SequenceEqual(outcome.Reply))
             throw new ViolationException($"STORE entry {entry.Index} comes to {status} {Convert.ToHexString(reply)}; the model says {outcome}");
         JudgeHeader();
+        if (_applier.Access.State.Revision == entry.Index) AdmissionChecker.Judge(_applier.Access.State, Access);
         _digests.Add(_applier.Digest);
         CountSessions(entry, status);
         if (AccessRefusal.In(outcome.Reply) != AccessVerdict.Allowed) _contents.Add(Quantity.AccessRefusals);

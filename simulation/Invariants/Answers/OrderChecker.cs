@@ -95,7 +95,7 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
         (OrderStatus.Done, { Kind: OrderKind.Transfer } transfer) => given.Leaders.Contains(transfer.Node),
         (OrderStatus.Done, _) => given.Leaders.Count > 1,
         (OrderStatus.Outdated, _) => answer.Level == members.Level && world.Levels.HasRunBelow(answer.Node, answer.Level),
-        (OrderStatus.Unchecked, _) => world.States.Access.WasEverEnabled,
+        (OrderStatus.Unchecked or OrderStatus.Unauthenticated or OrderStatus.Denied, _) => world.Branches.All.Any(static branch => branch.Access.WasEverEnabled),
         (OrderStatus.Witness, _) => members.IsWitness(answer.Node),
         (OrderStatus.NotMember, _) => !members.IsMember(answer.Node),
         (OrderStatus.NotVoter or OrderStatus.ReadOnly, _) => members.IsMember(answer.Node) && !members.IsVoter(answer.Node),

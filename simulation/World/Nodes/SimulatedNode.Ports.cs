@@ -11,8 +11,10 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Core.Witnesses;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -34,6 +36,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 {
     /// <summary>Records of a scan that leave with the answer; the others follow from the same state.</summary>
     private const int FirstPageMax = 3;
+
+    /// <summary>The lives of peers that it has heard in this life of its own. The first frame stands for the greeting.</summary>
+    private readonly HashSet<(int From, Incarnation Life)> _greeted = [];
 
     private SimulatedFrame? _hears;
     private TimeSpan? _saidWitnessIsAheadAt;
@@ -63,6 +68,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _conduct!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
         _administration!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
         int told = Running.Raft.Effects.Events.Count;
+        if (sent.Sender.Stamp.Logins != default && _greeted.Add((from, sent.Sender.Stamp.Incarnation))) Running.Logins.OnGreeting(sent.Sender.Stamp);
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.LifeAt(this, from));
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
             Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);
@@ -101,8 +107,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         switch (request.Kind)
         {
             case RequestKind.Command or RequestKind.Repetition:
-                _conduct.Deadlines.OnWrite((ulong)number, request.Payload.Length, Now);
-                Running.SubmitCommand((ulong)number, request.EntryKind, request.Payload, Now);
+                // As its connection does for a client that has logged in, once the node knows that logins are required.
+                ReadOnlyMemory<byte> payload = request.EntryKind == EntryKind.RegisterSession && Running.Access.Published.IsEnabled ? CallerMark.Trusted.ToArray() : request.Payload;
+                _conduct.Deadlines.OnWrite((ulong)number, payload.Length, Now);
+                Running.SubmitCommand((ulong)number, request.EntryKind, payload, Now);
                 break;
             case RequestKind.Operation:
                 _conduct.Deadlines.OnOperation((ulong)number, Now + request.Patience);
@@ -140,9 +148,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         return isProposed;
     }
 
-    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan patience)
+    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan patience, CallerMark? caller = null)
     {
-        PendingOrder pending = Running.SubmitOrder(order, Now + patience);
+        PendingOrder pending = caller is { } named ? Running.SubmitOrder(order, Now + patience, named) : Running.SubmitOrder(order, Now + patience);
         _conduct!.OnOrder(pending);
         _administration!.OnOrder(pending);
         _world.Orders.OnGiven(this, order, pending);

@@ -173,6 +173,7 @@ internal sealed partial class SimulatedNode
         (Program, NeedsNewerProgram) = (Installed, false);
         PausedUntil = TimeSpan.Zero;
         _putOff.Clear();
+        _greeted.Clear();
         _pumpScheduled = false;
         _isDropDue = false;
         _sendsFrom = null;
@@ -214,7 +215,7 @@ internal sealed partial class SimulatedNode
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
         _world.Levels.OnStarted(Id, life.Incarnation, Program.Level);
-        NodeStart start = recovery.Begin(Id, membership, OptionsOfProgram(), machine, life.Stamp) with { Listed = _world.FileOf(this) };
+        NodeStart start = recovery.Begin(Id, membership, OptionsOfProgram(), machine, life.Stamp with { Logins = _world.Administrators.RememberedBy(life.Directory) }) with { Listed = _world.FileOf(this) };
         _worker.Start(watched);
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);

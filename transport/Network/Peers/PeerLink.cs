@@ -71,10 +71,11 @@ internal sealed class PeerLink
     /// <summary>What this node says of its directory from the next greeting on; another history needs a greeting at once. Any thread.</summary>
     public void SetDirectory(in DirectoryStamp stamp)
     {
-        if (_hello.Directory == stamp) return;
+        bool isDue = _hello.Directory with { Logins = stamp.Logins } != stamp;
 
         // In this order: the sender, when it sees that another greeting is due, finds the new one.
         _hello = _hello with { Directory = stamp };
+        if (!isDue) return;
         Renew();
         Nudge();
     }

@@ -17,6 +17,9 @@ internal abstract record StoreQuery
     /// <summary>The answer has the pages of the first ranges: at least one, and as many as fit into the bytes of one page.</summary>
     internal sealed record Ranges(IReadOnlyList<RangeQuery> Queries) : StoreQuery;
 
+    /// <summary>The answer has one page of the newest keys with a prefix, above a key. Unlike <see cref="Ranges"/> it counts only keys and values, and needs no history.</summary>
+    internal sealed record Scan(ReadOnlyMemory<byte> Prefix, ReadOnlyMemory<byte> After, int Limit, int BytesMax) : StoreQuery;
+
     /// <summary>A transaction that only reads. The answer has its reply, and pages for the first of <see cref="TxnOutcome.Reads"/>.</summary>
     internal sealed record Evaluate(Txn Transaction) : StoreQuery;
 

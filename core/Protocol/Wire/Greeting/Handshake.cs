@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Text;
 using System.Text.Unicode;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Bodies;
@@ -174,7 +175,8 @@ public static class Handshake
         fields.Bytes(past);
         stamp.Losses.Write(ref fields);
         fields.UInt32(stamp.ProtectsMs);
-        if (stamp.Address is not null) fields.Address(stamp.Address);
+        if (stamp.Address is not null || stamp.Logins != default) fields.Address(stamp.Address);
+        if (stamp.Logins != default) stamp.Logins.Write(ref fields);
     }
 
     private static int End(Span<byte> destination, BodyWriter fields)
@@ -215,7 +217,10 @@ public static class Handshake
 
     private static DirectoryStamp Directory(ref BodyReader fields) => new(
         fields.Identity(), fields.Incarnation(), new HistoryId(fields.UInt64(), fields.UInt64(), fields.UInt64()),
-        PastLives.Read(fields.Bytes(PastLives.Bytes)), AcceptedLosses.Read(ref fields), fields.UInt32(), fields.Remaining > 0 ? fields.Address() : null);
+        PastLives.Read(fields.Bytes(PastLives.Bytes)), AcceptedLosses.Read(ref fields), fields.UInt32(), fields.Remaining > 0 ? fields.Address() : null)
+    {
+        Logins = fields.Remaining >= LoginRule.Bytes ? LoginRule.Read(ref fields) : default,
+    };
 
     private static HelloStatus Refuse(out int length)
     {

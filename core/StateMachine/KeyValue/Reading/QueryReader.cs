@@ -17,6 +17,14 @@ internal static class QueryReader
         _ => throw new InvariantViolationException($"unknown query {query}"),
     };
 
+    public static StoreAnswer Scan(IKeyValueReader store, StoreQuery.Scan scan)
+    {
+        var records = new List<KeyValueRecord>(Math.Min(scan.Limit, 64));
+        (long index, bool more) = store.Scan(scan.Prefix.Span, scan.After.Span, scan.Limit, scan.BytesMax, records);
+        var page = new RangeResult(records.ConvertAll(static record => record.ToEntry()), more, Count: null, index);
+        return new StoreAnswer(StoreStatus.Ok, index, StoreRevision: 0, CompactRevision: 0) { Pages = [page] };
+    }
+
     private static StoreAnswer Begin(PublishedRoot root, StoreStatus status = StoreStatus.Ok) =>
         new(status, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
 

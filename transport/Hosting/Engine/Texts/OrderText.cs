@@ -40,6 +40,7 @@ internal static class OrderText
             OrderStatus.WasRemoved => $"Node {node} has been removed, and stays out until an operator says `dengine join {node}`.",
             OrderStatus.Outdated => Outdated(node, answer.Level),
             OrderStatus.Unchecked => $"Authentication is on, and node {node} is a witness, no member, or has not caught up, so it cannot check a login. Ask a member with data.",
+            OrderStatus.Unauthenticated or OrderStatus.Denied => "The leader has refused the caller, whose login or role root has ended.",
             _ => throw new InvariantViolationException($"{answer.Status} is no reason"),
         };
     }

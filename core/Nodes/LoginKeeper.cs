@@ -1,0 +1,117 @@
+using System.Buffers;
+using DEngine.Core.Raft;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Access;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Nodes;
+
+/// <summary>
+/// Knows whether logins are required when the applied state does not. While the node's <see cref="LoginRule"/> says so and its state lacks the entry, callers
+/// are judged as if it were there (A2). A leader that finds the entry given up writes it again (A3).
+/// </summary>
+internal sealed class LoginKeeper(RaftNode raft, Applier applier)
+{
+    private (LogPosition Last, AccessState From, AccessState Required, AccessState Newest) _foreseen = (LogPosition.Origin, AccessState.Blank, AccessState.Blank, AccessState.Blank);
+    private (AccessState? From, AccessState? State) _presumed;
+    private AccessState? _presumedFrom;
+    private LogPosition _proposed;
+
+    private AccessControl Access => applier.Access;
+
+    /// <summary>A node without data or without a store has no users, so it only passes the rule on.</summary>
+    private bool HasUsers => applier.HasStore && !raft.LacksData;
+
+    public void OnGreeting(in DirectoryStamp sender)
+    {
+        bool isOurs = raft.History.IsFormed ? sender.Logins.Root == raft.History.Root : raft.History.IsRelatedTo(sender.History);
+        if (isOurs && sender.Logins.At > raft.Logins.At) raft.Logins = sender.Logins;
+    }
+
+    /// <summary>At the start, and at the end of each pass.</summary>
+    /// <param name="mayPropose">The node is not stopping, trusts its state, and has room on its disk.</param>
+    /// <param name="now">The instant of the pass.</param>
+    public void Tick(bool mayPropose, TimeSpan now)
+    {
+        AccessState state = Access.State;
+        if (!state.IsEnabled && raft.Logins.Root == 0) return;
+        if (raft.History.IsFormed && raft.Logins.Root != raft.History.Root) raft.Logins = default;
+        bool isMissing = HasUsers && RootAccount.IsMissing(raft.Logins, state, raft.Membership.Losses);
+        if (HasUsers && !isMissing && raft.History.IsFormed && applier.Applied > raft.Logins.At && !IsTrueOf(raft.Logins, state))
+            raft.Logins = new LoginRule(raft.History.Root, applier.Applied, state.IsEnabled);
+
+        AccessState? from = isMissing ? state : null;
+        if (from != _presumedFrom) Access.Presume((_presumedFrom = from) is null ? null : Presumed(state));
+
+        // A leader has every committed entry of earlier terms, so this one is not merely late.
+        bool isLost = isMissing && applier.Applied.Term == raft.Term && raft.Logins.At.Term < raft.Term;
+        if (isLost && mayPropose && raft.TakesProposals && (_proposed.Term != raft.Term || _proposed.Index <= applier.AppliedIndex)) RequireAgain(now);
+    }
+
+    /// <summary>The users that decide on a login or on administration; null: the node lags behind its leader, and cannot tell.</summary>
+    /// <param name="hasCaughtUp">A linearizable read has been confirmed since the request came.</param>
+    /// <param name="isJudgedAgain">The request can take effect only at the leader.</param>
+    public AccessState? Deciding(bool hasCaughtUp, bool isJudgedAgain)
+    {
+        (AccessState required, AccessState newest) = Foresee();
+        if (!required.IsEnabled) required = Access.Published;
+        if (hasCaughtUp || !HasUsers) return required;
+
+        // Logins may have been turned on behind the end of this log, and a backup of it would give away root's hash.
+        if (!required.IsEnabled && !isJudgedAgain && RootAccount.IsIn(newest)) required = Presumed(newest);
+        bool lags = !raft.IsLeader && !raft.Leader.IsNone && raft.ProtectsLeader();
+        return required.IsEnabled && lags && !(isJudgedAgain && raft.KnowsCallers(raft.Leader)) ? null : required;
+    }
+
+    private AccessState Presumed(AccessState state) => (_presumed = _presumed.From == state ? _presumed : (state, RootAccount.Presume(state))).State!;
+
+    private bool IsTrueOf(in LoginRule rule, AccessState state) =>
+        rule.IsRequired == state.IsEnabled && (!state.IsEnabled || (rule.At.Index >= state.EnabledAt && !rule.IsGivenUpBy(raft.Membership.Losses)));
+
+    private void RequireAgain(TimeSpan now)
+    {
+        // The loss may have taken the upgrade too.
+        if (raft.Membership.Level < FeatureLevel.Second)
+        {
+            _ = raft.RaiseFeatureLevel(now, out _);
+            return;
+        }
+
+        raft.Effects.Events.Add(new LoginsRequiredAgain(HasRootPassword: Access.State.FindUser(AccessFields.Root)?.Password is not null));
+        foreach (AccessCommand command in RootAccount.Requiring)
+        {
+            bool isProposed = raft.Propose(EntryKind.Command, RootAccount.PayloadOf(command), now, out _proposed);
+            Invariant.Holds(isProposed, "a leader that takes proposals takes its own");
+        }
+    }
+
+    /// <summary>
+    /// A node without a leader may hold the entry that turns logins on, and not know that it is committed. Then the last users in its log that required a login
+    /// count. A later entry that turns logins off does not, for it may be a repeat that is never applied.
+    /// </summary>
+    private (AccessState Required, AccessState Newest) Foresee()
+    {
+        AccessState state = Access.State;
+        if (state.IsEnabled || !HasUsers || applier.AppliedIndex >= raft.Log.LastIndex) return (state, state);
+        if (_foreseen.Last == raft.Log.Last && _foreseen.From == state) return (_foreseen.Required, _foreseen.Newest);
+        var ahead = new AccessControl(store: null) { State = state };
+        AccessState required = state;
+        for (long index = Math.Max(applier.AppliedIndex + 1, raft.Log.FirstIndex); index <= raft.Log.LastIndex; index++)
+        {
+            ref readonly Entry entry = ref raft.Log[index];
+            if (entry.Kind != EntryKind.Command || entry.Stamp.Level < FeatureLevel.Second || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) continue;
+            ReadOnlySpan<byte> command = envelope.Command;
+            var caller = CallerMark.Take(ref command);
+            if (AccessCommand.IsIn(command)) ahead.TryAnswer(index, caller, command, new ArrayBufferWriter<byte>());
+            if (ahead.State.IsEnabled) required = ahead.State;
+        }
+
+        if (!required.IsEnabled && _presumedFrom is not null) required = Presumed(ahead.State);
+        _foreseen = (raft.Log.Last, state, required, ahead.State);
+        return (required, ahead.State);
+    }
+}

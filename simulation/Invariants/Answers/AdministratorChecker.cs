@@ -1,0 +1,82 @@
+using DEngine.Core.Orders;
+using DEngine.Core.Service;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Members;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Invariants.Answers;
+
+/// <summary>
+/// Administrators whose rights change give orders at every node that admits them, and no leader obeys one whose withdrawal was acknowledged before (A1). Unless
+/// logins have been turned off, a directory that has required them always does, also after a loss (A2, A3).
+/// </summary>
+internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
+{
+    private readonly List<Given> _open = [];
+
+    /// <summary>In place of the file of each directory's identity, so that no disk does more in a run with logins.</summary>
+    private readonly Dictionary<NodeIdentity, LoginRule> _remembered = [];
+
+    private bool WereLoginsTurnedOff => world.Branches.All.Any(static branch => branch.Access.WasEverDisabled);
+
+    public LoginRule RememberedBy(NodeIdentity directory) => _remembered.GetValueOrDefault(directory);
+
+    /// <summary>A client has been told of a change of users or roles. The order is one that changes nothing: the leader is to lead.</summary>
+    public void OnAcknowledged(CommittedStates branch, long index)
+    {
+        if (world.IsSettled || branch != world.States || world.LeaderOr(-1) is not (>= 0 and var leader)) return;
+        foreach (SimulatedNode node in world.Nodes)
+        {
+            if (!node.ShowsLife(world.Queue.Now) || node.IsStopping || node.IsEstranged) continue;
+            if (node.Node!.Logins.Deciding(hasCaughtUp: false, isJudgedAgain: true) is not { IsEnabled: true } rights) continue;
+            foreach (string user in branch.Access.EverAdministrators)
+            {
+                if (Admission.Of(rights, new NamedCaller(user), StoreRequest.OfRoot("transfer")) is not { IsAllowed: true, Mark: var mark }) continue;
+                if (branch.At(index).IsAdministrator(mark.Login) && user != AccessFields.Root) continue;
+                if (!branch.At(index).IsAdministrator(mark.Login)) world.Contents.Add(Quantity.FormerAdministrators);
+                TimeSpan patience = plan.Node.Raft.ElectionTimeoutMax * 4;
+                _open.Add(new Given(node.SubmitOrder(MemberOrder.Transfer(world.IdOf(leader)), patience, mark), user, mark.Login, branch, index));
+            }
+        }
+    }
+
+    /// <summary>After each event at a node.</summary>
+    public void Look(SimulatedNode node, bool isPass)
+    {
+        for (int i = _open.Count - 1; i >= 0; i--)
+        {
+            if (_open[i].Pending.Result is not { } result) continue;
+            Judge(_open[i], result.Answer.Status);
+            _open.RemoveAt(i);
+        }
+
+        if (!isPass || node.Node is not { Raft: var raft } running || (raft.Logins == default && _remembered.Count == 0)) return;
+        LoginRule before = RememberedBy(raft.Identity);
+        _remembered[raft.Identity] = raft.Logins;
+        if (before.IsRequired && before.Root == raft.History.Root && !raft.LacksData && !running.Access.Published.IsEnabled && !node.IsEstranged && !WereLoginsTurnedOff)
+            throw new ViolationException($"AUTH {node.Id} has required logins, and lets anyone in now");
+    }
+
+    /// <summary>At peace: what keeps logins from being on again; empty: nothing.</summary>
+    public string FindOpen() =>
+        !world.States.Access.IsEnabled && !WereLoginsTurnedOff && world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Node!.Raft.Logins.IsRequired
+            ? "AUTH the leader knows that logins were required, and its log leaves them off"
+            : "";
+
+    private void Judge(Given given, OrderStatus status)
+    {
+        if (given.Branch != world.States || status is not (OrderStatus.Done or OrderStatus.Unauthenticated or OrderStatus.Denied)) return;
+        for (long index = given.Index; index <= given.Branch.LastIndex; index++)
+        {
+            if (given.Branch.At(index).IsAdministrator(given.Login) == (status == OrderStatus.Done)) return;
+        }
+
+        throw new ViolationException($"AUTH an order of {given.User}, given after entry {given.Index} was acknowledged, is answered {status}; the model says otherwise");
+    }
+
+    private sealed record Given(PendingOrder Pending, string User, long Login, CommittedStates Branch, long Index);
+}

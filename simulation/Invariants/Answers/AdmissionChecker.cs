@@ -1,0 +1,45 @@
+using DEngine.Core.Service;
+using DEngine.Core.StateMachine.Access;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.KeyValue;
+using DEngine.Simulation.Model;
+using DEngine.Simulation.Workload;
+
+namespace DEngine.Simulation.Invariants.Answers;
+
+/// <summary>The check above the loop admits to reads, writes and administration exactly those whom the model allows.</summary>
+internal static class AdmissionChecker
+{
+    private static readonly string[] Callers = ["root", "user", "stranger"];
+
+    /// <summary>After each change of users or roles.</summary>
+    public static void Judge(AccessState rights, AccessModel model)
+    {
+        foreach (string user in Callers)
+        {
+            Compare(StoreRequest.OfUser("list"), true);
+            Compare(StoreRequest.OfRoot("backup"), model.Has(user, "root"));
+            foreach (KeyRange keys in AccessDraw.Ranges)
+            {
+                Compare(keys.IsSingleKey ? StoreRequest.Get(keys.Start) : StoreRequest.Showing(keys, "range"), model.May(user, keys, KeyAccess.Read));
+                byte[] delete = new StoreCommand.Transact(Txn.Do(Txn.Delete(keys))).Encode().Span.ToArray();
+                Compare(StoreRequest.Command(delete), model.May(user, keys, KeyAccess.Write));
+            }
+
+            void Compare(in StoreRequest request, bool isAllowed)
+            {
+                AccessVerdict expected = !model.IsEnabled ? AccessVerdict.Allowed
+                    : !model.Logins.ContainsKey(user) ? AccessVerdict.Unauthenticated
+                    : isAllowed ? AccessVerdict.Allowed : AccessVerdict.Denied;
+                if (Admission.Of(rights, new NamedCaller(user), request).Verdict is var verdict && verdict != expected)
+                    throw new ViolationException($"AUTH at index {rights.Revision} a {request.Kind} of {user} is {verdict}; the model says {expected}");
+            }
+        }
+    }
+}
+
+/// <summary>A caller as a certificate names it.</summary>
+internal sealed class NamedCaller(string name) : ICaller
+{
+    public CallerMark MarkIn(AccessState rights) => rights.FindUser(name) is { } user ? new(CallerKind.User, user.Login) : default;
+}
