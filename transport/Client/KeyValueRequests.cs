@@ -50,6 +50,15 @@ internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax)
             throw new InvalidRequestException($"No key is longer than {keyBytesMax} bytes (raft.limits.max_key_bytes).", ErrorCodes.TooLarge);
     }
 
+    /// <summary>Why a query that came over the network is not answered; null: it is.</summary>
+    public RequestMistake? MistakeOf(StoreQuery query) => query switch
+    {
+        StoreQuery.Ranges ranges => ranges.Queries.Select(range => Rules.MistakeOf(range.Keys)).FirstOrDefault(static mistake => mistake is not null),
+        StoreQuery.Evaluate evaluate => Rules.MistakeOf(evaluate.Transaction),
+        StoreQuery.Lease { KeysAfter: { IsEmpty: false } after } => Rules.MistakeOfKey(after.Length),
+        _ => null,
+    };
+
     /// <summary>Whether a command that came over the network may enter the log.</summary>
     public bool MayPropose(EntryKind kind, ReadOnlySpan<byte> payload)
     {

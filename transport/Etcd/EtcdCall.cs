@@ -1,5 +1,3 @@
-using DEngine.Configuration;
-using DEngine.Engine;
 using DEngine.Etcd.Rpc;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
@@ -8,19 +6,15 @@ namespace DEngine.Etcd;
 
 /// <summary>What one call works with.</summary>
 /// <param name="Engine">For members and maintenance. It checks nothing: <see cref="Serving.AccessBinder"/> does.</param>
-/// <param name="PolicyClient">The store, on behalf of the caller. Its reads obey raft.read_consistency.allow_client_override.</param>
+/// <param name="Client">The store, on behalf of the caller.</param>
 /// <param name="Node">Remembers what it has answered.</param>
-internal readonly record struct EtcdCall(EmbeddedEngine Engine, IKeyValueClient PolicyClient, EtcdNode Node)
+internal readonly record struct EtcdCall(EmbeddedEngine Engine, IKeyValueClient Client, EtcdNode Node)
 {
-    /// <summary>The store, on behalf of the caller. Its reads always get the consistency that they ask for.</summary>
-    public IKeyValueClient Client => Engine.Options.ReadConsistency.AllowClientOverride ? PolicyClient : ((EngineClient)PolicyClient).OverridingReadPolicy();
-
     /// <summary>What is behind <see cref="Client"/>.</summary>
     public StoreCalls Store => StoreCalls.Of(Client);
 
     /// <summary>For a read that is not "serializable". Never eventual, whatever the node's default is: etcd's clients rely on it.</summary>
-    public ReadConsistency Linearizable =>
-        Engine.Options.ReadConsistency.DefaultPolicy == ReadPolicy.LeaseRead ? ReadConsistency.Lease : ReadConsistency.Linearizable;
+    public ReadConsistency Linearizable => Engine.StrongConsistency;
 
     /// <summary>A follower answers a write before it applies it. etcd does not, so its clients expect their own writes at the same node.</summary>
     public bool LagsBehindAnswers => Engine.StoreRevision < Node.AnsweredRevision;

@@ -1,5 +1,6 @@
 using System.Text;
 using DEngine.Protocol.KeyValue;
+using Google.Protobuf;
 using DEngine.Server.Http;
 using Grpc.Core;
 
@@ -30,8 +31,6 @@ internal static partial class EtcdErrors
 
     public static RpcException TooLarge() => Invalid("request is too large");
 
-    public static RpcException TooManyOperations() => Invalid("too many operations in txn request");
-
     public static RpcException TooManyRequests() => Of(StatusCode.ResourceExhausted, "too many requests");
 
     public static RpcException Compacted() => new(new Status(StatusCode.OutOfRange, CompactedText));
@@ -50,7 +49,7 @@ internal static partial class EtcdErrors
     {
         MistakeKind.EmptyKey => Invalid("key is not provided"),
         MistakeKind.TooLarge => TooLarge(),
-        MistakeKind.TooManyOperations => TooManyOperations(),
+        MistakeKind.TooManyOperations => Invalid("too many operations in txn request"),
         MistakeKind.DuplicateKey => Invalid("duplicate key given in txn request"),
         MistakeKind.TimeToLive => Of(StatusCode.OutOfRange, "too large lease TTL"),
         _ => Own(StatusCode.InvalidArgument, mistake.Message),
@@ -65,6 +64,8 @@ internal static partial class EtcdErrors
                 return known;
             case DEngineException refusal:
                 return new RpcException(Translate(refusal, node, context).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(refusal.Message) } });
+            case InvalidProtocolBufferException:
+                return Own(StatusCode.InvalidArgument, "a message of the stream is malformed");
             case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
                 return Stopped();
             case OperationCanceledException or IOException:

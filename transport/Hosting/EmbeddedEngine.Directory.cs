@@ -1,6 +1,7 @@
 using DEngine.Core.Nodes;
 using DEngine.Engine;
 using DEngine.Runtime.EventLoop;
+using DEngine.Threads;
 
 namespace DEngine;
 
@@ -11,6 +12,9 @@ public sealed partial class EmbeddedEngine
     private static readonly TimeSpan RescuePatience = TimeSpan.FromSeconds(20);
 
     private readonly CancellationTokenSource _stopsWatching = new();
+
+    /// <summary>Set by a timer, and when the node has learnt something that belongs into its identity.</summary>
+    private readonly AsyncSignal<RealThreads> _directoryDue = new();
     private Task _watching = Task.CompletedTask;
 
     /// <summary>
@@ -19,16 +23,19 @@ public sealed partial class EmbeddedEngine
     /// </summary>
     private async Task WatchDirectoryAsync()
     {
-        using var timer = new PeriodicTimer(DirectoryCheckInterval);
+        using var timer = new Timer(_ => _directoryDue.Set(), null, DirectoryCheckInterval, DirectoryCheckInterval);
+        using CancellationTokenRegistration stop = _stopsWatching.Token.Register(_directoryDue.Set);
         var quota = new QuotaLog(_log, NodeId, _loop.Counters[NodeNumber.LastIndex]);
         try
         {
-            while (await timer.WaitForNextTickAsync(_stopsWatching.Token).ConfigureAwait(false))
+            while (true)
             {
+                await _directoryDue.WaitAsync().ConfigureAwait(false);
+                _stopsWatching.Token.ThrowIfCancellationRequested();
                 if (_storage.FindFault() is not { } fault)
                 {
                     if (await EndsForLostFileAsync().ConfigureAwait(false)) return;
-                    EndOldPromises();
+                    UpdateIdentity();
                     quota.Check(_loop.Counters, _clock.Now);
                     continue;
                 }
@@ -40,7 +47,7 @@ public sealed partial class EmbeddedEngine
         catch (OperationCanceledException)
         {
             // The node stops, and must not take a loss of the last second for a clean end.
-            if (_storage.FindFault() is null) await EndsForLostFileAsync().ConfigureAwait(false);
+            if (_storage.FindFault() is null && !await EndsForLostFileAsync().ConfigureAwait(false)) UpdateIdentity();
         }
     }
 
@@ -86,15 +93,16 @@ public sealed partial class EmbeddedEngine
         return true;
     }
 
-    private void EndOldPromises()
+    private void UpdateIdentity()
     {
         try
         {
+            _storage.RememberLogins();
             _storage.RememberPromises();
         }
         catch (IOException)
         {
-            // The disk may be full. Until it works again the longer promise is remembered, which does no harm.
+            // The disk may be full. The next check tries again, and a longer promise does no harm meanwhile.
         }
     }
 

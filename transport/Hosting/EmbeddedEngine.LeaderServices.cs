@@ -1,4 +1,5 @@
 using DEngine.Engine;
+using DEngine.Network.Service;
 using DEngine.Protocol.Members;
 using Microsoft.Extensions.Logging;
 
@@ -11,7 +12,7 @@ public sealed partial class EmbeddedEngine
     internal ILogger Log => _log;
 
     /// <summary>The store, for a service that may write only while this node leads in <paramref name="term"/>; 0: no fence.</summary>
-    internal EngineClient ClientFencedBy(long term) => term == 0 ? _client : _client.FencedBy(term);
+    internal EngineClient ClientFencedBy(long term) => term == 0 ? _client : new(Service, RequestContext.Embedded with { Fence = term });
 
     /// <summary>The term in which a service may run, and for how much longer at least; null: it may not.</summary>
     /// <param name="service">May hold up a hand-over from now on, whatever the answer, until <see cref="OnServiceEnded"/>.</param>
@@ -36,7 +37,7 @@ public sealed partial class EmbeddedEngine
     internal async Task StepDownAsync(CancellationToken cancellationToken)
     {
         if (!IsLeader) return;
-        Task order = OrderAsync(MemberOrder.StepDown(new(NodeId)), cancellationToken);
+        Task order = OrderAsync(by: null, MemberOrder.StepDown(new(NodeId)), cancellationToken);
         await order.WaitAsync(_services.HandOverTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -3,6 +3,8 @@ using DEngine.Core.Nodes.Machines;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Engine.Texts;
+using DEngine.Network.Access;
+using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
 using DEngine.StateMachines;
@@ -30,7 +32,7 @@ public sealed partial class EmbeddedEngine
     /// <returns>The cluster's version.</returns>
     /// <exception cref="InvalidRequestException">A member runs older code; the message names it. Nothing has happened.</exception>
     public Task<int> RaiseVersionAsync(string name, CancellationToken cancellationToken = default) =>
-        OrderMachineAsync(new MachineControl.Raise(name), cancellationToken);
+        RaiseVersionAsync(by: null, name, cancellationToken);
 
     /// <summary>Has every node leave out the command on which a state machine has halted, and go on with those after it. At any node.</summary>
     /// <param name="name">Of the state machine.</param>
@@ -38,7 +40,7 @@ public sealed partial class EmbeddedEngine
     /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="InvalidRequestException">It has not halted on that entry, or a majority has applied it. Nothing has happened.</exception>
     public Task SkipCommandAsync(string name, long index, CancellationToken cancellationToken = default) =>
-        OrderMachineAsync(new MachineControl.Skip(name, index), cancellationToken);
+        SkipCommandAsync(by: null, name, index, cancellationToken);
 
     /// <summary>
     /// Declares one member's state of a halted state machine the right one, whatever was agreed before. The others take it from there, and theirs is lost. At any
@@ -49,7 +51,16 @@ public sealed partial class EmbeddedEngine
     /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="InvalidRequestException">It has not halted, or that member does not run it. Nothing has happened.</exception>
     public Task AdoptStateAsync(string name, uint nodeId, CancellationToken cancellationToken = default) =>
-        OrderMachineAsync(new MachineControl.Adopt(name, new NodeId(nodeId)), cancellationToken);
+        AdoptStateAsync(by: null, name, nodeId, cancellationToken);
+
+    internal Task<int> RaiseVersionAsync(Administrator? by, string name, CancellationToken cancellationToken) =>
+        OrderMachineAsync(by, new MachineControl.Raise(name), cancellationToken);
+
+    internal Task SkipCommandAsync(Administrator? by, string name, long index, CancellationToken cancellationToken) =>
+        OrderMachineAsync(by, new MachineControl.Skip(name, index), cancellationToken);
+
+    internal Task AdoptStateAsync(Administrator? by, string name, uint nodeId, CancellationToken cancellationToken) =>
+        OrderMachineAsync(by, new MachineControl.Adopt(name, new NodeId(nodeId)), cancellationToken);
 
     /// <summary>Why a command was not taken, by what this node knows; null: its state machine is not the reason.</summary>
     internal async Task<MachineRefusal?> ExplainRefusalAsync(byte[] command, bool isLeaderKnown, CancellationToken cancellationToken)
@@ -57,7 +68,7 @@ public sealed partial class EmbeddedEngine
         try
         {
             // The leader may have applied more than this node.
-            if (isLeaderKnown) await _client.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+            if (isLeaderKnown) _ = await Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
             return await AskLoopAsync((node, now) => node.Machines!.RefusalOf(command, now), cancellationToken).ConfigureAwait(false);
         }
         catch (DEngineException)
@@ -79,22 +90,23 @@ public sealed partial class EmbeddedEngine
         }
     }
 
-    private async Task<int> OrderMachineAsync(MachineControl.OfMachine order, CancellationToken cancellationToken)
+    private async Task<int> OrderMachineAsync(Administrator? by, MachineControl.OfMachine order, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(order.Name, "name");
-        await _client.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        _ = await Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         (bool isIsolating, string[] names) = await AskLoopAsync(
-            static (node, _) => (node.Machines!.Set.IsIsolating, node.Machines.Set.Replicas.ToArray().Select(replica => replica.Name).ToArray()),
+            by, static (node, _) => (node.Machines!.Set.IsIsolating, node.Machines.Set.Replicas.ToArray().Select(replica => replica.Name).ToArray()),
             cancellationToken).ConfigureAwait(false);
         if (!isIsolating)
             throw new InvalidRequestException("This needs feature level 0.2. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
         if (!names.Contains(order.Name))
             throw new InvalidRequestException($"This node has no state machine of that name. It has: [{string.Join(", ", names)}].");
-        ControlReply reply = ControlReply.Read(await _client.ProposeAsync(order.Name, CommandBuffer.Copy(order.ToBytes()), cancellationToken).ConfigureAwait(false));
+        var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = order.Name };
+        ControlReply reply = ControlReply.Read(await Service.ExecuteAsync(RequestContext.Embedded, CommandBuffer.Copy(order.ToBytes()), form, cancellationToken).ConfigureAwait(false));
         if (reply.Refusal.Length > 0) throw new InvalidRequestException(reply.Refusal);
 
         // So that the caller's next request at this node meets the effect.
-        await _client.CatchUpAsync(cancellationToken).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)Service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return reply.Version;
     }
 

@@ -1,7 +1,10 @@
 using DEngine.Core.Members;
 using DEngine.Core.Orders;
+using DEngine.Core.Service;
 using DEngine.Engine;
 using DEngine.Engine.Texts;
+using DEngine.Network.Access;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 
@@ -23,11 +26,8 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="NoLeaderException">No leader answered within <see cref="EngineServices.RequestTimeout"/>. Nothing was changed.</exception>
     /// <exception cref="NotReadyException">This node has stopped.</exception>
     /// <exception cref="UnknownOutcomeException">It may have been done, or may still be. Ask again.</exception>
-    public Task<bool> JoinMemberAsync(uint node, string? address = null, CancellationToken cancellationToken = default)
-    {
-        string? known = address is null ? null : EngineSettings.ToAddress(address) ?? throw new InvalidRequestException("An address is HOST:PORT.");
-        return OrderAsync(MemberOrder.Join(new NodeId(node), known), cancellationToken);
-    }
+    public Task<bool> JoinMemberAsync(uint node, string? address = null, CancellationToken cancellationToken = default) =>
+        OrderAsync(by: null, JoinOrder(node, address), cancellationToken);
 
     /// <summary>Makes a learner that has caught up a voter.</summary>
     /// <inheritdoc cref="JoinMemberAsync"/>
@@ -43,14 +43,14 @@ public sealed partial class EmbeddedEngine
     /// <param name="cancellationToken">Stops the waiting, not the order.</param>
     /// <inheritdoc cref="JoinMemberAsync"/>
     public Task<bool> ChangeMembersAsync(IEnumerable<uint> promote, IEnumerable<uint> remove, CancellationToken cancellationToken = default) =>
-        OrderAsync(MemberOrder.Change(promote.Select(node => new NodeId(node)), remove.Select(node => new NodeId(node))), cancellationToken);
+        OrderAsync(by: null, ChangeOrder(promote, remove), cancellationToken);
 
     /// <summary>Has the leader end its leader services and hand leadership over, and waits until that has happened.</summary>
     /// <param name="target">A voter; null for the one that is furthest along among those that answer.</param>
     /// <param name="cancellationToken">Stops the waiting, not the order.</param>
     /// <inheritdoc cref="JoinMemberAsync"/>
     public Task<bool> TransferLeadershipAsync(uint? target = null, CancellationToken cancellationToken = default) =>
-        OrderAsync(target is { } node ? MemberOrder.Transfer(new NodeId(node)) : MemberOrder.StepDown(default), cancellationToken);
+        OrderAsync(by: null, TransferOrder(target), cancellationToken);
 
     /// <summary>
     /// An operator's order for when the data directory of a voter was wiped or swapped for good: the member that the cluster knew is removed, and the node that
@@ -67,7 +67,17 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="UnknownOutcomeException">
     /// It is not over in time, <see cref="EngineServices.RequestTimeout"/>; catching up may take longer. Ask again: it goes on where it was.
     /// </exception>
-    public async Task ReplaceMemberAsync(uint node, CancellationToken cancellationToken = default)
+    public Task ReplaceMemberAsync(uint node, CancellationToken cancellationToken = default) => ReplaceMemberAsync(by: null, node, cancellationToken);
+
+    internal static MemberOrder JoinOrder(uint node, string? address) =>
+        MemberOrder.Join(new NodeId(node), address is null ? null : EngineSettings.ToAddress(address) ?? throw new InvalidRequestException("An address is HOST:PORT."));
+
+    internal static MemberOrder ChangeOrder(IEnumerable<uint> promote, IEnumerable<uint> remove) =>
+        MemberOrder.Change(promote.Select(node => new NodeId(node)), remove.Select(node => new NodeId(node)));
+
+    internal static MemberOrder TransferOrder(uint? target) => target is { } node ? MemberOrder.Transfer(new NodeId(node)) : MemberOrder.StepDown(default);
+
+    internal async Task ReplaceMemberAsync(Administrator? by, uint node, CancellationToken cancellationToken)
     {
         Replacement replacement = await AskLoopAsync((running, _) => Replacement.Of(new NodeId(node), running.Raft), cancellationToken)
             .ConfigureAwait(false);
@@ -80,7 +90,7 @@ public sealed partial class EmbeddedEngine
             {
                 if (!isFirst) await Task.Delay(OrderPause, cancellationToken).ConfigureAwait(false);
                 (step, voters) = await AskLoopAsync(
-                    (running, now) => (running.Advance(replacement, now), running.Raft.Membership.Voters.Length), cancellationToken)
+                    by, (running, now) => (running.Advance(replacement, now), running.Raft.Membership.Voters.Length), cancellationToken)
                     .ConfigureAwait(false);
                 if (step.Reason == ReplacementReason.NotLeader && !isFirst) throw new NoLeaderException(ReplacementText.NotLeaderAnyMore(NodeId, node), Leader);
                 if (step.Stage == ReplacementStage.Refused) throw new InvalidRequestException(Advise(ReplacementText.Of(step, NodeId, node)));
@@ -100,7 +110,7 @@ public sealed partial class EmbeddedEngine
     /// <summary>The members, with every change that was done when this was called. A witness cannot catch up, and says what it knows.</summary>
     internal async Task<IReadOnlyList<EngineMember>> GetCurrentMembersAsync(CancellationToken cancellationToken)
     {
-        if (!Metrics.IsWitness) await _client.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        if (!Metrics.IsWitness) _ = await Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         return (await GetStatusAsync(cancellationToken).ConfigureAwait(false)).Members;
     }
 
@@ -116,33 +126,39 @@ public sealed partial class EmbeddedEngine
         }
     }
 
-    private Task<bool> OrderAsync(MemberOrder order, CancellationToken cancellationToken) =>
-        OrderAsync(order, _services.RequestTimeout, errorOf: null, cancellationToken);
+    internal Task<bool> OrderAsync(Administrator? by, MemberOrder order, CancellationToken cancellationToken) =>
+        OrderAsync(by, order, _services.RequestTimeout, errorOf: null, cancellationToken);
 
+    /// <param name="by">Null: the application.</param>
     /// <param name="order">What the members are to become.</param>
     /// <param name="patience">How long it may wait for its turn.</param>
     /// <param name="errorOf">Makes another API's error of a refusal, which has changed nothing, and of our words for it.</param>
     /// <param name="cancellationToken">Stops the waiting, not the order.</param>
-    internal async Task<bool> OrderAsync(MemberOrder order, TimeSpan patience, Func<OrderStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
+    internal async Task<bool> OrderAsync(
+        Administrator? by, MemberOrder order, TimeSpan patience, Func<OrderStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
     {
         if (!order.IsWellFormed) throw new InvalidRequestException($"Name 1 to {MemberOrder.NodesMax} nodes, each once, by numbers from 1 on.");
         cancellationToken.ThrowIfCancellationRequested();
-        (OrderAnswer answer, bool mayHaveActed) = await SubmitAsync(order, patience, cancellationToken).ConfigureAwait(false);
+        (OrderAnswer answer, bool mayHaveActed) = await SubmitAsync(by, order, patience, cancellationToken).ConfigureAwait(false);
 
         // The leader may be waiting for its services. It runs the same application, so this node knows for how long.
         if (answer.Status == OrderStatus.Busy && !mayHaveActed && LeaderServices.StopTimeout is { Ticks: > 0 } longer)
-            (answer, mayHaveActed) = await SubmitAsync(order, longer, cancellationToken).ConfigureAwait(false);
+            (answer, mayHaveActed) = await SubmitAsync(by, order, longer, cancellationToken).ConfigureAwait(false);
         if (answer.Status == OrderStatus.Done) return mayHaveActed;
         string reason = Advise(OrderText.Of(order, answer));
         if (mayHaveActed) throw new UnknownOutcomeException($"The order may have been carried out, or may still be: give it again. The last answer was: {reason}");
+        if (by is not null && answer.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)
+            throw Access.Refuse(by.Caller, answer.Status == OrderStatus.Denied ? AccessVerdict.Denied : AccessVerdict.Unauthenticated, StoreRequest.OfRoot(by.Operation));
         throw answer.Status is OrderStatus.NoLeader or OrderStatus.Confirming
             ? new NoLeaderException($"{reason} Nothing was changed.", null)
             : errorOf?.Invoke(answer.Status, $"{reason} Nothing was changed.") ?? new InvalidRequestException($"{reason} Nothing was changed.");
     }
 
-    private async Task<OrderResult> SubmitAsync(MemberOrder order, TimeSpan patience, CancellationToken cancellationToken)
+    private async Task<OrderResult> SubmitAsync(Administrator? by, MemberOrder order, TimeSpan patience, CancellationToken cancellationToken)
     {
-        PendingOrder pending = await AskLoopAsync((running, now) => running.SubmitOrder(order, now + patience), cancellationToken).ConfigureAwait(false);
+        PendingOrder pending = await AskLoopAsync(
+            by, (running, now) => by is null ? running.SubmitOrder(order, now + patience) : running.SubmitOrder(order, now + patience, AccessGate.MarkOf(by, running)),
+            cancellationToken).ConfigureAwait(false);
         try
         {
             while (true)

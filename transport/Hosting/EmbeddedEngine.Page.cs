@@ -1,14 +1,14 @@
 using DEngine.Network.Access;
-using DEngine.Store;
+using DEngine.Store.Browsing;
 
 namespace DEngine;
 
 /// <content>What the live page shows beside status and metrics.</content>
 public sealed partial class EmbeddedEngine
 {
-    internal StoreService StoreService => _client.Service;
+    internal BrowseService Browsing => new(Service);
 
-    internal bool HasKeys => _client.HasStore && !Metrics.IsWitness;
+    internal bool HasKeys => Service.Store is not null && !Metrics.IsWitness;
 
     internal bool UsesTls => _options.Tls.EnableTls;
 

@@ -3,6 +3,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Engine;
+using DEngine.Network.Access;
 using DEngine.Protocol.Messages;
 using DEngine.StateMachines;
 using DEngine.Storage.Backups;
@@ -31,15 +32,18 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="NoLeaderException">No leader could confirm what is up to date.</exception>
     /// <exception cref="NotReadyException">The node is stopping or has stopped, its state is in doubt, or it has applied nothing.</exception>
     /// <exception cref="OverloadedException">Two backups are being written already.</exception>
-    public async Task<long> WriteSnapshotAsync(
-        Stream destination, ReadConsistency consistency = ReadConsistency.Linearizable, CancellationToken cancellationToken = default)
+    public Task<long> WriteSnapshotAsync(
+        Stream destination, ReadConsistency consistency = ReadConsistency.Linearizable, CancellationToken cancellationToken = default) =>
+        WriteSnapshotAsync(by: null, destination, consistency, cancellationToken);
+
+    internal async Task<long> WriteSnapshotAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(destination);
         try
         {
             if (Interlocked.Increment(ref _backups) > BackupsMax)
                 throw new OverloadedException($"This node is writing {BackupsMax} backups already. Ask again later, or another node.");
-            return await WriteCaptureAsync(destination, consistency, cancellationToken).ConfigureAwait(false);
+            return await WriteCaptureAsync(by, destination, consistency, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
@@ -47,11 +51,11 @@ public sealed partial class EmbeddedEngine
         }
     }
 
-    private async Task<long> WriteCaptureAsync(Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
+    private async Task<long> WriteCaptureAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
     {
-        await _client.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
+        _ = await Service.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
 
-        using SnapshotCapture capture = await CaptureAsync(cancellationToken).ConfigureAwait(false);
+        using SnapshotCapture capture = await CaptureAsync(by, cancellationToken).ConfigureAwait(false);
         if (capture.Last.Index == 0)
         {
             throw new NotReadyException(
@@ -75,12 +79,12 @@ public sealed partial class EmbeddedEngine
         return capture.Last.Index;
     }
 
-    private async Task<SnapshotCapture> CaptureAsync(CancellationToken cancellationToken)
+    private async Task<SnapshotCapture> CaptureAsync(Administrator? by, CancellationToken cancellationToken)
     {
         for (TimeSpan began = _clock.Now; _clock.Now - began < BackupPatience; await Task.Delay(MachinePause, cancellationToken).ConfigureAwait(false))
         {
             // Not cancelled: a capture that no caller takes would keep old values for good.
-            if (await AskLoopAsync(static (node, _) => node.CanCapture ? node.Capture() : null, CancellationToken.None).ConfigureAwait(false) is { } capture)
+            if (await AskLoopAsync(by, static (node, _) => node.CanCapture ? node.Capture() : null, CancellationToken.None).ConfigureAwait(false) is { } capture)
                 return capture;
         }
 

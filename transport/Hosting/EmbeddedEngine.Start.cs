@@ -7,15 +7,17 @@ using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
+using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Engine;
 using DEngine.Engine.Texts;
 using DEngine.Network;
+using DEngine.Network.Access;
 using DEngine.Network.Clients;
 using DEngine.Network.Limits;
 using DEngine.Network.Peers;
+using DEngine.Network.Service;
 using DEngine.Protocol.Identity;
-using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Runtime.EventLoop;
@@ -57,8 +59,7 @@ public sealed partial class EmbeddedEngine
         node = node with { Raft = node.Raft with { KnownLevel = services.KnownLevel } };
         NodeStart start = storage.Recovery.Begin(identity.Node, listed, node, storage.StateMachine, storage.Life.Stamp);
         start = start with { OnApplying = services.Progress!.OnApplying };
-        _slowDisk = new SlowDiskLog(_log, NodeId);
-        var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, OnSyncTimed, OnScrubbed, SetDirectory);
+        var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, Metrics.RecordSync, OnScrubbed, SetDirectory);
         _loop = new NodeLoop(start, ports, EngineSettings.ToLoop(options) with { HandOverTimeout = services.HandOverTimeout }, RandomSeed());
         _loop.OnStall = new StallLog(_log, NodeId, services.StateMachines.Keys).OnStall;
         _loop.OnSynced += Metrics.CountSync;
@@ -69,23 +70,30 @@ public sealed partial class EmbeddedEngine
             Advise = Advise,
             WhyStalled = () => _membersLog.Leading.WhyStalled,
         };
-        _client = new EngineClient(_loop, storage.Reader, requests, _clock, services.RequestTimeout, ConsistencyOf, () => Leader, _condition, Metrics)
+        IStore? store = IStoreHolder.StoreIn(storage.StateMachine);
+        _watches = StartWatches(store);
+        var errors = new RequestErrors(services.RequestTimeout, () => _condition.WhyRefused, () => _condition.WhyNotReady, () => Leader);
+        Service = new StoreService(_loop, storage.Reader, _clock, errors, new AuditLog(NodeId))
         {
-            Node = options.Cluster.NodeId,
-            HasStore = options.Storage.StateMachine != StateMachineKind.None,
+            Node = NodeId,
+            Store = store,
+            Limits = requests,
+            Reads = new ReadRule(EngineSettings.ToConsistency(options.ReadConsistency.DefaultPolicy), options.ReadConsistency.AllowClientOverride),
+            ReadCounts = Metrics.ReadCounts,
+            Watches = new WatchReader(_watches).WatchAsync,
         };
-        StartAccess();
-        _client.Service = new StoreService(IStoreHolder.StoreIn(storage.StateMachine), _client) { Watches = StartWatches() };
+        _client = new EngineClient(Service, RequestContext.Embedded);
+        StartAudit();
         _port = new TcpPort(listener, new TcpPortServices
         {
             Identity = identity with { ConnectedAs = _network.ConnectedAs },
-            Clients = new ClientServices(_loop, storage.Reader, requests.MayPropose, asked => Metrics.Counted(ConsistencyOf(asked)))
+            Clients = new ClientServices(_loop, storage.Reader, requests.MayPropose, asked => Service.Reads.Of(asked))
             {
                 Members = _board.ForClients,
-                HasStore = _client.HasStore,
+                HasStore = store is not null,
                 KeyBytesMax = options.Limits.MaxKeyBytes,
                 OnUnreadable = observer.OnUnreadable,
-                StoreService = _client.Service.ForNativeClients(requests.Rules),
+                StoreService = Service,
             },
             IsMember = (peer, directory) => _loop.Counters.Members.Find(peer) is { Identity: var known } && (known.IsNone || known == directory),
             Observer = observer,
@@ -97,7 +105,7 @@ public sealed partial class EmbeddedEngine
             Tls = _tls?.Acceptor,
         }, transport);
         SetDirectory(_loop.Directory);
-        Metrics.ObserveWatches(() => _client.Service.OpenWatches);
+        Metrics.ObserveWatches(() => _watches?.Count ?? 0);
         Metrics.Attach(_loop, () => _network.DroppedFrames, _port, transport.ConnectionsMax);
     }
 
@@ -248,10 +256,11 @@ public sealed partial class EmbeddedEngine
         return _network.AddressOf(id) ?? _options.Cluster.InitialCluster.FirstOrDefault(member => member.Id == id.Value)?.Address ?? "";
     }
 
-    private ReadConsistency ConsistencyOf(ReadConsistency? asked)
+    private WatchHub? StartWatches(IStore? store)
     {
-        bool mayAsk = _options.ReadConsistency.AllowClientOverride;
-        return mayAsk && asked is { } consistency ? consistency : EngineSettings.ToConsistency(_options.ReadConsistency.DefaultPolicy);
+        if (store is null) return null;
+        var guard = new WatchGuard(_loop, _condition, _clock, TimeSpan.FromMilliseconds(_options.Election.ElectionTimeoutMaxMs));
+        return new WatchHub(store, _options.Watch, guard, OnFatal);
     }
 
     /// <summary>At the start, and then on the loop thread.</summary>
@@ -259,6 +268,7 @@ public sealed partial class EmbeddedEngine
     {
         _network.SetDirectory(stamp);
         _port.SetDirectory(stamp);
+        if (_storage.OnLogins(stamp.Logins)) _directoryDue.Set();
     }
 
     /// <summary>On the log's or the snapshots' thread.</summary>

@@ -48,7 +48,9 @@ public sealed partial class EmbeddedEngine
         EngineLog.Stopping(_log, NodeId);
         Task servicesEnded = LeaderServices.CloseAsync();
         if (Volatile.Read(ref _hasFailed) == 0) await EndAsync(() => servicesEnded, LeaderServices.StopTimeout + PartPatience).ConfigureAwait(false);
-        EndWatches();
+
+        // Before HTTP is drained, which would wait for its streams.
+        _watches?.Dispose();
         await EndAsync(DrainHttpAsync, PartPatience).ConfigureAwait(false);
         _board.Close();
         await Task.WhenAny(_dispatching, Task.Delay(_services.HandOverTimeout)).ConfigureAwait(false);

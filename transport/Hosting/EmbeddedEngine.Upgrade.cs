@@ -1,6 +1,7 @@
 using System.Globalization;
 using DEngine.Core.Members;
 using DEngine.Engine;
+using DEngine.Network.Access;
 
 namespace DEngine;
 
@@ -17,12 +18,14 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="InvalidRequestException">This node does not lead, or a member is silent.</exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     /// <exception cref="UnknownOutcomeException">It is not committed in time, <see cref="EngineServices.RequestTimeout"/>. Ask again.</exception>
-    public async Task<string> UpgradeAsync(CancellationToken cancellationToken = default)
+    public Task<string> UpgradeAsync(CancellationToken cancellationToken = default) => UpgradeAsync(by: null, cancellationToken);
+
+    internal async Task<string> UpgradeAsync(Administrator? by, CancellationToken cancellationToken)
     {
         TimeSpan deadline = _clock.Now + _services.RequestTimeout;
         while (true)
         {
-            (MembershipStatus status, Membership members) = await RaiseFeatureLevelAsync(cancellationToken).ConfigureAwait(false);
+            (MembershipStatus status, Membership members) = await RaiseFeatureLevelAsync(by, cancellationToken).ConfigureAwait(false);
             if (status == MembershipStatus.Unchanged)
             {
                 LevelLog.NameOlderMembers(_log, NodeId, members);
@@ -38,6 +41,6 @@ public sealed partial class EmbeddedEngine
         }
     }
 
-    private Task<(MembershipStatus Status, Membership Members)> RaiseFeatureLevelAsync(CancellationToken cancellationToken) =>
-        AskLoopAsync(static (node, now) => (node.Raft.RaiseFeatureLevel(now, out _), node.Raft.Membership), cancellationToken);
+    private Task<(MembershipStatus Status, Membership Members)> RaiseFeatureLevelAsync(Administrator? by, CancellationToken cancellationToken) =>
+        AskLoopAsync(by, static (node, now) => (node.Raft.RaiseFeatureLevel(now, out _), node.Raft.Membership), cancellationToken);
 }

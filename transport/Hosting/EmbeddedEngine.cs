@@ -6,15 +6,17 @@ using DEngine.Core.Raft;
 using DEngine.Core.Recovery;
 using DEngine.Core.Replication;
 using DEngine.Core.StateMachine;
-using DEngine.Core.StateMachine.Access;
 using DEngine.Engine;
 using DEngine.Engine.Texts;
 using DEngine.Network;
+using DEngine.Network.Access;
 using DEngine.Network.Peers;
+using DEngine.Network.Service;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Runtime.EventLoop;
 using DEngine.StateMachines;
+using DEngine.Store;
 using DEngine.Threads;
 using Microsoft.Extensions.Logging;
 
@@ -34,6 +36,9 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     private readonly EngineObserver _observer;
     private readonly MembersLog _membersLog;
     private readonly EngineClient _client;
+
+    /// <summary>Null: the node has no store.</summary>
+    private readonly WatchHub? _watches;
     private readonly NodeCondition _condition;
     private readonly NodeLoop _loop;
     private readonly PeerNetwork _network;
@@ -77,6 +82,16 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <summary>The committed members in order of id, as soon as this node knows any, then after every change. Else as <see cref="LeaderChanges"/>.</summary>
     public IAsyncEnumerable<IReadOnlyList<MemberDescription>> MembershipChanges => _board.Members;
 
+    /// <summary>Where every face sends its requests.</summary>
+    internal StoreService Service { get; }
+
+    /// <inheritdoc cref="Core.Service.ReadRule.Strong"/>
+    internal ReadConsistency StrongConsistency => Service.Reads.Strong;
+
+    /// <summary>The revision of the last change that this node has applied; 1 without a store.</summary>
+    /// <exception cref="NotReadyException">The node has stopped.</exception>
+    internal long StoreRevision => _watches?.Newest.StoreRevision ?? 1;
+
     /// <summary>One of <see cref="EngineServices.StateMachines"/>, through this node.</summary>
     /// <param name="name">Null: the only one of that type.</param>
     /// <exception cref="InvalidOperationException">There is no such state machine, or more than one.</exception>
@@ -86,7 +101,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <summary>The same for a service that may write only while this node leads in <paramref name="term"/>; 0: no fence.</summary>
     internal IReplicated<TMachine> StateMachineFencedBy<TMachine>(string? name, long term)
         where TMachine : class, IStateMachine =>
-        new Replicated<TMachine>(this, _storage.Machines.Find<TMachine>(name), ClientFencedBy(term), _options.Limits.MaxValueBytes);
+        new Replicated<TMachine>(this, _storage.Machines.Find<TMachine>(name), RequestContext.Embedded with { Fence = term }, _options.Limits.MaxValueBytes);
 
     /// <summary>The node and its cluster as it sees them now.</summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
@@ -103,11 +118,14 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// Nothing has happened: this node is not recovering, does not count (<see cref="EngineStatus.Standing"/>), or a longer log would be given up.
     /// </exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
-    public async Task<LossAcceptance> AcceptLossAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default)
+    public Task<LossAcceptance> AcceptLossAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>
+        AcceptLossAsync(by: null, giveUp, cancellationToken);
+
+    internal async Task<LossAcceptance> AcceptLossAsync(Administrator? by, IEnumerable<uint>? giveUp, CancellationToken cancellationToken)
     {
         NodeId[] givenUp = [.. (giveUp ?? []).Select(node => new NodeId(node))];
         (LossAnswer answer, long last, long readable) = await AskLoopAsync(
-            (node, now) => (node.AcceptLoss(now, givenUp), node.Raft.Log.LastIndex, node.ReadableIndex),
+            by, (node, now) => (node.AcceptLoss(now, givenUp), node.Raft.Log.LastIndex, node.ReadableIndex),
             cancellationToken).ConfigureAwait(false);
         return answer.Outcome switch
         {
@@ -125,15 +143,22 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
         };
     }
 
+    /// <summary>Whether a read that asks for this consistency gets it.</summary>
+    internal bool Grants(ReadConsistency asked) => Service.Reads.Of(asked) == asked;
+
+    private Task<TResult> AskLoopAsync<TResult>(Func<Node, TimeSpan, TResult> ask, CancellationToken cancellationToken) => AskLoopAsync(by: null, ask, cancellationToken);
+
     /// <summary>Waits for what the loop answers.</summary>
+    /// <param name="by">Is judged again in the same step; null: the application asks.</param>
+    /// <param name="ask">Runs on the loop.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="NotReadyException">It has ended.</exception>
-    private async Task<TResult> AskLoopAsync<TResult>(Func<Node, TimeSpan, TResult> ask, CancellationToken cancellationToken)
+    private async Task<TResult> AskLoopAsync<TResult>(Administrator? by, Func<Node, TimeSpan, TResult> ask, CancellationToken cancellationToken)
     {
         try
         {
-            Func<AccessState, DEngineException?>? recheck = Access.RecheckOfRequest();
             DEngineException? refusal = null;
-            TResult? answer = await _loop.CallAsync((node, now) => (refusal = recheck?.Invoke(node.Logins.Deciding(hasCaughtUp: true, isJudgedAgain: true)!)) is null ? ask(node, now) : default, cancellationToken)
+            TResult? answer = await _loop.CallAsync((node, now) => by is null || (refusal = Access.RefusalOf(by, node)) is null ? ask(node, now) : default, cancellationToken)
                 .ConfigureAwait(false);
             return refusal is null ? answer! : throw refusal;
         }

@@ -220,14 +220,8 @@ public sealed partial class EngineMetrics : IDisposable
 
     internal void ObserveWatches(Func<long> count) => _meter.CreateObservableGauge("dengine_store_watches", count, null, "Open watches on this node");
 
-    internal void CountRead(ReadConsistency consistency) => Interlocked.Increment(ref _reads[(int)consistency]);
-
-    /// <summary>For native clients, whose connection asks once for each read which consistency it gets.</summary>
-    internal ReadConsistency Counted(ReadConsistency consistency)
-    {
-        CountRead(consistency);
-        return consistency;
-    }
+    /// <summary>By consistency; the node's service counts.</summary>
+    internal long[] ReadCounts => _reads;
 
     internal void OnOpened(in LogRecovery found)
     {

@@ -43,7 +43,7 @@ public sealed record EngineStatus
     /// <summary>Last index in the newest snapshot; 0 without one.</summary>
     public long SnapshotIndex => Numbers[NodeNumber.SnapshotIndex.Position];
 
-    /// <summary>What the cluster's log may hold, by the first version that reads it: see <see cref="EmbeddedEngine.UpgradeAsync"/>. Example: 0.1.</summary>
+    /// <summary>What the cluster's log may hold, by the first version that reads it: see <see cref="EmbeddedEngine.UpgradeAsync(CancellationToken)"/>. Example: 0.1.</summary>
     public required string FeatureLevel { get; init; }
 
     /// <summary>Digest of everything applied up to <see cref="AppliedIndex"/>; equal on every node that has applied as far.</summary>
@@ -112,7 +112,7 @@ public sealed record EngineMember
 
     /// <summary>
     /// Of a voter "active". Of a learner "promotable", "read_only", or "no_vote" when it waits for an operator or its replacement is not over. "replaced": it
-    /// runs on another directory than the members know, which only the leader knows (<see cref="EmbeddedEngine.ReplaceMemberAsync"/>).
+    /// runs on another directory than the members know, which only the leader knows (<see cref="EmbeddedEngine.ReplaceMemberAsync(uint, CancellationToken)"/>).
     /// "not_joined": this node has no log yet, and shows a learner of its file.
     /// </summary>
     public required string Status { get; init; }

@@ -45,6 +45,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private readonly PeerConnections<Socket> _heartbeats = new();
     private readonly ConcurrentDictionary<Socket, HistoryId> _histories = new();
     private readonly Lock _peersGate = new();
+    private readonly ClientServices? _clients;
     private volatile HandshakeIdentity _identity;
     private Task _accepting = Task.CompletedTask;
     private volatile bool _isStopping;
@@ -63,6 +64,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(services);
         _listeners = listeners;
         _services = services;
+        _clients = services.Clients?.Served();
         _options = options;
         _places = new ConnectionPlaces(options.ConnectionsMax, options.SparePlaces);
         _memory = new ByteBudget(options.ClientBytesMax);
@@ -317,9 +319,9 @@ public sealed partial class TcpPort : IAsyncDisposable
     private Task<string?> RunAcceptedAsync(Socket socket, Stream stream, IPAddress source, string? certificateName, ClientHello hello, ReadOnlyMemory<byte> received) =>
         hello.Role != ConnectionRole.Client
             ? RunPeerAsync(socket, stream, source, hello, received)
-            : new ClientConnection(stream, _services.Clients, _options, _memory, _readMemory, hello.FrameBytesMax)
+            : new ClientConnection(stream, _clients!, _options, _memory, _readMemory, hello.FrameBytesMax)
             {
-                Store = hello.VersionMax >= Handshake.StoreVersion ? _services.Clients.StoreService : null,
+                SpeaksStore = hello.VersionMax >= Handshake.StoreVersion && _services.Clients.StoreService is not null,
                 Node = _identity.Node,
                 Origin = source.ToString(),
                 History = () => _identity.Directory.History,

@@ -1,40 +1,27 @@
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Network.Access;
+using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Access;
 
-/// <summary>A node that lags lets an anonymous caller in, and learns only afterwards that authentication is on.</summary>
+/// <summary>Nodes that do not know the present users: they lag, have no leader, or have lost the entries.</summary>
 public sealed class LateAuthenticationTests
 {
     [Fact]
-    public async Task The_caller_gets_no_backup_and_changes_no_member()
+    public async Task A_caller_admitted_before_logins_were_on_gets_no_backup_and_changes_no_member()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         EmbeddedEngine engine = await cluster.LeaderAsync();
         using var backup = new MemoryStream();
-        TaskCompletionSource admitted = new(), secured = new();
-        Task<string[]> request = Task.Run(async () =>
-        {
-            await engine.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin), "test", CancellationToken.None);
-            admitted.SetResult();
-            await secured.Task;
-            return new[]
-            {
-                await SecuredCluster.OutcomeOfAsync(() => engine.WriteSnapshotAsync(backup)),
-                await SecuredCluster.OutcomeOfAsync(() => engine.TransferLeadershipAsync(1)),
-            };
-        });
-
-        await admitted.Task;
+        Administrator stranger = await AdmitAsync(engine, user: null);
         await SecuredCluster.SecureAsync(engine);
-        secured.SetResult();
 
-        Assert.Equal([ErrorCodes.Unauthenticated, ErrorCodes.Unauthenticated], await request);
+        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.WriteSnapshotAsync(stranger, backup, ReadConsistency.Linearizable, default)));
+        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.OrderAsync(stranger, EmbeddedEngine.TransferOrder(1), default)));
         Assert.Equal(0, backup.Length);
     }
 
     [Fact]
-    [Trait("Size", "Long")]
     public async Task A_node_without_a_leader_administers_by_the_users_in_its_log()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2);
@@ -45,11 +32,98 @@ public sealed class LateAuthenticationTests
         for (int node = 1; node <= 2; node++) await cluster.StopNodeAsync(node);
         RecoveryTests.PutBack(cluster, 1, killed);
         EmbeddedEngine alone = await cluster.StartNodeAsync(1);
-        Assert.False(alone.Access.IsEnabled);
 
-        Assert.Equal([ErrorCodes.Unauthenticated, ErrorCodes.PermissionDenied, "ok"], await Task.WhenAll(OutcomeAsync(null), OutcomeAsync("app"), OutcomeAsync("root")));
-
-        Task<string> OutcomeAsync(string? user) => SecuredCluster.OutcomeOfAsync(async () =>
-            await alone.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, user is null ? null : await alone.TokenOfAsync(user)), "/accept-loss", CancellationToken.None));
+        Assert.Equal([ErrorCodes.Unauthenticated, ErrorCodes.PermissionDenied, "ok"], await Task.WhenAll(OutcomeAsync(alone, null), OutcomeAsync(alone, "app"), OutcomeAsync(alone, "root")));
     }
+
+    [Fact]
+    public async Task A_node_that_may_have_missed_the_switch_gives_root_alone_a_backup_with_roots_hash()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(2);
+        await SecuredCluster.SecureAsync(cluster.Any);
+        await cluster.Any.Client.Auth.DisableAsync();
+        Assert.Equal("ok", await OutcomeAsync(cluster.Any, null));
+        await cluster.StopNodeAsync(2);
+
+        Assert.Equal([ErrorCodes.Unauthenticated, "ok"], await Task.WhenAll(OutcomeAsync(cluster.Any, null), OutcomeAsync(cluster.Any, "root")));
+    }
+
+    [Fact]
+    public async Task A_node_that_has_missed_the_switch_hears_of_it_from_a_peer_without_a_leader()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(5);
+        for (int node = 4; node <= 5; node++) await cluster.StopNodeAsync(node);
+        await SecuredCluster.SecureAsync(cluster.Any);
+        await cluster.Any.Client.PutAsync("after", "the switch");
+        await cluster.Any.Client.GetAsync("after");
+        for (int node = 3; node >= 1; node--) await cluster.StopNodeAsync(node);
+
+        await cluster.StartNodeAsync(1);
+        EmbeddedEngine late = await cluster.StartNodeAsync(5);
+        await EngineCluster.UntilAsync(() => late.Access.IsEnabled);
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => late.ClientWith(token: null).GetAsync("any", ReadConsistency.Eventual).AsTask());
+    }
+
+    [Fact]
+    public async Task A_loss_of_all_users_is_accepted_by_root_alone_and_leaves_logins_on_until_they_are_turned_off()
+    {
+        await using EngineCluster cluster = await LoseUsersAsync();
+        for (int node = 2; node <= 3; node++) await cluster.StartNodeAsync(node);
+        await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.IsMajorityLost));
+        foreach (EmbeddedEngine engine in cluster.Running)
+        {
+            Assert.Equal(ErrorCodes.Unauthenticated, await OutcomeAsync(engine, null));
+            Administrator root = await engine.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "/accept-loss", isJudgedAgain: false, default);
+            await engine.AcceptLossAsync(root, [1], default);
+        }
+
+        await cluster.UntilLoggedAsync("turns them on again");
+        await EngineCluster.UntilAsync(async () => (await cluster.Any.Client.Auth.ListUsersAsync()).Any(user => user is { Name: "root", HasPassword: false, Roles.Count: 1 }));
+        foreach (EmbeddedEngine engine in cluster.Running) await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(token: null).PutAsync("k", "v").AsTask());
+
+        await cluster.Any.Client.Auth.DisableAsync();
+        for (int node = 2; node <= 3; node++) await cluster.StopNodeAsync(node);
+        for (int node = 2; node <= 3; node++) await cluster.StartNodeAsync(node);
+        await cluster.LeaderAsync();
+        foreach (EmbeddedEngine engine in cluster.Running) await engine.ClientWith(token: null).PutAsync("k", "v");
+    }
+
+    [Fact]
+    public async Task A_backup_of_a_directory_that_has_lost_its_users_requires_logins()
+    {
+        await using EngineCluster damaged = await LoseUsersAsync();
+        using var backup = new MemoryStream();
+        await EmbeddedEngine.SaveDirectoryAsync(damaged.DirectoryOf(2), backup);
+
+        await using var cluster = new EngineCluster(1);
+        backup.Position = 0;
+        await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
+        EmbeddedEngine restored = await cluster.StartNodeAsync(1);
+        Assert.Equal("kept", (await restored.Client.GetAsync("before"))?.ValueText);
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => restored.ClientWith(token: null).GetAsync("before").AsTask());
+    }
+
+    /// <summary>Three stopped nodes with logins on. The logs of nodes 2 and 3 are damaged at the first user.</summary>
+    private static async Task<EngineCluster> LoseUsersAsync()
+    {
+        EngineCluster cluster = await EngineCluster.StartAsync(3);
+        await cluster.Any.Client.PutAsync("before", "kept");
+        await SecuredCluster.SecureAsync(cluster.Any);
+        foreach (EmbeddedEngine engine in cluster.Running) await engine.Client.GetAsync("before");
+        for (int node = 1; node <= 3; node++) await cluster.StopNodeAsync(node);
+        for (int node = 2; node <= 3; node++)
+        {
+            string log = Directory.GetFiles(cluster.DirectoryOf(node), "wal-*.log").Min()!;
+            byte[] bytes = await File.ReadAllBytesAsync(log);
+            bytes.AsSpan(bytes.AsSpan().IndexOf("root"u8), 16).Clear();
+            await File.WriteAllBytesAsync(log, bytes);
+        }
+
+        return cluster;
+    }
+
+    private static async Task<Administrator> AdmitAsync(EmbeddedEngine engine, string? user) =>
+        await engine.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, user is null ? null : await engine.TokenOfAsync(user)), "/snapshot", isJudgedAgain: false, default);
+
+    private static Task<string> OutcomeAsync(EmbeddedEngine engine, string? user) => SecuredCluster.OutcomeOfAsync(() => AdmitAsync(engine, user));
 }

@@ -104,8 +104,8 @@ public sealed class LoginTests
         await engine.Client.Auth.GrantRoleAsync("service", "narrow");
         Caller service = Caller.From(SecuredCluster.Origin, certificateName: "service");
         await engine.ClientFor(service).PutAsync("own/k", "v");
-        await Assert.ThrowsAsync<PermissionDeniedException>(() => engine.Access.DemandRootAsync(service, "backup", CancellationToken.None));
-        await engine.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "backup", CancellationToken.None);
+        await Assert.ThrowsAsync<PermissionDeniedException>(() => engine.Access.DemandRootAsync(service, "backup", isJudgedAgain: false, CancellationToken.None));
+        await engine.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "backup", isJudgedAgain: false, CancellationToken.None);
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientFor(Caller.From(SecuredCluster.Origin, certificateName: "other")).GetAsync("own/k").AsTask());
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.TokenOfAsync("service", password: ""));
     }

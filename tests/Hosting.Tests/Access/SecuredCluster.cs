@@ -44,7 +44,7 @@ internal static class SecuredCluster
     });
 
     public static Task<string> TokenOfAsync(this EmbeddedEngine engine, string user, string? password = null, string origin = Origin) =>
-        engine.Access.IssueTokenAsync(user, password ?? PasswordOf(user), origin, CancellationToken.None);
+        engine.IssueTokenAsync(user, password ?? PasswordOf(user), origin, CancellationToken.None);
 
     /// <summary>As HTTP and gRPC get it.</summary>
     public static IKeyValueClient ClientWith(this EmbeddedEngine engine, string? token) => engine.ClientFor(Caller.From(Origin, token));

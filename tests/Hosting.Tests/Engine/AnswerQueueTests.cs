@@ -1,6 +1,6 @@
 using System.Buffers;
 using DEngine.Core.StateMachine;
-using DEngine.Engine;
+using DEngine.Network.Service;
 
 namespace DEngine.Hosting.Tests.Engine;
 
@@ -10,7 +10,7 @@ public sealed class AnswerQueueTests
     private static readonly AsyncLocal<int> Identity = new();
 
     [Fact]
-    public async Task A_caller_that_blocks_after_its_answer_holds_up_no_other()
+    public async Task A_long_read_holds_up_no_other_answer()
     {
         var queue = new AnswerQueue();
         var second = new TaskCompletionSource();
@@ -58,7 +58,7 @@ public sealed class AnswerQueueTests
 
     private sealed class Answer(Action caller) : IDecidedAnswer
     {
-        public void RunCaller() => caller();
+        public void Run() => caller();
     }
 
     /// <summary>Its first capture of a command waits until the caller of the last one has its answer.</summary>

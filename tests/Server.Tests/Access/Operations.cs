@@ -142,6 +142,7 @@ internal static class Operations
         ["StoreCommand.Revoke"] = (Keys, async (client, _, lease) => await client.RevokeLeaseAsync(lease)),
         ["StoreCommand.Compact"] = (Root, async (client, _, _) => await client.CompactAsync(1)),
         ["StoreQuery.Ranges"] = (Keys, async (client, key, _) => await client.GetRangeAsync(KeyRange.Prefix(key))),
+        ["StoreQuery.Scan"] = (Keys, async (client, key, _) => await client.ScanAsync(key)),
         ["StoreQuery.Evaluate"] = (Keys, async (client, key, _) => await client.CommitAsync(Txn.If(Txn.Absent(key)).Then(Txn.Get("own/")))),
         ["StoreQuery.Lease"] = (Keys, async (client, _, lease) => await client.GetLeaseAsync(lease, withKeys: true)),
         ["StoreQuery.Leases"] = (Root, async (client, _, _) => await client.ListLeasesAsync().FirstAsync()),

@@ -20,6 +20,7 @@ internal static class BlockedPool
     {
         Assert.True(ThreadPool.SetMinThreads(1, 1) && ThreadPool.SetMaxThreads(1, 1));
         if (part == "cluster") return KeepLeader();
+        if (part == "calls") return Call();
         ThreadPool.QueueUserWorkItem(_ => Thread.Sleep(Timeout.Infinite));
         if (part == "log") WriteLog(new FasterLogStorage(new RealDisk(directory)));
         else WriteState(new FasterKeyValueStore(directory, new() { MemoryBytes = 4 << 20, SegmentBytes = 4 << 20, GarbageBytes = 4 << 20 }));
@@ -47,6 +48,35 @@ internal static class BlockedPool
         release.SetResult();
         cluster.DisposeAsync().AsTask().Wait();
         return 0;
+    }
+
+    /// <summary>At the leader and at a follower, from 50 threads at once.</summary>
+    private static int Call()
+    {
+        EmbeddedTestCluster cluster = EmbeddedTestCluster.StartAsync(2, new EngineServices { RequestTimeout = TimeSpan.FromSeconds(60) }).Result;
+        foreach (EmbeddedEngine engine in cluster.Running) engine.Client.PutAsync("ready", "").AsTask().Wait();
+        var release = new TaskCompletionSource();
+        ThreadPool.QueueUserWorkItem(_ => release.Task.Wait());
+        Thread[] callers = [.. Enumerable.Range(0, 50).Select(caller => new Thread(() => Call(cluster.Running.ElementAt(caller % 2).Client, $"{caller}/")))];
+        foreach (Thread caller in callers) caller.Start();
+        foreach (Thread caller in callers) caller.Join();
+        Assert.True(ThreadPool.PendingWorkItemCount > 0);
+        release.SetResult();
+        cluster.DisposeAsync().AsTask().Wait();
+        return 0;
+    }
+
+    private static void Call(IKeyValueClient store, string key)
+    {
+        long revision = store.PutAsync(key, "first").AsTask().Result;
+        Assert.Equal(revision, store.GetAsync(key).AsTask().Result?.Revision);
+        Assert.True(store.CompareAndSwapAsync(key, "first", "second").AsTask().Result.Succeeded);
+        Assert.Single(store.ScanAsync(key).AsTask().Result.Entries);
+        LeaseInfo lease = store.GrantLeaseAsync(TimeSpan.FromMinutes(1)).AsTask().Result;
+        Assert.NotNull(store.RenewLeaseAsync(lease.Id).AsTask().Result);
+        Assert.Equal("second", store.CommitAsync(Txn.Do(Txn.Get(key), Txn.Put(key, "third"))).AsTask().Result.Responses[0].Entry?.ValueText);
+        Assert.True(store.DeleteAsync(key).AsTask().Result.Succeeded);
+        Assert.Empty(store.GetRangeAsync(KeyRange.Prefix(key)).AsTask().Result.Entries);
     }
 
     private static void WriteLog(FasterLogStorage log)

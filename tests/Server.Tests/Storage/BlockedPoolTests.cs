@@ -33,6 +33,9 @@ public sealed class BlockedPoolTests : IDisposable
     [Trait("Size", "Long")]
     public Task A_cluster_keeps_its_leader_and_commits_without_the_thread_pool() => RunAsync("cluster");
 
+    [Fact]
+    public Task Callers_that_block_on_an_embedded_node_are_answered_without_the_thread_pool() => RunAsync("calls");
+
     private async Task RunAsync(string part)
     {
         using RealNode child = RealNode.Run("dotnet", typeof(BlockedPool).Assembly.Location, BlockedPool.Verb, part, _directory.FullName);

@@ -20,15 +20,7 @@ internal static class Callers
     /// <summary>A connection's certificate is parsed once.</summary>
     private static readonly ConditionalWeakTable<X509Certificate2, Subject> Subjects = [];
 
-    public static Caller Of(HttpContext context) => context.Features.Get<Caller>() ?? Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context));
-
-    /// <summary>For a request that is checked several times: its token is then verified once.</summary>
-    public static Caller Remember(HttpContext context)
-    {
-        Caller caller = Of(context);
-        context.Features.Set(caller);
-        return caller;
-    }
+    public static Caller Of(HttpContext context) => Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context));
 
     public static string OriginOf(HttpContext context) =>
         context.Connection.RemoteIpAddress is { } address ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString() : "";
@@ -47,21 +39,35 @@ internal static class Callers
         request.Headers.Add(RelayedHeader, NamePrefix + Uri.EscapeDataString(CertificateNameOf(context) ?? ""));
     }
 
-    /// <summary>A witness knows neither users nor whether logins are required, so it goes by the certificate. In clear text anyone can pose as a member anyway.</summary>
-    public static void DemandOperatorAtWitness(HttpContext context, EmbeddedEngine engine)
+    /// <summary>Admits the caller to administration; the handler finds it by <see cref="AdministratorOf"/>.</summary>
+    /// <inheritdoc cref="AccessGate.DemandRootAsync"/>
+    public static async Task DemandRootAsync(HttpContext context, EmbeddedEngine engine, string operation, bool isJudgedAgain, CancellationToken cancellationToken) =>
+        context.Items[typeof(Administrator)] = await engine.Access.DemandRootAsync(Of(context), operation, isJudgedAgain, cancellationToken).ConfigureAwait(false);
+
+    /// <summary>
+    /// The same for accepting a loss, when the users may be what is lost. So a member's certificate counts too while there is no leader, and a witness, which never
+    /// knows users, goes by the certificate alone. In clear text anyone can pose as a member anyway.
+    /// </summary>
+    public static Task DemandRescuerAsync(HttpContext context, EmbeddedEngine engine, string path)
     {
-        if (!engine.Metrics.IsWitness || engine.Options.Tls is not { EnableTls: true, AllowClearText: false }) return;
-        (string path, string? name) = (context.Request.Path.Value ?? "", CertificateNameOf(context));
+        string? name = CertificateNameOf(context);
         bool isMember = context.Connection.ClientCertificate is { } shown && CertificateChecks.IsMember(shown) && !context.Request.Headers.ContainsKey(RelayedHeader);
-        if (isMember || name == AccessFields.Root)
+        bool goesByCertificate = engine.Metrics.IsWitness && engine.Options.Tls is { EnableTls: true, AllowClearText: false };
+        if (goesByCertificate ? isMember || name == AccessFields.Root : isMember && engine.Leader is null)
         {
             engine.Access.Audit.OnAdministration(OriginOf(context), name, path);
-            return;
+            context.Items[typeof(Administrator)] = new Administrator(Caller.Trusted, path, IsJudgedAgain: false, HasCaughtUp: false);
+            return Task.CompletedTask;
         }
 
+        if (!goesByCertificate) return DemandRootAsync(context, engine, path, isJudgedAgain: false, context.RequestAborted);
         engine.Access.Audit.OnRefusal(OriginOf(context), name, path, ErrorCodes.PermissionDenied);
         throw new PermissionDeniedException($"Nothing was done: a witness knows no users, so {path} needs a member's certificate, or one for root. Give it with --cert and --key.");
     }
+
+    /// <summary>Throws if the request has not been admitted.</summary>
+    public static Administrator AdministratorOf(HttpContext context) =>
+        context.Items[typeof(Administrator)] as Administrator ?? throw new InvalidOperationException($"{context.Request.Path} is served without a check of its caller.");
 
     private static string? CertificateNameOf(HttpContext context)
     {

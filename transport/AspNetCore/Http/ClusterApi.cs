@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using DEngine.Protocol.Members;
 
 namespace DEngine.Server.Http;
 
@@ -23,28 +24,27 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
         uint? target = body.Has(RequestFields.NodeId) ? body.NodeId : null;
-        EmbeddedEngine engine = node.Require();
-        await engine.TransferLeadershipAsync(target, context.RequestAborted).ConfigureAwait(false);
-        await ApiResponse.WriteAsync(context, engine.Leader, WriteLeader).ConfigureAwait(false);
+        await OrderAsync(context, EmbeddedEngine.TransferOrder(target)).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, node.Require().Leader, WriteLeader).ConfigureAwait(false);
     }
 
     public async Task JoinAsync(HttpContext context)
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.NodeId, RequestFields.NodeId | RequestFields.Address, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        await WriteChangedAsync(context, node.Require().JoinMemberAsync(body.NodeId, body.Address, context.RequestAborted)).ConfigureAwait(false);
+        await WriteChangedAsync(context, EmbeddedEngine.JoinOrder(body.NodeId, body.Address)).ConfigureAwait(false);
     }
 
     public async Task PromoteAsync(HttpContext context)
     {
         RequestBody body = await ReadNodesAsync(context, RequestFields.Remove).ConfigureAwait(false);
-        await WriteChangedAsync(context, node.Require().ChangeMembersAsync(body.NodeIds, body.Remove, context.RequestAborted)).ConfigureAwait(false);
+        await WriteChangedAsync(context, EmbeddedEngine.ChangeOrder(body.NodeIds, body.Remove)).ConfigureAwait(false);
     }
 
     public async Task RemoveAsync(HttpContext context)
     {
         RequestBody body = await ReadNodesAsync(context, RequestFields.None).ConfigureAwait(false);
-        await WriteChangedAsync(context, node.Require().ChangeMembersAsync([], body.NodeIds, context.RequestAborted)).ConfigureAwait(false);
+        await WriteChangedAsync(context, EmbeddedEngine.ChangeOrder([], body.NodeIds)).ConfigureAwait(false);
     }
 
     /// <summary>An operator's order: a voter whose directory was wiped is replaced by the node that is there now under its number.</summary>
@@ -54,7 +54,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             context, RequestFields.NodeId, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
         if (await LeaderRelay.TryAsync(context, node.Require(), $"{{\"node_id\":{body.NodeId}}}").ConfigureAwait(false)) return;
         EmbeddedEngine engine = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
-        await engine.ReplaceMemberAsync(body.NodeId, context.RequestAborted).ConfigureAwait(false);
+        await engine.ReplaceMemberAsync(Callers.AdministratorOf(context), body.NodeId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
     }
 
@@ -64,17 +64,16 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         _ = await RequestReader.ReadAsync(context, RequestFields.None, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
         if (await LeaderRelay.TryAsync(context, node.Require(), "{}").ConfigureAwait(false)) return;
         EmbeddedEngine engine = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
-        string level = await engine.UpgradeAsync(context.RequestAborted).ConfigureAwait(false);
+        string level = await engine.UpgradeAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, level, static (json, level) => json.WriteString("feature_level"u8, level)).ConfigureAwait(false);
     }
 
     /// <summary>An operator's order: this node goes on although acknowledged writes may be lost.</summary>
     public async Task AcceptLossAsync(HttpContext context)
     {
-        Callers.DemandOperatorAtWitness(context, node.Require());
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.GiveUp, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        LossAcceptance accepted = await node.Require().AcceptLossAsync(body.GiveUp, context.RequestAborted).ConfigureAwait(false);
+        LossAcceptance accepted = await node.Require().AcceptLossAsync(Callers.AdministratorOf(context), body.GiveUp, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, accepted, static (json, accepted) =>
         {
             json.WriteNumber("node_id"u8, accepted.NodeId);
@@ -131,9 +130,11 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         return body;
     }
 
-    private static async Task WriteChangedAsync(HttpContext context, Task<bool> order)
+    private Task<bool> OrderAsync(HttpContext context, MemberOrder order) => node.Require().OrderAsync(Callers.AdministratorOf(context), order, context.RequestAborted);
+
+    private async Task WriteChangedAsync(HttpContext context, MemberOrder order)
     {
-        bool changed = await order.ConfigureAwait(false);
+        bool changed = await OrderAsync(context, order).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, changed, static (json, changed) => json.WriteBoolean("changed"u8, changed)).ConfigureAwait(false);
     }
 

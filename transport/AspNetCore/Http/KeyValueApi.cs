@@ -132,18 +132,10 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     {
         if (ConsistencyNames.Find(query) is not { } consistency)
             return null;
-        if (!reads.AllowClientOverride && consistency != DefaultOf(reads.DefaultPolicy))
+        if (!node.Require().Grants(consistency))
             throw Invalid($"this node reads with {reads.DefaultPolicy} only (raft.read_consistency.allow_client_override); leave consistency out");
         return consistency;
     }
-
-    private static ReadConsistency DefaultOf(ReadPolicy policy) => policy switch
-    {
-        ReadPolicy.LinearizableRead => ReadConsistency.Linearizable,
-        ReadPolicy.LeaseRead => ReadConsistency.Lease,
-        ReadPolicy.EventualConsistency => ReadConsistency.Eventual,
-        _ => throw new ArgumentOutOfRangeException(nameof(policy), policy, "no such policy"),
-    };
 
     private static ApiException Invalid(string message) => new(ApiError.InvalidRequest(message));
 }

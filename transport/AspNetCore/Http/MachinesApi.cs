@@ -20,21 +20,21 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
     public async Task RaiseAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name).ConfigureAwait(false);
-        int version = await node.Require().RaiseVersionAsync(body.Name, context.RequestAborted).ConfigureAwait(false);
+        int version = await node.Require().RaiseVersionAsync(Callers.AdministratorOf(context), body.Name, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, version, static (json, version) => json.WriteNumber("version"u8, version)).ConfigureAwait(false);
     }
 
     public async Task SkipAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name | RequestFields.Index).ConfigureAwait(false);
-        await node.Require().SkipCommandAsync(body.Name, body.Index, context.RequestAborted).ConfigureAwait(false);
+        await node.Require().SkipCommandAsync(Callers.AdministratorOf(context), body.Name, body.Index, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.Index, static (json, index) => json.WriteNumber("index"u8, index)).ConfigureAwait(false);
     }
 
     public async Task AdoptAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name | RequestFields.NodeId).ConfigureAwait(false);
-        await node.Require().AdoptStateAsync(body.Name, body.NodeId, context.RequestAborted).ConfigureAwait(false);
+        await node.Require().AdoptStateAsync(Callers.AdministratorOf(context), body.Name, body.NodeId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
     }
 

@@ -12,10 +12,16 @@ internal sealed class RouteTable(NodeHandle node)
     public void ForAnyone(string path, HttpRoute route) => _routes.Add(path, route);
 
     public void ForUsers(string path, HttpRoute route) =>
-        Add(path, route, context => node.Require().Access.DemandLoginAsync(Callers.Of(context), path, context.RequestAborted).AsTask());
+        Add(path, route, context => node.Require().Access.DemandLoginAsync(Callers.Of(context), path, context.RequestAborted));
 
-    public void ForRoot(string path, HttpRoute route) =>
-        Add(path, route, context => node.Require().Access.DemandRootAsync(Callers.Of(context), path, context.RequestAborted));
+    /// <param name="path">Of the route.</param>
+    /// <param name="route">Passes <see cref="Callers.AdministratorOf"/> on to the engine.</param>
+    /// <param name="isJudgedAgain">See <see cref="Administrator"/>.</param>
+    public void ForRoot(string path, HttpRoute route, bool isJudgedAgain = true) =>
+        Add(path, route, context => Callers.DemandRootAsync(context, node.Require(), path, isJudgedAgain, context.RequestAborted));
+
+    /// <inheritdoc cref="Callers.DemandRescuerAsync"/>
+    public void ForRescuer(string path, HttpRoute route) => Add(path, route, context => Callers.DemandRescuerAsync(context, node.Require(), path));
 
     /// <summary>The handler gets the store as the caller, which checks each call against the caller's permissions.</summary>
     public void ForStore(string path, string method, Func<HttpContext, IKeyValueClient, Task> handler)

@@ -34,8 +34,8 @@ internal static class Routes
         routes.ForStore("/lease/revoke", HttpMethods.Post, leases.RevokeAsync);
         routes.ForUsers("/cluster", Check(cluster.ClusterAsync, IsCrowded));
         routes.ForRoot("/transfer", Order(cluster.TransferAsync));
-        routes.ForRoot("/snapshot", Get(new SnapshotApi(node).SnapshotAsync));
-        routes.ForRoot("/accept-loss", Order(cluster.AcceptLossAsync));
+        routes.ForRoot("/snapshot", Get(new SnapshotApi(node).SnapshotAsync), isJudgedAgain: false);
+        routes.ForRescuer("/accept-loss", Order(cluster.AcceptLossAsync));
         routes.ForRoot("/replace", Order(cluster.ReplaceAsync));
         routes.ForRoot("/upgrade", Order(cluster.UpgradeAsync));
         routes.ForRoot("/join", Order(cluster.JoinAsync));

@@ -17,6 +17,6 @@ internal sealed class SnapshotApi(NodeHandle node)
             node.TellStanding(context);
         if (HttpMethods.IsHead(context.Request.Method))
             return;
-        await engine.WriteSnapshotAsync(response.BodyWriter.AsStream(), consistency, context.RequestAborted).ConfigureAwait(false);
+        await engine.WriteSnapshotAsync(Callers.AdministratorOf(context), response.BodyWriter.AsStream(), consistency, context.RequestAborted).ConfigureAwait(false);
     }
 }

@@ -103,14 +103,16 @@ public sealed class StoreAuth
     private async Call<bool> SetPasswordAsync(AccessCommand command, string? password, CancellationToken cancellationToken)
     {
         if (password is null) return await SendAsync(command, cancellationToken);
-        byte[] bytes = Encoding.UTF8.GetBytes(password);
-        if (bytes.Length is 0 or > PasswordHash.PasswordBytesMax)
-            throw new InvalidRequestException($"A password has 1 to {PasswordHash.PasswordBytesMax} bytes. A user for a certificate needs none.");
-        Task<PasswordHash> hashing = Task.Factory.StartNew(
-            () => PasswordHash.Of(bytes, RandomNumberGenerator.GetBytes(PasswordHash.SaltBytes), Iterations),
-            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        int iterations = Iterations;
+        Task<PasswordHash> hashing = Task.Factory.StartNew(() => Hash(password, iterations), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return await SendAsync(command with { Password = await Call.Of(new ValueTask<PasswordHash>(hashing)) }, cancellationToken);
     }
+
+    /// <summary>Slow on purpose.</summary>
+    /// <exception cref="InvalidRequestException">The password is empty or too long.</exception>
+    internal static PasswordHash Hash(string password, int iterations) => Encoding.UTF8.GetBytes(password) is { Length: > 0 and <= PasswordHash.PasswordBytesMax } bytes
+        ? PasswordHash.Of(bytes, RandomNumberGenerator.GetBytes(PasswordHash.SaltBytes), iterations)
+        : throw new InvalidRequestException($"A password has 1 to {PasswordHash.PasswordBytesMax} bytes. A user for a certificate needs none.");
 
     private Task<bool> ChangeAsync(AccessCommand command, CancellationToken cancellationToken) => SendAsync(command, cancellationToken).AsTask();
 

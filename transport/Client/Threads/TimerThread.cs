@@ -21,6 +21,9 @@ internal sealed class TimerThread : TimeProvider
         return timer;
     }
 
+    /// <summary>For a timer that is never changed or stopped.</summary>
+    public void Once(TimeSpan dueTime, TimerCallback callback, object? state) => _ = CreateTimer(callback, state, dueTime, Timeout.InfiniteTimeSpan);
+
     private void Run()
     {
         while (true) FireNext();

@@ -153,13 +153,13 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
 
     private async Task<ClientResponse> ReadAsync(ClientReadRequest request, AnswerMemory memory, ServerCallContext context)
     {
-        IKeyValueClient client = node.Enter(context).PolicyClient;
+        IKeyValueClient client = node.Enter(context, insistsOnConsistency: false).Client;
         ReadConsistency? consistency = ConsistencyOf(request);
         ClientResponse response = new() { ReadData = new() };
         RangeOptions options = new();
-        foreach (List<ReadOnlyMemory<byte>> keys in request.KeysInChunks(StoreLimits.OperationsMax))
+        foreach (ByteString[] keys in request.Keys.Chunk(StoreLimits.OperationsMax))
         {
-            Txn reads = Txn.Do(keys.Select(key => Txn.Get(key, options)));
+            Txn reads = Txn.Do(keys.Select(key => Txn.Get(key.Memory, options)));
             TxnResult result = await client.CommitAsync(reads, consistency, context.CancellationToken).ConfigureAwait(false);
             if (result.AreValuesUnavailable) throw EtcdErrors.Own(StatusCode.ResourceExhausted, "the values are too long for one answer; ask for fewer keys");
             foreach (KeyValueEntry entry in result.Responses.SelectMany(read => read.Entries)) response.ReadData.Results.Add(ToPair(entry, memory));
@@ -171,7 +171,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
 
     private async Task<ScanResponse> ScanAsync(ScanRequest request, AnswerMemory memory, ServerCallContext context)
     {
-        IKeyValueClient client = node.Enter(context).PolicyClient;
+        IKeyValueClient client = node.Enter(context, insistsOnConsistency: false).Client;
         ScanResponse response = new();
         KeyRange keys = KeyRange.Prefix(request.Prefix.Memory);
         RangeOptions options = new() { Limit = StoreLimits.PageEntriesMax };

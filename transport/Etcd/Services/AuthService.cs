@@ -27,7 +27,7 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
         try
         {
             string origin = Callers.OriginOf(context.GetHttpContext());
-            string token = await call.Engine.Access.IssueTokenAsync(request.Name, request.Password, origin, context.CancellationToken).ConfigureAwait(false);
+            string token = await call.Engine.IssueTokenAsync(request.Name, request.Password, origin, context.CancellationToken).ConfigureAwait(false);
             return new AuthenticateResponse { Header = call.Header(), Token = token };
         }
         catch (UnauthenticatedException)
@@ -147,15 +147,7 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
     private async Task<ResponseHeader> ChangeAsync(ServerCallContext context, Func<StoreAuth, CancellationToken, Task> change)
     {
         EtcdCall call = node.Enter(context);
-        try
-        {
-            await change(call.Client.Auth, context.CancellationToken).ConfigureAwait(false);
-            return call.Header();
-        }
-        catch (InvalidRequestException refusal) when (refusal.Code == ErrorCodes.TooLarge)
-        {
-            // Users and roles have no room. etcd's text would blame the request's bytes.
-            throw EtcdErrors.Own(StatusCode.InvalidArgument, refusal.Message);
-        }
+        await change(call.Client.Auth, context.CancellationToken).ConfigureAwait(false);
+        return call.Header();
     }
 }

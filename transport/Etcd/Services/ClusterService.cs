@@ -1,6 +1,7 @@
 using DEngine.Etcd.Rpc;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
+using DEngine.Server.Http;
 using Google.Protobuf.Collections;
 using Grpc.Core;
 
@@ -37,7 +38,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         if (!request.IsLearner)
         {
             _ = await call.Engine.OrderAsync(
-                MemberOrder.Change([new NodeId(id)], []), OrderPatience,
+                Callers.AdministratorOf(context.GetHttpContext()), MemberOrder.Change([new NodeId(id)], []), OrderPatience,
                 (_, reason) => Refused($"node {id} has joined as a learner, but its promotion is refused; try 'member promote {id:x}' later. {reason}"),
                 context.CancellationToken).ConfigureAwait(false);
         }
@@ -75,7 +76,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
 
     /// <summary>Gives an order. A refusal has etcd's text where etcd has one for its cause.</summary>
     public static Task<bool> OrderAsync(EtcdCall call, MemberOrder order, ServerCallContext context) =>
-        call.Engine.OrderAsync(order, OrderPatience, (status, reason) => (order.Kind, status) switch
+        call.Engine.OrderAsync(Callers.AdministratorOf(context.GetHttpContext()), order, OrderPatience, (status, reason) => (order.Kind, status) switch
         {
             (OrderKind.Transfer, OrderStatus.NotMember or OrderStatus.NotVoter or OrderStatus.Witness) => BadTransferee(),
             (OrderKind.Change, OrderStatus.NotCaughtUp or OrderStatus.NotHeard) when !order.Promoted.IsEmpty =>

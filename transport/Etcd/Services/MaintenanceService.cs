@@ -3,6 +3,7 @@ using System.IO.Hashing;
 using DEngine.Etcd.Rpc;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
+using DEngine.Server.Http;
 using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
@@ -83,7 +84,7 @@ internal sealed class MaintenanceService(EtcdNode node) : Maintenance.Maintenanc
         EtcdCall call = node.Enter(context);
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
         await using SnapshotBlobs blobs = new(responseStream, call);
-        _ = await call.Engine.WriteSnapshotAsync(blobs, Consistency.Linearizable, ending.Token).ConfigureAwait(false);
+        _ = await call.Engine.WriteSnapshotAsync(Callers.AdministratorOf(context.GetHttpContext()), blobs, Consistency.Linearizable, ending.Token).ConfigureAwait(false);
         await blobs.WriteTrailerAsync(ending.Token).ConfigureAwait(false);
     }
 

@@ -1,5 +1,4 @@
 using DEngine.Etcd.Rpc;
-using DEngine.Network.Access;
 using DEngine.Server.Http;
 using Grpc.Core;
 
@@ -8,25 +7,6 @@ namespace DEngine.Etcd.Serving;
 /// <summary>Puts the check of its caller before each method, for gRPC and the gateway. A method that is not named here needs the root role.</summary>
 internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : ServiceBinderBase
 {
-    /// <summary>
-    /// Refuses a caller without a login before its request is read. A stream of watches is let in: etcd's clients log in again only if the refusal is the
-    /// answer to one watch.
-    /// </summary>
-    /// <exception cref="RpcException">The call is refused.</exception>
-    public static async Task DemandLoginAsync(EtcdNode node, IMethod method, HttpContext context)
-    {
-        if (node.Handle.Engine is not { Access.IsEnabled: true } || IsOpen(method) || method.ServiceName == "etcdserverpb.Watch") return;
-        try
-        {
-            Caller caller = Callers.Remember(context);
-            await node.Enter(context).Engine.Access.DemandLoginAsync(caller, method.FullName, context.RequestAborted).ConfigureAwait(false);
-        }
-        catch (Exception error) when (error is not RpcException)
-        {
-            throw EtcdErrors.From(error, node, context);
-        }
-    }
-
     public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
         inner.AddMethod(method, NeedsNoCheck(method) ? handler : async (request, context) =>
         {
@@ -70,9 +50,9 @@ internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : Ser
 
     private Task CheckAsync(IMethod method, object? request, ServerCallContext context)
     {
-        (AccessGate access, Caller caller) = (node.Enter(context).Engine.Access, Callers.Of(context.GetHttpContext()));
+        (EmbeddedEngine engine, HttpContext http) = (node.Enter(context).Engine, context.GetHttpContext());
         return request is StatusRequest or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get }
-            ? access.DemandLoginAsync(caller, method.FullName, context.CancellationToken).AsTask()
-            : access.DemandRootAsync(caller, method.FullName, context.CancellationToken);
+            ? engine.Access.DemandLoginAsync(Callers.Of(http), method.FullName, context.CancellationToken)
+            : Callers.DemandRootAsync(http, engine, method.FullName, isJudgedAgain: true, context.CancellationToken);
     }
 }

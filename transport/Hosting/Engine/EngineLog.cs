@@ -226,4 +226,7 @@ internal static partial class EngineLog
     [LoggerMessage(25, LogLevel.Error, "[Node {Node}] Node {Peer} sends what cannot be read ({Reason}): another version, or a mistake ({More} more since this was last said; at most once a "
         + "minute)")]
     public static partial void Undecodable(ILogger logger, uint node, uint peer, string reason, int more);
+
+    [LoggerMessage(463, LogLevel.Warning, "[Node {Node}] The accepted loss has given up the entry that turned logins on, so this leader turns them on again. {Advice}")]
+    public static partial void LoginsRequiredAgain(ILogger logger, uint node, string advice);
 }

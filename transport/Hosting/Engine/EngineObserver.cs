@@ -52,6 +52,11 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 board.SetStanding(new NodeId(node), membership.Stage);
                 OnMembership(membership);
                 break;
+            case LoginsRequiredAgain again:
+                EngineLog.LoginsRequiredAgain(_engine, node, again.HasRootPassword
+                    ? "Check the users and roles"
+                    : "Root has no password now: use a certificate for root, or stop the nodes and say `dengine recover --reset-root-password`");
+                break;
             case MembersCommitted committed:
                 board.Set(committed.Membership);
                 break;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
@@ -9,6 +10,7 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Primitives;
 using DEngine.StateMachines;
 using DEngine.Storage;
@@ -31,6 +33,8 @@ internal sealed class EngineStorage : IDisposable
     private readonly Stopwatch _sinceOpened = Stopwatch.StartNew();
     private TimeSpan _protection;
     private TimeSpan _remembered;
+    private volatile StrongBox<LoginRule>? _logins;
+    private StrongBox<LoginRule>? _rememberedLogins;
 
     private EngineStorage(IDisk disk, DirectoryLife life, ILogStorage log, string description, IStateMachine? store, HostedMachines machines)
     {
@@ -129,6 +133,22 @@ internal sealed class EngineStorage : IDisposable
         if (binding == _remembered) return;
         DirectoryIdentity.OnLogOpened(_disk, (uint)binding.TotalMilliseconds);
         _remembered = binding;
+    }
+
+    /// <summary>What the node now knows of logins. Loop thread; true: it is news, and <see cref="RememberLogins"/> should follow.</summary>
+    public bool OnLogins(LoginRule logins)
+    {
+        bool isNews = logins != (_logins?.Value ?? Life.Logins);
+        if (isNews) _logins = new(logins);
+        return isNews;
+    }
+
+    /// <exception cref="IOException">The device failed.</exception>
+    public void RememberLogins()
+    {
+        if (_logins is not { } logins || logins == _rememberedLogins) return;
+        DirectoryIdentity.Remember(_disk, logins.Value);
+        _rememberedLogins = logins;
     }
 
     /// <summary>Before anything in the directory is used (Z8). A directory of release c70f3e9 is migrated first.</summary>

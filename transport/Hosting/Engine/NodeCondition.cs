@@ -1,5 +1,6 @@
 using DEngine.Core.Identity;
 using DEngine.Core.Members;
+using DEngine.Network.Service;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Runtime.EventLoop;
@@ -14,7 +15,7 @@ internal sealed class NodeCondition(
     uint node, LoopCounters counters, EngineMetrics metrics, Func<LeaderInfo?> leader, Func<string?> refusal, Func<string?> missing,
     Func<NodeId, bool> isConnected)
 {
-    public const string Stopped = "This node is stopping or has stopped.";
+    public const string Stopped = RequestErrors.Stopped;
 
     /// <summary>Why this node leads and commits nothing; it gives null while that is not so.</summary>
     public Func<string?> WhyStalled { get; init; } = static () => null;

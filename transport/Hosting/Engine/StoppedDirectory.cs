@@ -1,6 +1,7 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.StateMachines;
@@ -31,11 +32,12 @@ internal static class StoppedDirectory
     /// <param name="beside">A path beside which the copy is made, under a new name, and removed; needs as much room as the directory takes, twice if it has to be migrated.</param>
     /// <param name="receive">Told the bytes of the snapshot, in order; valid during the call.</param>
     /// <param name="services">With the application's state machines; null: there are none.</param>
+    /// <param name="rootPassword">Root's password in the snapshot; null: it stays as it is.</param>
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
     /// <exception cref="IOException">
     /// There is nothing in the directory, a node runs on it, it cannot be read, or there is no room for the copy.
     /// </exception>
-    public static string Read(string directory, string beside, Action<ReadOnlyMemory<byte>> receive, EngineServices? services = null)
+    public static string Read(string directory, string beside, Action<ReadOnlyMemory<byte>> receive, EngineServices? services = null, string? rootPassword = null)
     {
         string[] files = Directory.Exists(directory) ? [.. Directory.EnumerateFiles(directory).Where(path => IsOfNode(Path.GetFileName(path)))] : [];
         if (files.Length == 0)
@@ -59,7 +61,7 @@ internal static class StoppedDirectory
             }
 
             OldDirectory.Migrate(copy, new DirectoryOwner("", NodeId.None), new WriteAheadLogOptions { BootId = MachineRun.Id }, NullLogger.Instance);
-            return Read(copy, receive, services);
+            return Read(copy, receive, services, rootPassword is null ? null : StoreAuth.Hash(rootPassword, PasswordHash.DefaultIterations));
         }
         finally
         {
@@ -74,13 +76,14 @@ internal static class StoppedDirectory
         BackupRestore.Restore(source, snapshot, disk, directory, machine, bump);
     }
 
-    private static string Read(RealDisk disk, Action<ReadOnlyMemory<byte>> receive, EngineServices? services)
+    private static string Read(RealDisk disk, Action<ReadOnlyMemory<byte>> receive, EngineServices? services, PasswordHash? rootPassword)
     {
         using StateMachineSet store = new HostedMachines(services).Beside(new KeyValueStore());
         var backup = new DirectoryBackup(disk, MachineRun.Id)
         {
             OtherLog = FasterLogStorage.IsIn(disk) ? life => new FasterLogStorage(disk, new FasterLogOptions { LifeKnown = life }) : null,
             OwnerOfOtherLog = FasterLogStorage.OwnerOf(disk),
+            RootPassword = rootPassword,
             HasMachineNote = new MachineNote(MachineNote.Memory, WriteAheadLog.OwnerOf(disk)).IsThere,
         };
         string missing = backup.Write(store, receive);

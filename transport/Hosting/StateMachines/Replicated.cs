@@ -1,17 +1,24 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Engine;
+using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
+using DEngine.Threads;
 
 namespace DEngine.StateMachines;
 
-internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine hosted, EngineClient client, int commandBytesMax) : IReplicated<TMachine>
+internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine hosted, RequestContext context, int commandBytesMax) : IReplicated<TMachine>
     where TMachine : class, IStateMachine
 {
+    private readonly ReplyForm<byte[]> _reply = new(static reply => reply.ToArray()) { Machine = hosted.Name };
+
     public TMachine Local => (TMachine)hosted.Machine;
 
-    public async ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
+    public ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
+        ProposeAsync(command, cancellationToken);
+
+    private async Call<ReadOnlyMemory<byte>> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
     {
         if (command.Length > commandBytesMax)
             throw new InvalidRequestException($"The command has {command.Length} bytes; at most {commandBytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge);
@@ -21,7 +28,7 @@ internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine 
         byte[] kept;
         try
         {
-            kept = await client.ProposeAsync(hosted.Name, buffer, cancellationToken).ConfigureAwait(false);
+            kept = await engine.Service.ExecuteAsync(context, buffer, _reply, cancellationToken).ConfigureAwait(false);
         }
         catch (DEngineException refused) when (refused is InvalidRequestException or NoLeaderException)
         {
@@ -40,7 +47,7 @@ internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine 
         ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(query);
-        await client.ConfirmAsync(client.ConsistencyOf(consistency), cancellationToken).ConfigureAwait(false);
+        _ = await engine.Service.ConfirmAsync(engine.Service.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
         while (true)
         {
             if (hosted.HasEnded) throw new NotReadyException(NodeCondition.Stopped);

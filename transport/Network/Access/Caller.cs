@@ -1,3 +1,4 @@
+using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
 
@@ -7,7 +8,7 @@ namespace DEngine.Network.Access;
 /// What a request says of who sends it. Each check looks the user up in the state of that moment, so a caller ends with its user or its password, and needs no
 /// renewal when roles change. Any thread.
 /// </summary>
-internal sealed class Caller
+internal sealed class Caller : ICaller
 {
     private string? _name;
     private LoginToken? _token;
@@ -59,5 +60,5 @@ internal sealed class Caller
         return user;
     }
 
-    public CallerMark MarkIn(AccessState state) => this == Trusted ? CallerMark.Trusted : UserIn(state) is { } user ? new(CallerKind.User, user.Login) : default;
+    public CallerMark MarkIn(AccessState rights) => this == Trusted ? CallerMark.Trusted : UserIn(rights) is { } user ? new(CallerKind.User, user.Login) : default;
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using DEngine.Core.Service;
 using DEngine.Network.Access;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
@@ -7,14 +8,13 @@ using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire;
-using DEngine.Protocol.Wire.Bodies;
-using DEngine.Store;
+using DEngine.Threads;
 
 namespace DEngine.Network.Clients;
 
 /// <content>
-/// Logins and permissions. A login lasts as long as the connection, the user and its password. Clients before wire version 3 cannot log in, and get the nearest
-/// refusal that they know.
+/// Logins, and commands in the client's own session. A login lasts as long as the connection, the user and its password. Clients before wire version 3 cannot log
+/// in, and get the nearest refusal that they know.
 /// </content>
 internal sealed partial class ClientConnection
 {
@@ -30,8 +30,8 @@ internal sealed partial class ClientConnection
     /// <summary>The client's address, without a port.</summary>
     public string Origin { get; init; } = "";
 
-    /// <summary>Null: the node checks nothing.</summary>
-    private AccessGate? Access => _services.StoreService?.Access;
+    /// <summary>The common name in the client's certificate, which the port has verified; null: it has shown none, or one without a common name.</summary>
+    public string? CertificateName { get; init; }
 
     private Caller Caller
     {
@@ -47,13 +47,21 @@ internal sealed partial class ClientConnection
         return true;
     }
 
+    private static bool NamesNoSession(ReadOnlySpan<byte> payload) => BinaryPrimitives.TryReadUInt64LittleEndian(payload, out ulong session) && session == NoSession;
+
     private async Task LoginAsync(ulong id, string user, string password)
     {
         string failure = "";
         try
         {
-            if (user.Length == 0) await Access!.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
-            else Caller = await Access!.LoginAsync(user, password, Origin, CancellationToken.None).ConfigureAwait(false);
+            if (user.Length == 0) _ = await _service.Access.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
+            else Caller = await _service.Access.LoginAsync(user, password, Origin, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (NotReadyException)
+        {
+            // A failure would say that the password is wrong. Without an answer the client goes to another node.
+            _answers.Close();
+            return;
         }
         catch (DEngineException error)
         {
@@ -63,68 +71,41 @@ internal sealed partial class ClientConnection
         AnswerHere(id, CommandStatus.Applied, Encoding.UTF8.GetBytes(failure));
     }
 
-    /// <summary>While authentication is on: proposes the command with its caller, or refuses it.</summary>
-    private void Admit(AccessGate access, ulong id, EntryKind kind, ReadOnlySpan<byte> payload, bool hasCaughtUp)
+    /// <summary>A caller that waits to be judged is not read from, so its commands keep their order, and it holds one request.</summary>
+    private void PauseFor(Call<bool> admission)
     {
-        bool opensSession = !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope);
-        AccessVerdict verdict = access.Judge(Caller, envelope.Command, out CallerMark mark);
-        CallerMark owner = mark with { Kind = CallerKind.SessionOwner };
-        if (verdict == AccessVerdict.Allowed) Submit(id, kind, mark == default ? payload.ToArray() : opensSession ? owner.Before([]).Span.ToArray() : owner.Into(envelope));
-        else if (envelope.Closes) AnswerHere(id, CommandStatus.Applied);
-        else if (!hasCaughtUp) _pause = AdmitAfterCatchUpAsync(access, id, kind, payload.ToArray());
-        else if (opensSession) AnswerHere(id, CommandStatus.Applied, BitConverter.GetBytes(NoSession));
-        else RefuseCommand(id, verdict, RequestSummary.Of(envelope.Command));
+        if (!admission.IsCompleted) _pause = admission.AsTask();
     }
 
-    private async Task AdmitAfterCatchUpAsync(AccessGate access, ulong id, EntryKind kind, byte[] payload)
+    /// <summary>Proposes the command with its caller, or refuses it.</summary>
+    private async Call<bool> AdmitAsync(ulong id, EntryKind kind, byte[] payload)
     {
-        await access.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
-        Admit(access, id, kind, payload, hasCaughtUp: true);
+        StoreRequest request = StoreRequest.Command(kind == EntryKind.RegisterSession ? default : payload.AsMemory(SessionEnvelope.HeaderSize));
+        bool closes = kind != EntryKind.RegisterSession && request.Bytes.IsEmpty;
+        Admission admission = closes
+            ? Admission.Of(_service.Access.State, Caller, request)
+            : await _service.Access.AdmitAsync(Caller, request, CancellationToken.None).ConfigureAwait(false);
+        CallerMark owner = admission.Mark with { Kind = CallerKind.SessionOwner };
+        if (admission.IsAllowed) Submit(id, kind, admission.Mark == default ? payload : SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) ? owner.Into(envelope) : owner.ToArray());
+        else if (closes) AnswerHere(id, CommandStatus.Applied);
+        else if (kind == EntryKind.RegisterSession) AnswerHere(id, CommandStatus.Applied, BitConverter.GetBytes(NoSession));
+        else RefuseCommand(id, admission.Verdict, request);
+        return admission.IsAllowed;
     }
 
     /// <summary>The status speaks of this attempt only: an earlier one may have been applied while the right was there.</summary>
-    private void RefuseCommand(ulong id, AccessVerdict verdict, RequestSummary request)
+    private void RefuseCommand(ulong id, AccessVerdict verdict, in StoreRequest request)
     {
-        _ = Access!.Refuse(Caller, verdict, request);
+        _ = _service.Access.Refuse(Caller, verdict, request);
         Span<byte> reply = stackalloc byte[KeyValueReply.Size];
         verdict.ToReply(index: 0).Write(reply);
         AnswerHere(id, CommandStatus.Malformed, reply);
     }
 
-    private static bool NamesNoSession(ReadOnlySpan<byte> payload) => BinaryPrimitives.TryReadUInt64LittleEndian(payload, out ulong session) && session == NoSession;
-
     /// <summary>The log has refused a command. On the loop's thread.</summary>
     private CommandStatus OnRefusedByLog(AccessVerdict verdict, CommandStatus status)
     {
-        _ = Access?.Refuse(Caller, verdict, new("write"));
-        return Store is null ? CommandStatus.Malformed : status;
-    }
-
-    private AccessVerdict Judge(ClientRead read, StoreAnswer? answer) =>
-        Access is not { IsEnabled: true } access ? AccessVerdict.Allowed
-        : read.IsQuery ? access.Judge(Caller, StoreCodec.TryReadQuery(read.Query)!, answer)
-        : access.Judge(Caller, read, static (rights, read) => read.IsScan ? rights.MayRead(KeyRange.Prefix(read.Key.ToArray())) : rights.MayRead(read.Key));
-
-    /// <summary>The check behind a read. Null: the answer may be sent.</summary>
-    private ReadStatus? RefusalOf(ClientRead read, StoreAnswer? answer = null) => Judge(read, answer) is not AccessVerdict.Allowed and var verdict ? Refuse(read, verdict) : null;
-
-    private ReadStatus Refuse(ClientRead read, AccessVerdict verdict)
-    {
-        _ = Access!.Refuse(Caller, verdict, read.IsQuery ? RequestSummary.Of(StoreCodec.TryReadQuery(read.Query)) : new(read.IsScan ? "scan" : "get"));
-        return Store is null ? ReadStatus.NoStore : verdict == AccessVerdict.Denied ? ReadStatus.PermissionDenied : ReadStatus.Unauthenticated;
-    }
-
-    /// <summary>The check before a read.</summary>
-    private void Admit(ClientRead read, ReadConsistency consistency)
-    {
-        if (Judge(read, answer: null) == AccessVerdict.Allowed) Confirm(read, consistency);
-        else _pause = AdmitAfterCatchUpAsync(read, consistency);
-    }
-
-    private async Task AdmitAfterCatchUpAsync(ClientRead read, ReadConsistency consistency)
-    {
-        await Access!.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
-        if (RefusalOf(read) is { } refusal) DecideHere(read, refusal);
-        else Confirm(read, consistency);
+        _ = _service.Access.Refuse(Caller, verdict, StoreRequest.Command(default));
+        return SpeaksStore ? status : CommandStatus.Malformed;
     }
 }

@@ -1,8 +1,12 @@
 using System.Diagnostics;
 using DEngine.Connection;
 using DEngine.Core.EventLoop;
+using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Access;
 using DEngine.Network.Limits;
+using DEngine.Network.Service;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
@@ -17,7 +21,6 @@ internal sealed partial class ClientConnection
 {
     private const int RecordHeaderBytes = 16;
 
-    private readonly List<KeyValueRecord> _scanned = [];
     private MemberEndpoint[]? _toldMembers;
     private long _answerShare;
 
@@ -50,17 +53,14 @@ internal sealed partial class ClientConnection
             return;
         }
 
-        Admit(RentRead(id, limit, key, after), _services.ConsistencyOf(asked));
+        Begin(RentRead(id, limit, key, after), asked);
     }
 
-    private void Confirm(ClientRead read, ReadConsistency consistency)
+    private void Begin(ClientRead read, ReadConsistency asked)
     {
-        read.Consistency = consistency;
-        read.Span?.SetTag(EngineActivities.ConsistencyTag, consistency.ToString());
-        if (_services.Loop.Admits(consistency))
-            DecideHere(read, ReadStatus.Ready);
-        else if (_services.Loop.TrySubmitRead(read, consistency) is not PostResult.Accepted and var result)
-            DecideHere(read, result == PostResult.Full ? ReadStatus.Overloaded : ReadStatus.Stopping);
+        read.Consistency = _service.Counted(_services.ConsistencyOf(asked));
+        read.Span?.SetTag(EngineActivities.ConsistencyTag, read.Consistency.ToString());
+        PauseFor(_service.BeginRead(read));
     }
 
     private void DecideHere(ClientRead read, ReadStatus status)
@@ -128,9 +128,7 @@ internal sealed partial class ClientConnection
         while (frames.Length < ByteBudget.FreeBytes && _answers.TryTakeRead(out ClientRead? read))
         {
             if ((read.Status == ReadStatus.Ready ? Serve(read, frames) : read.Status) is not { } status) continue;
-            if (status != ReadStatus.Ready && read.IsQuery) MessageEncoder.Write(frames, new ClientAnswer(read.Id, status));
-            else if (status != ReadStatus.Ready && read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);
-            else if (status != ReadStatus.Ready) MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
+            if (status != ReadStatus.Ready) WriteFailure(frames, read, status);
             answers++;
             if (read.Span is { } span) ClientSpans.EndRead(span, status);
             TryHoldReads(-ReadBytes - read.Clear());
@@ -148,7 +146,12 @@ internal sealed partial class ClientConnection
     {
         try
         {
-            return read.IsQuery ? ServeQuery(read, frames) : read.IsScan ? ServeScan(read, frames) : ServeGet(read, frames);
+            if ((read.IsQuery ? ReadQuery(read) : _service.Read(Caller, read.Request)) is not { } result) return null;
+            ReadStatus? status = _service.Conclude(read, result);
+            return status != ReadStatus.Ready ? status
+                : read.IsQuery ? WriteAnswer(frames, read.Id, result.Answer!)
+                : read.IsScan ? WritePage(frames, read.Id, result.Answer!)
+                : WriteRecord(frames, read.Id, result.Record);
         }
         catch (NotReadyException)
         {
@@ -159,50 +162,52 @@ internal sealed partial class ClientConnection
             _services.OnUnreadable?.Invoke(error);
             return ReadStatus.Unreadable;
         }
-        finally
-        {
-            _scanned.Clear();
-        }
     }
 
-    private ReadStatus ServeGet(ClientRead read, FrameBuffer frames)
+    private void WriteFailure(FrameBuffer frames, ClientRead read, ReadStatus status)
     {
-        bool found = _services.Store.TryGet(read.Key, out KeyValueRecord? record);
-        if (RefusalOf(read) is { } refusal) return refusal;
-        ReadOnlySpan<byte> value = found ? record!.Value.Span : default;
+        if (!SpeaksStore && status is ReadStatus.Unauthenticated or ReadStatus.PermissionDenied) status = ReadStatus.NoStore;
+        if (read.IsQuery) MessageEncoder.Write(frames, new ClientAnswer(read.Id, status));
+        else if (read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);
+        else MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
+    }
+
+    private ReadStatus WriteRecord(FrameBuffer frames, ulong id, KeyValueRecord? record)
+    {
+        ReadOnlySpan<byte> value = record is null ? default : record.Value.Span;
         if (value.Length > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
         if (!_memory.TryHold(ref _answerShare, value.Length)) return ReadStatus.Overloaded;
-        if (found && Store is not null) MessageEncoder.Write(frames, new ClientEntry(read.Id, record!.ModifyRevision, record.CreateRevision, record.Version, record.Lease), new(value));
-        else MessageEncoder.Write(frames, new ClientGetResult(read.Id, ReadStatus.Ready, found, found ? record!.ModifyRevision : 0), new(value));
+        if (record is not null && SpeaksStore) MessageEncoder.Write(frames, new ClientEntry(id, record.ModifyRevision, record.CreateRevision, record.Version, record.Lease), new(value));
+        else MessageEncoder.Write(frames, new ClientGetResult(id, ReadStatus.Ready, record is not null, record?.ModifyRevision ?? 0), new(value));
+        return ReadStatus.Ready;
+    }
+
+    private ReadStatus WritePage(FrameBuffer frames, ulong id, StoreAnswer answer)
+    {
+        RangeResult page = answer.Pages[0];
+        if (page.Entries is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
+
+        // The older form can be cut to fit a small frame.
+        if (SpeaksStore && WriteAnswer(frames, id, answer) is not ReadStatus.TooLarge and var status) return status;
+        if (!_memory.TryHold(ref _answerShare, page.Entries.Sum(BytesOf) + (RecordHeaderBytes * page.Entries.Count))) return ReadStatus.Overloaded;
+        ScanResultWriter writer = MessageEncoder.BeginScanResult(frames, id);
+        foreach (KeyValueEntry entry in page.Entries)
+        {
+            if (!writer.TryAdd(entry.Key.Span, entry.Value.Span, entry.Revision)) break;
+        }
+
+        writer.End(ReadStatus.Ready, page.More || writer.Count < page.Entries.Count, page.Revision);
         return ReadStatus.Ready;
     }
 
     /// <summary>Where memory is short, the page is.</summary>
-    private ReadStatus ServeScan(ClientRead read, FrameBuffer frames)
-    {
-        int limit = _memory.HasRoomFor(KeyValueRequests.ScanBytesMax) ? Math.Min(read.Limit, _options.ScanEntriesMax) : 1;
-        int bytesMax = Math.Min(KeyValueRequests.ScanBytesMax, _answerBytesMax);
-        (long appliedIndex, bool more) = _services.Store.Scan(read.Key, read.After, limit, bytesMax, _scanned);
-        if (RefusalOf(read) is { } refusal) return refusal;
-        if (_scanned is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
+    private StoreQuery.Scan ScanOf(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit) => new(
+        prefix, after, _memory.HasRoomFor(KeyValueRequests.ScanBytesMax) ? Math.Min(limit, _options.ScanEntriesMax) : 1, Math.Min(KeyValueRequests.ScanBytesMax, _answerBytesMax));
 
-        // The older form can be cut to fit a small frame.
-        if (Store is not null && WritePage(frames, read.Id, _scanned, appliedIndex, more) is not ReadStatus.TooLarge and var status) return status;
-        if (!_memory.TryHold(ref _answerShare, _scanned.Sum(BytesOf) + (RecordHeaderBytes * _scanned.Count))) return ReadStatus.Overloaded;
-        ScanResultWriter writer = MessageEncoder.BeginScanResult(frames, read.Id);
-        foreach (KeyValueRecord record in _scanned)
-        {
-            if (!writer.TryAdd(record.Key.Span, record.Value.Span, record.ModifyRevision)) break;
-        }
-
-        writer.End(ReadStatus.Ready, more || writer.Count < _scanned.Count, appliedIndex);
-        return ReadStatus.Ready;
-    }
-
-    private static int BytesOf(KeyValueRecord record) => record.Key.Length + record.Value.Length;
+    private static int BytesOf(KeyValueEntry entry) => entry.Key.Length + entry.Value.Length;
 
     /// <summary>A read under way; reused by its connection.</summary>
-    private sealed class ClientRead(ClientConnection connection) : IReadReceiver
+    private sealed class ClientRead(ClientConnection connection) : IPendingRead
     {
         /// <summary>The <see cref="Limit"/> of a query.</summary>
         public const int QueryLimit = -1;
@@ -228,12 +233,12 @@ internal sealed partial class ClientConnection
 
         public bool IsQuery => Limit == QueryLimit;
 
-        public ReadOnlyMemory<byte> Query => _bytes.AsMemory(0, _length);
+        public Caller Caller => connection.Caller;
 
-        /// <summary>The key, or a scan's prefix.</summary>
-        public ReadOnlySpan<byte> Key => _bytes.AsSpan(0, _keyLength);
-
-        public ReadOnlySpan<byte> After => _bytes.AsSpan(_keyLength, _length - _keyLength);
+        /// <summary>A query waits as bytes and is read each time: the objects would be many times what is counted.</summary>
+        public StoreRequest Request => IsQuery ? StoreRequest.Of(StoreCodec.TryReadQuery(_bytes.AsMemory(0, _length))!)
+            : IsScan ? StoreRequest.Of(connection.ScanOf(_bytes.AsMemory(0, _keyLength), _bytes.AsMemory(_keyLength.._length), Limit))
+            : StoreRequest.Get(_bytes.AsMemory(0, _keyLength));
 
         /// <summary>Lets go of long keys; how many bytes the keys had.</summary>
         public int Clear()
@@ -243,6 +248,8 @@ internal sealed partial class ClientConnection
         }
 
         void IReadReceiver.OnReadResult(ReadStatus status) => connection.OnDecided(this, status);
+
+        void IPendingRead.OnDecided(ReadStatus status) => connection.DecideHere(this, status);
 
         public void Set(int limit, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
         {

@@ -1,7 +1,7 @@
 using System.Buffers;
-using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Network.Access;
+using DEngine.Core.Service;
 using DEngine.Network.Limits;
+using DEngine.Network.Service;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
@@ -24,10 +24,10 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     private readonly Queue<ClientRead> _longQueries = new();
 
     /// <summary>The answer to the first of them.</summary>
-    private Task<StoreAnswer>? _longAnswer;
+    private Task<ReadResult>? _longAnswer;
 
-    /// <summary>Null: the client speaks an older version.</summary>
-    public ClientStore? Store { get; init; }
+    /// <summary>False: the client speaks an older version.</summary>
+    public bool SpeaksStore { get; init; }
 
     /// <summary>The node's, as it is now.</summary>
     public Func<HistoryId> History { get; init; } = static () => HistoryId.None;
@@ -36,24 +36,23 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
 
     bool IStoreRequestHandler.OnQuery(in ClientQuery message, ReadOnlySpan<byte> query)
     {
-        // It waits as bytes and is read again later: the objects would be many times what is counted.
         if (StoreCodec.TryReadQuery(query.ToArray()) is not { } asked) return false;
-        RequestMistake? mistake = Store!.MistakeOf(asked);
+        RequestMistake? mistake = _service.Limits.MistakeOf(asked);
         if (mistake is { Kind: not MistakeKind.TooLarge }) return false;
         _answers.OnRequest();
         ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, mistake is null ? query : default, default);
         if (!_services.HasStore || mistake is not null) DecideHere(read, _services.HasStore ? ReadStatus.TooLarge : ReadStatus.NoStore);
-        else Admit(read, _services.ConsistencyOf(message.Consistency));
+        else Begin(read, message.Consistency);
         return true;
     }
 
     bool IStoreRequestHandler.OnWatch(in ClientWatch message, ReadOnlySpan<byte> request)
     {
         if (StoreCodec.TryReadWatch(request.ToArray()) is not { } asked) return false;
-        RequestMistake? mistake = Store!.Rules.MistakeOf(asked.Keys);
+        RequestMistake? mistake = _service.Limits.Rules.MistakeOf(asked.Keys);
         _answers.OnRequest();
-        Caller caller = Caller;
-        return Watches.TryBegin(message.Id, stopping => mistake is null ? Store.WatchAsync(caller, asked, stopping) : throw mistake.ToException());
+        var context = new RequestContext(Caller) { IsRemote = true };
+        return Watches.TryBegin(message.Id, stopping => mistake is null ? _service.WatchAsync(context, asked, stopping) : throw mistake.ToException());
     }
 
     void IStoreRequestHandler.OnWatchCredit(in ClientWatchCredit message) => _watches?.Credit(message.Id, message.Weight);
@@ -68,21 +67,21 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         : operation is GetOperation get && MayBeLong(get.Keys, get.Options);
 
     /// <summary>Null: the query is served again when its answer is there.</summary>
-    private StoreAnswer? AnswerOf(ClientRead read)
+    private ReadResult? ReadQuery(ClientRead read)
     {
         if (_longQueries.TryPeek(out ClientRead? first) && first == read)
         {
-            Task<StoreAnswer> done = _longAnswer!;
+            Task<ReadResult> done = _longAnswer!;
             _longQueries.Dequeue();
             BeginLongQuery();
             return done.GetAwaiter().GetResult();
         }
 
-        StoreQuery query = StoreCodec.TryReadQuery(read.Query)!;
-        bool mayBeLong = query is StoreQuery.Ranges ranges
+        StoreRequest request = read.Request;
+        bool mayBeLong = request.Query is StoreQuery.Ranges ranges
             ? ranges.Queries.Any(static range => MayBeLong(range.Keys, range.Options))
-            : query is StoreQuery.Evaluate evaluate && MayBeLong(evaluate.Transaction);
-        if (!mayBeLong) return Store!.Answer(Caller, query);
+            : request.Query is StoreQuery.Evaluate evaluate && MayBeLong(evaluate.Transaction);
+        if (!mayBeLong) return _service.Read(Caller, request);
         _longQueries.Enqueue(read);
         if (_longQueries.Count == 1) BeginLongQuery();
         return null;
@@ -92,24 +91,8 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     {
         _longAnswer = null;
         if (!_longQueries.TryPeek(out ClientRead? read)) return;
-        _longAnswer = Task.Run(() => Store!.Answer(Caller, StoreCodec.TryReadQuery(read.Query)!));
+        _longAnswer = Task.Run(() => _service.Read(Caller, read.Request));
         _ = _longAnswer.ContinueWith(_ => DecideHere(read, ReadStatus.Ready), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-    }
-
-    /// <summary>Null: the query waits again, for its answer, or for a linearizable read because this node may lag.</summary>
-    private ReadStatus? ServeQuery(ClientRead read, FrameBuffer frames)
-    {
-        if (AnswerOf(read) is not { } answer) return null;
-        if (RefusalOf(read, answer) is { } refusal) return refusal;
-        if (!answer.MayBeOutdated || read.Consistency == ReadConsistency.Linearizable) return WriteAnswer(frames, read.Id, answer);
-        Confirm(read, ReadConsistency.Linearizable);
-        return null;
-    }
-
-    private ReadStatus WritePage(FrameBuffer frames, ulong id, List<KeyValueRecord> records, long appliedIndex, bool more)
-    {
-        var page = new RangeResult(records.ConvertAll(static record => record.ToEntry()), more, Count: null, appliedIndex);
-        return WriteAnswer(frames, id, new StoreAnswer(StoreStatus.Ok, appliedIndex, StoreRevision: 0, CompactRevision: 0) { Pages = [page] });
     }
 
     private ReadStatus WriteAnswer(FrameBuffer frames, ulong id, StoreAnswer answer)

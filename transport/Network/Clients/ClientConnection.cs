@@ -3,7 +3,9 @@ using System.ComponentModel;
 using DEngine.Connection;
 using DEngine.Core.EventLoop;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Access;
 using DEngine.Network.Limits;
+using DEngine.Network.Service;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
@@ -35,6 +37,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
 
     private readonly Stream _stream;
     private readonly ClientServices _services;
+    private readonly StoreService _service;
     private readonly TransportOptions _options;
 
     /// <summary>Largest whole frame that the client accepts. A full page of a query or a watch exceeds the node's own limit.</summary>
@@ -63,6 +66,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         _readMemory = readMemory;
         _stream = stream;
         _services = services;
+        _service = services.Served().StoreService!;
         _options = options;
         _frameBytesMax = answerBytesMax;
         _writeBatch = WriteBatch;
@@ -141,7 +145,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         var kind = (MessageKind)reader.Buffer[FrameFormat.HeaderBytes];
         ulong id = BinaryPrimitives.ReadUInt64LittleEndian(reader.Buffer.AsSpan(FrameFormat.OverheadBytes));
         _memory.Release(ref _requestShare);
-        bool isOfStore = Store is not null && kind is MessageKind.ClientQuery or MessageKind.ClientWatch;
+        bool isOfStore = SpeaksStore && kind is MessageKind.ClientQuery or MessageKind.ClientWatch;
         if (!isOfStore && kind is not (MessageKind.ClientCommand or MessageKind.ClientGet or MessageKind.ClientScan)) return false;
         using var slow = new CancellationTokenSource(_options.LongFrameTimeout);
         if (!await reader.SkipAsync(slow.Token).ConfigureAwait(false)) return false;
@@ -159,7 +163,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     {
         var handler = new RequestHandler(this);
         DecodeError error = MessageDecoder.DecodeClientRequest(frame, ref handler);
-        return error == DecodeError.UnexpectedKind && Store is not null ? MessageDecoder.DecodeStoreRequest(frame, this) : error;
+        return error == DecodeError.UnexpectedKind && SpeaksStore ? MessageDecoder.DecodeStoreRequest(frame, this) : error;
     }
 
     void ITraceHandler.OnTrace(in ClientTrace message) => Spans?.Next = message;
@@ -174,7 +178,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
             return;
         }
 
-        if (Access is { IsEnabled: true } access) Admit(access, id, kind, payload, hasCaughtUp: false);
+        if (_service.Access.IsEnabled) PauseFor(AdmitAsync(id, kind, payload.ToArray()));
         else Submit(id, kind, payload.ToArray());
     }
 
@@ -261,7 +265,13 @@ public sealed record ClientServices(
     public Action<IOException>? OnUnreadable { get; init; }
 
     /// <summary>Null: clients get no wire version with queries and watches.</summary>
-    internal ClientStore? StoreService { get; init; }
+    internal StoreService? StoreService { get; init; }
+
+    /// <summary>These with a service for gets and scans, where there is none. Its audit lines are not read.</summary>
+    internal ClientServices Served() => StoreService is not null ? this : this with
+    {
+        StoreService = new StoreService(Loop, Store, new MonotonicClock(), new RequestErrors(TimeSpan.Zero, static () => null, static () => null, static () => null), new AuditLog(node: 0)),
+    };
 }
 
 /// <summary>Whether a client's command may enter the log. Any thread.</summary>

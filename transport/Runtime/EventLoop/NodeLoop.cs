@@ -6,6 +6,7 @@ using DEngine.Core.Pacing;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
@@ -95,6 +96,9 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
 
     /// <summary>On the loop, when a pass ends and before the application's code runs, which may wait for a caller. Add before <see cref="Start"/>.</summary>
     internal event Action? OnAnswersDue;
+
+    /// <summary>Other threads may read what it has published.</summary>
+    internal AccessControl Access => _node.Access;
 
     /// <summary>What waits for the loop, and how long. Any thread.</summary>
     public InboxLoad InboxLoad => _inbox.Load;

@@ -1,8 +1,7 @@
 using System.Runtime.CompilerServices;
-using DEngine.Core.StateMachine.Access;
+using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Engine;
-using DEngine.Network.Access;
+using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 
@@ -10,23 +9,24 @@ namespace DEngine.Store;
 
 /// <summary>Runs a watch on its reader's task: checks the caller, finds the start, and delivers what the hub has found.</summary>
 /// <param name="watches">Null: the node has no store.</param>
-/// <param name="reads">Judges callers, and confirms that the published state is recent.</param>
-internal sealed class WatchReader(WatchHub? watches, EngineClient reads)
+internal sealed class WatchReader(WatchHub? watches)
 {
     /// <summary>
     /// A refusal comes from the first <c>MoveNextAsync</c>. With progress, that call gives the position before the first event at once, also for a revision that
     /// the store has not reached. A remote caller can go to another node, so its watch ends when this one falls behind; any other waits however long it takes.
     /// </summary>
-    public async IAsyncEnumerable<WatchBatch> WatchAsync(Caller caller, WatchRequest request, bool isRemote, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<WatchBatch> WatchAsync(
+        StoreService service, RequestContext context, WatchRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        WatchHub hub = watches ?? throw EngineClient.NoStore();
-        await reads.Access.DemandAsync(caller, "watch", request.Keys, MayRead, cancellationToken).ConfigureAwait(false);
-        OpenWatch watch = hub.Open(request, isRemote);
+        WatchHub hub = watches ?? throw RequestErrors.NoStore();
+        StoreRequest shown = StoreRequest.Showing(request.Keys, "watch");
+        _ = await service.Access.DemandAsync(context.Caller, shown, cancellationToken).ConfigureAwait(false);
+        OpenWatch watch = hub.Open(request, context.IsRemote);
         try
         {
             // A cancellation frees the watch's place even if its reader never comes back.
             using CancellationTokenRegistration closing = cancellationToken.UnsafeRegister(_ => hub.Close(watch), null);
-            request = await BeginAsync(hub, watch, cancellationToken).ConfigureAwait(false);
+            request = await BeginAsync(service, hub, watch, cancellationToken).ConfigureAwait(false);
             request.Options.Probe?.OnOpened(watch.Wake);
             var cursor = new WatchCursor(request);
             List<WatchBatch> batches = request.Options.WithProgress ? [cursor.Progress()] : [];
@@ -34,7 +34,7 @@ internal sealed class WatchReader(WatchHub? watches, EngineClient reads)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 bool isBehind = hub.Read(watch, cursor, batches);
-                reads.Access.Demand(caller, "watch", request.Keys, MayRead);
+                _ = service.Access.Demand(context.Caller, shown);
                 if (batches.Count == 0 && hub.Guard.Now >= watch.ProgressAt) batches.Add(cursor.Progress());
                 foreach (WatchBatch batch in batches)
                 {
@@ -55,26 +55,23 @@ internal sealed class WatchReader(WatchHub? watches, EngineClient reads)
         }
     }
 
-    private static bool MayRead(Rights rights, KeyRange keys) => rights.MayRead(keys);
-
     /// <returns>The watch's request, with the revision that "now" stands for.</returns>
-    private async ValueTask<WatchRequest> BeginAsync(WatchHub hub, OpenWatch watch, CancellationToken cancellationToken)
+    private static async ValueTask<WatchRequest> BeginAsync(StoreService service, WatchHub hub, OpenWatch watch, CancellationToken cancellationToken)
     {
         bool isFromNow = watch.Request.Options.FromRevision == 0;
 
         // Never eventual, whatever the default of reads is: a node that lags would deliver what was acknowledged before.
-        if (isFromNow)
-            await reads.ConfirmAsync(reads.ConsistencyOf(null) == ReadConsistency.Lease ? ReadConsistency.Lease : ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
+        if (isFromNow) _ = await service.ConfirmAsync(service.Reads.Strong, cancellationToken).ConfigureAwait(false);
 
         // A node that has just started hides its state. A remote caller with a revision is better off elsewhere, and the first read tells it so.
         while (hub.Guard.IsHidden && (isFromNow || !watch.IsRemote))
         {
             hub.Guard.ThrowIfRefused();
-            await reads.ConfirmAsync(ReadConsistency.Eventual, cancellationToken).ConfigureAwait(false);
+            _ = await service.ConfirmAsync(ReadConsistency.Eventual, cancellationToken).ConfigureAwait(false);
         }
 
         // A node that lags may not have applied the upgrade yet.
-        if (!hub.Guard.IsHidden && !hub.Newest.Header.HasHistory) await reads.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        if (!hub.Guard.IsHidden && !hub.Newest.Header.HasHistory) _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         return isFromNow ? watch.Request.Behind(new WatchBatch(hub.Newest.AppliedIndex, [])) : watch.Request;
     }
 }

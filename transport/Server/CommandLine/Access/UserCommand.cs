@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using System.Text.Json.Nodes;
 using DEngine.Server.CommandLine.Shared;
 
@@ -81,15 +80,5 @@ internal sealed class UserCommand(Terminal terminal)
         return new([.. lines, .. roles.SelectMany(role => role.Lines)], json);
     }
 
-    private string ReadPassword(ParseResult parsed, string name)
-    {
-        if (terminal.AskSecret is not { } ask || !parsed.GetValue(_interactive))
-        {
-            using StreamReader input = new(terminal.In, Encoding.UTF8, leaveOpen: true);
-            return input.ReadLine() is { Length: > 0 } line ? line : throw WrongUse("the password is missing: give it as one line of standard input");
-        }
-
-        string password = ask($"New password of {ScreenText.Quote(name)}: ") is { Length: > 0 } typed ? typed : throw WrongUse("no password was typed");
-        return ask("The same again: ") == password ? password : throw WrongUse("the two passwords differ");
-    }
+    private string ReadPassword(ParseResult parsed, string name) => SecretPrompt.ReadNewPassword(terminal, name, mayAsk: parsed.GetValue(_interactive));
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using DEngine.Configuration;
 using DEngine.Engine;
+using DEngine.Server.CommandLine.Access;
 using DEngine.Server.CommandLine.Snapshots;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Snapshots;
@@ -15,15 +16,16 @@ internal sealed class RecoverCommand(Terminal terminal)
 {
     private readonly Option<string> _config = new("--config") { Description = "The node's configuration, with this node alone in initial_cluster", HelpName = "FILE", Required = true };
     private readonly Option<bool> _yes = new("--yes") { Description = "Writes that only the other nodes have are given up, and that is wanted" };
+    private readonly Option<bool> _resetRoot = new("--reset-root-password") { Description = "Give root a new password, which is asked for, or read from standard input" };
 
     public Command Build()
     {
-        Command command = new("recover", "When a majority is lost for good: make a stopped node a new cluster of one, with its data") { _config, _yes };
-        command.SetAction(parsed => Run(parsed.GetValue(_config)!, parsed.GetValue(_yes)));
+        Command command = new("recover", "When a majority is lost for good: make a stopped node a new cluster of one, with its data") { _config, _yes, _resetRoot };
+        command.SetAction(parsed => Run(parsed.GetValue(_config)!, parsed.GetValue(_yes), parsed.GetValue(_resetRoot)));
         return command;
     }
 
-    private int Run(string config, bool isMeant)
+    private int Run(string config, bool isMeant, bool resetsRoot)
     {
         try
         {
@@ -36,19 +38,20 @@ internal sealed class RecoverCommand(Terminal terminal)
 
             // Behind a link, so that the data stays on its volume.
             string? target = Path.Exists(directory) ? Directory.ResolveLinkTarget(Path.GetFullPath(directory), returnFinalTarget: true)?.FullName : null;
-            return Recover(Path.TrimEndingDirectorySeparator(target ?? directory));
+            string? rootPassword = resetsRoot ? SecretPrompt.ReadNewPassword(terminal, RoleCommand.Root) : null;
+            return Recover(Path.TrimEndingDirectorySeparator(target ?? directory), rootPassword);
         }
         catch (CommandFailedException refused)
         {
             return terminal.Fail(refused.ExitCode, refused.Message);
         }
-        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException)
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException or InvalidRequestException)
         {
             return terminal.Fail(ExitCode.WrongUse, failed.Message);
         }
     }
 
-    private int Recover(string directory)
+    private int Recover(string directory, string? rootPassword)
     {
         string kept = directory + ".before-recover";
         if (Path.Exists(kept))
@@ -57,7 +60,7 @@ internal sealed class RecoverCommand(Terminal terminal)
         try
         {
             (string backup, string restored) = (Path.Combine(work, "backup"), Path.Combine(work, "restored"));
-            SnapshotVerifier saved = Save(directory, backup, out string missing);
+            SnapshotVerifier saved = Save(directory, backup, rootPassword, out string missing);
             SnapshotRestoreCommand.Restore(backup, restored, saved.Id);
             Directory.Move(directory, kept);
             Directory.Move(restored, directory);
@@ -75,7 +78,7 @@ internal sealed class RecoverCommand(Terminal terminal)
         }
     }
 
-    private static SnapshotVerifier Save(string directory, string backup, out string missing)
+    private static SnapshotVerifier Save(string directory, string backup, string? rootPassword, out string missing)
     {
         using BackupFile file = new(backup, false);
         SnapshotVerifier verifier = new();
@@ -83,7 +86,7 @@ internal sealed class RecoverCommand(Terminal terminal)
         {
             verifier.Add(bytes.Span);
             file.Write(bytes.Span);
-        });
+        }, rootPassword: rootPassword);
         verifier.Complete();
         file.Complete();
         return verifier;

@@ -1,15 +1,18 @@
+using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Access;
-using DEngine.Engine;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Access;
+using DEngine.Network.Service;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Messages;
-using DEngine.Store.Browsing;
 
-namespace DEngine.Store;
+namespace DEngine.Store.Browsing;
 
-/// <content>Lists for the live page.</content>
-internal sealed partial class StoreService
+/// <summary>Lists for the live page, which show each caller what it may read.</summary>
+internal readonly struct BrowseService(StoreService service)
 {
+    private const string Operation = "browse";
+
     /// <summary>Any user may ask for a list that walks all leases. However many do, that takes one thread of the pool from the process.</summary>
     private static readonly SemaphoreSlim Listing = new(1);
 
@@ -20,23 +23,23 @@ internal sealed partial class StoreService
     /// <param name="cancellationToken">Ends the wait.</param>
     public async Task<T> BrowseAsync<T>(Caller caller, byte[]? key, Func<StoreBrowser, T> list, CancellationToken cancellationToken)
     {
-        _ = Store;
-        if (key is null) await Access.DemandLoginAsync(caller, "browse", cancellationToken).ConfigureAwait(false);
-        else await Access.DemandAsync(caller, "browse", KeyRange.Key(key), static (rights, keys) => rights.MayRead(keys), cancellationToken).ConfigureAwait(false);
-        await reads.ConfirmAsync(reads.ConsistencyOf(ReadConsistency.Eventual), cancellationToken).ConfigureAwait(false);
+        IStore store = service.Store ?? throw RequestErrors.NoStore();
+        StoreRequest request = key is null ? StoreRequest.OfUser(Operation) : StoreRequest.Showing(KeyRange.Key(key), Operation);
+        _ = await service.Access.DemandAsync(caller, request, cancellationToken).ConfigureAwait(false);
+        _ = await service.ConfirmAsync(service.Reads.Of(ReadConsistency.Eventual), cancellationToken).ConfigureAwait(false);
         await Listing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             // The rights are taken after the state, so that they are never the older of the two.
-            return Store.Read(caller, (root, asking) =>
+            return store.Read(this, (root, browsing) =>
             {
-                (Rights rights, KeyInterval[] readable) = RightsOf(asking);
+                (Rights rights, KeyInterval[] readable) = browsing.RightsOf(caller);
                 return list(new StoreBrowser(root, rights, readable));
             });
         }
         catch (ObjectDisposedException)
         {
-            throw new NotReadyException(NodeCondition.Stopped);
+            throw new NotReadyException(RequestErrors.Stopped);
         }
         finally
         {
@@ -48,9 +51,9 @@ internal sealed partial class StoreService
 
     private (Rights Rights, KeyInterval[] Readable) RightsOf(Caller caller)
     {
-        AccessState state = Access.State;
+        AccessState state = service.Access.State;
         CallerMark mark = caller.MarkIn(state);
-        Rights rights = state.RightsOf(mark) ?? throw Access.Refuse(caller, AccessVerdict.Unauthenticated, new("browse"));
+        Rights rights = state.RightsOf(mark) ?? throw service.Access.Refuse(caller, AccessVerdict.Unauthenticated, StoreRequest.OfUser(Operation));
         IEnumerable<KeyRange> readable = rights.MayRead(KeyRange.All)
             ? [KeyRange.All]
             : state.ViewOf(mark).Roles.SelectMany(static role => role.Permissions).Select(static given => given.Keys).Where(rights.MayRead).Order(KeySet.Order);

@@ -1,0 +1,132 @@
+using DEngine.Core.EventLoop;
+using DEngine.Core.Service;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Access;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+using DEngine.Threads;
+using DEngine.Tracing;
+
+namespace DEngine.Network.Service;
+
+/// <summary>A read that the <see cref="StoreService"/> is working on. It is told once for each step: by the loop, or at once.</summary>
+internal interface IPendingRead : IReadReceiver
+{
+    Caller Caller { get; }
+
+    StoreRequest Request { get; }
+
+    ReadConsistency Consistency { get; set; }
+
+    /// <summary>As <see cref="IReadReceiver.OnReadResult"/>, but not on the loop.</summary>
+    void OnDecided(ReadStatus status);
+}
+
+/// <summary>What has been read: the record of a get, null if the key is absent, or the answer to a query.</summary>
+internal readonly record struct ReadResult(KeyValueRecord? Record, StoreAnswer? Answer);
+
+/// <summary>A read whose caller holds a task. It is asked again while there is no leader, until its deadline.</summary>
+internal sealed class PendingQuery<T>(
+    StoreService service, Caller caller, StoreRequest request, ReadConsistency consistency, Func<ReadResult, T> resultOf, CancellationToken cancellationToken)
+    : PendingCall<T>(cancellationToken), IPendingRead, IDecidedAnswer
+{
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(20);
+
+    private readonly TimeSpan _deadline = service.NextDeadline;
+
+    /// <summary>Null: the pause before the next try is over.</summary>
+    private ReadStatus? _status;
+
+    public Caller Caller => caller;
+
+    public StoreRequest Request => request;
+
+    public ReadConsistency Consistency { get; set; } = consistency;
+
+    public Call<T> Begin()
+    {
+        if (!service.Loop.Admits(Consistency))
+        {
+            if (Consistency != ReadConsistency.Eventual && service.Errors.Refusal() is { } refusal) return Threads.Call.Failed<T>(refusal);
+            if (CancellationToken.IsCancellationRequested) return Threads.Call.Failed<T>(new OperationCanceledException(CancellationToken));
+            Span = service.StartSpan(EngineActivities.Read)?.SetTag(EngineActivities.ConsistencyTag, Consistency.ToString());
+        }
+
+        _ = service.BeginRead(this);
+        if (!Task.IsCompleted) Listen();
+        return Call;
+    }
+
+    void IReadReceiver.OnReadResult(ReadStatus status)
+    {
+        _status = status;
+        service.Answers.Add(this);
+    }
+
+    public void OnDecided(ReadStatus status)
+    {
+        EngineActivities.End(Span, status, ReadStatus.Ready);
+        try
+        {
+            // A caller that has cancelled may be using its key's buffer again.
+            if (Task.IsCompleted) End();
+            else if (status == ReadStatus.Ready) Read();
+            else if (!WaitsForLeader(status)) Fail(ErrorOf(status), status);
+        }
+#pragma warning disable CA1031 // Whatever reading has thrown belongs to this caller, and to no other.
+        catch (Exception error)
+#pragma warning restore CA1031
+        {
+            Fail(error, ReadStatus.Unreadable);
+        }
+    }
+
+    void IDecidedAnswer.Run()
+    {
+        if (_status is { } status) OnDecided(status);
+        else service.Confirm(this);
+    }
+
+    protected override void OnCancelled() => Fail(new OperationCanceledException(CancellationToken));
+
+    private void Read()
+    {
+        ReadResult read = service.Read(caller, request);
+        if (service.Conclude(this, read) is not { } status) return;
+        if (status != ReadStatus.Ready)
+        {
+            Fail(ErrorOf(status), status);
+            return;
+        }
+
+        T result = resultOf(read);
+        End();
+        Complete(result);
+    }
+
+    private bool WaitsForLeader(ReadStatus status)
+    {
+        if (ReadRetry.After(status, isElsewhere: false, _deadline, service.Now) != ReadStep.Again || service.Errors.Refusal() is not null) return false;
+        _status = null;
+        TimerThread.Shared.Once(RetryInterval, static query => ((PendingQuery<T>)query!).AskAgain(), this);
+        return true;
+    }
+
+    private void AskAgain() => service.Answers.Post(this);
+
+    private DEngineException ErrorOf(ReadStatus status) => status switch
+    {
+        ReadStatus.Unauthenticated => AccessGate.RefusalOf(caller, AccessVerdict.Unauthenticated, request),
+        ReadStatus.PermissionDenied => AccessGate.RefusalOf(caller, AccessVerdict.Denied, request),
+        _ => service.Errors.Of(status),
+    };
+
+    private void Fail(Exception error, ReadStatus status)
+    {
+        EngineActivities.End(Span, status, ReadStatus.Ready);
+        End();
+        Fail(error);
+    }
+}

@@ -1,0 +1,106 @@
+using DEngine.Core.EventLoop;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+using DEngine.Store;
+using DEngine.Threads;
+using DEngine.Tracing;
+
+namespace DEngine.Network.Service;
+
+/// <summary>What a caller wants of the reply to its command.</summary>
+/// <param name="Read">On the loop; total. Gets nothing if the command was not applied.</param>
+internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
+{
+    /// <summary>The caller reads the store's refusals itself, and takes "malformed" for an answer.</summary>
+    public bool IsRaw { get; init; }
+
+    /// <summary>The application's state machine that the command is for; null: the store.</summary>
+    public string? Machine { get; init; }
+}
+
+/// <summary>A command in the node's own session, from its admission to its answer.</summary>
+internal sealed class PendingWrite<T>(StoreService service, RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
+    : PendingCall<T>(cancellationToken), IOperationReceiver, IDecidedAnswer
+{
+    /// <summary>A loop that has not answered a cancellation by then hangs, and the outcome is unknown.</summary>
+    private static readonly TimeSpan CancelPatience = TimeSpan.FromSeconds(1);
+
+    private OperationOutcome _outcome;
+    private KeyValueReply _simple;
+    private T _result = default!;
+
+    ulong IOperationReceiver.Token { get; set; }
+
+    public Call<T> Submit()
+    {
+        Span = service.StartSpan(form.Machine is null ? EngineActivities.Write : "dengine.propose");
+        if (form.Machine is not null) Span?.SetTag("dengine.state_machine", form.Machine);
+        else if (Span is { IsAllDataRequested: true }) Span.SetTag(EngineActivities.OperationTag, RequestSummary.Of(command.Span).Operation);
+
+        Exception? error = CancellationToken.IsCancellationRequested ? new OperationCanceledException(CancellationToken)
+            : service.Errors.Refusal() ?? RequestErrors.Of(service.Loop.TrySubmitFenced(this, command, service.NextDeadline, context.Fence));
+        if (error is null)
+        {
+            Listen();
+            return Call;
+        }
+
+        End();
+        Fail(error);
+        return Call;
+    }
+
+    void IOperationReceiver.OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply)
+    {
+        (_outcome, _result) = (outcome, form.Read(outcome == OperationOutcome.Applied ? reply : default));
+        EngineActivities.End(Span?.SetTag(EngineActivities.LeaderTag, (long)service.Loop.Counters.Leader.Value), outcome, OperationOutcome.Applied);
+        if (form.Machine is null)
+        {
+            _ = KeyValueReply.TryRead(reply, out _simple);
+            Span?.SetReply(reply);
+        }
+
+        service.Answers.Add(this);
+    }
+
+    void IDecidedAnswer.Run()
+    {
+        End();
+        bool isDone = form.IsRaw ? _outcome is OperationOutcome.Applied or OperationOutcome.Malformed
+            : _outcome == OperationOutcome.Applied && (form.Machine is not null || _simple.Status == KeyValueStatus.Ok);
+        if (_outcome != OperationOutcome.Unknown && AccessRefusal.In(_simple) is not AccessVerdict.Allowed and var verdict) _ = RepeatAsync(verdict);
+        else if (isDone) Complete(_result);
+        else Fail(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome));
+    }
+
+    protected override void OnCancelled()
+    {
+        service.Loop.Cancel(this);
+
+        // The loop may hang between its decision and the end of its pass.
+        service.Answers.RequestThread();
+        TimerThread.Shared.Once(CancelPatience, static write => ((PendingWrite<T>)write!).GiveUp(), this);
+    }
+
+    private void GiveUp()
+    {
+        if (!Task.IsCompleted) Fail(ErrorOf(OperationOutcome.Unknown));
+    }
+
+    private Exception ErrorOf(OperationOutcome outcome) => service.Errors.Of(outcome, form.Machine, context.Fence, CancellationToken);
+
+    private async Call<bool> RepeatAsync(AccessVerdict verdict)
+    {
+        try
+        {
+            Complete(await service.ExecuteAgainAsync(context, command, verdict, form, CancellationToken).ConfigureAwait(false));
+        }
+        catch (Exception error) when (error is DEngineException or OperationCanceledException)
+        {
+            Fail(error);
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,20 @@
+using DEngine.Network.Access;
+
+namespace DEngine.Network.Service;
+
+/// <summary>All that a face adds to a request.</summary>
+/// <param name="Caller">Who sends it.</param>
+internal readonly record struct RequestContext(Caller Caller)
+{
+    /// <summary>Of the application that embeds the node.</summary>
+    public static RequestContext Embedded => new(Caller.Trusted);
+
+    /// <summary>The term in which this node must lead for a write to be proposed; 0: any leader takes it.</summary>
+    public long Fence { get; init; }
+
+    /// <summary>The caller can go to another node, so its watches end when this one falls behind.</summary>
+    public bool IsRemote { get; init; }
+
+    /// <summary>Reads get the consistency that they ask for, whatever <c>allow_client_override</c> says.</summary>
+    public bool InsistsOnConsistency { get; init; }
+}

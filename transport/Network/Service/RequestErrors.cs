@@ -1,0 +1,70 @@
+using DEngine.Core.EventLoop;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Network.Service;
+
+/// <summary>Says why a request has failed, by what the node knows of itself. Any thread.</summary>
+/// <param name="timeout">How long a request waits for a leader.</param>
+/// <param name="whyRefused">Why waiting at this node does not help; gives null while requests are taken.</param>
+/// <param name="whyNotReady">Why they are kept waiting; gives null if the node knows no reason.</param>
+/// <param name="leader">As the node knows it.</param>
+internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, Func<string?> whyNotReady, Func<LeaderInfo?> leader)
+{
+    public const string Stopped = "This node is stopping or has stopped.";
+
+    public TimeSpan Timeout => timeout;
+
+    public static InvalidRequestException NoStore() => new("This node has no key-value store: storage.state_machine is \"none\".");
+
+    /// <summary>Null: the loop has the request.</summary>
+    public static DEngineException? Of(PostResult posted) =>
+        posted == PostResult.Accepted ? null : posted == PostResult.Full ? new OverloadedException("Too many requests are waiting on this node.") : new NotReadyException(Stopped);
+
+    /// <summary>Null: requests are taken. Else the loop would refuse too, and say less: callers would ask again until their time is over.</summary>
+    public DEngineException? Refusal() => whyRefused() is { } reason ? new NotReadyException(reason) : null;
+
+    public DEngineException Of(ReadStatus status) => status switch
+    {
+        ReadStatus.Overloaded => new OverloadedException("Too many reads are waiting on this node."),
+        ReadStatus.Stopping => new NotReadyException(Stopped),
+        _ => NotTaken("read"),
+    };
+
+    /// <param name="outcome">Of a write that has no result.</param>
+    /// <param name="machine">The state machine that it was for; null: the store.</param>
+    /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>
+    /// <param name="cancellationToken">The caller's.</param>
+    public Exception Of(OperationOutcome outcome, string? machine, long fence, CancellationToken cancellationToken)
+    {
+        string target = machine is null ? "the key-value store" : $"the state machine \"{machine}\"";
+        return outcome switch
+        {
+            OperationOutcome.Applied or OperationOutcome.Malformed =>
+                new InvalidRequestException($"The leader lacks {target}, or cannot read this command for it. Run the same version of the application on every node."),
+            OperationOutcome.NoLeader when cancellationToken.IsCancellationRequested =>
+                new OperationCanceledException("The write was cancelled before a leader took it: it has not happened, and will not.", cancellationToken),
+            OperationOutcome.NoLeader when fence != 0 => new NoLeaderException(
+                $"Nothing was written: this leader service belongs to term {fence}, in which its node no longer leads or reaches no majority. Let the service end.", leader()),
+            OperationOutcome.NoLeader => NotTaken("write"),
+            OperationOutcome.Overloaded => new OverloadedException(
+                $"Too many writes are waiting in the cluster: more than raft.backpressure allows, or than {target} can apply in time. Nothing was written; try again."),
+            OperationOutcome.StorageFull => new StorageFullException(StorageFullException.WhatToDo),
+            OperationOutcome.Unknown when cancellationToken.IsCancellationRequested => new UnknownOutcomeException(
+                "The caller stopped waiting: the write may have happened, or may still.", new OperationCanceledException(cancellationToken)),
+            OperationOutcome.Unknown when fence != 0 => new UnknownOutcomeException(
+                $"No answer came while this node led in term {fence}: the write may have happened, or may still, but not after a write of a later leader."),
+            OperationOutcome.Unknown => new UnknownOutcomeException("No answer came in time: the write may have happened, or may still."),
+            _ => throw new InvariantViolationException($"unknown outcome {outcome}"),
+        };
+    }
+
+    private DEngineException NotTaken(string what)
+    {
+        if (Refusal() is { } refusal) return refusal;
+        LeaderInfo? known = leader();
+        string reason = whyNotReady() ?? $"Node {known?.NodeId} leads as far as this node knows, and gave no answer: fewer than a majority of the voters may be up.";
+        return new NoLeaderException($"No leader took the {what} within {timeout.TotalSeconds:0.#} s. {reason}", known);
+    }
+}

@@ -1,0 +1,214 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using DEngine.Core.EventLoop;
+using DEngine.Core.Service;
+using DEngine.Core.StateMachine.Access;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Access;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+using DEngine.Runtime.EventLoop;
+using DEngine.Threads;
+using DEngine.Tracing;
+
+namespace DEngine.Network.Service;
+
+/// <summary>
+/// The one way from a face to the loop and the store: execute, query, watch. The loop decides when a state may be read, and another thread reads it. No call
+/// needs a free thread of the pool to complete. Any thread.
+/// </summary>
+internal sealed class StoreService
+{
+    private readonly IKeyValueReader _reader;
+    private readonly MonotonicClock _clock;
+
+    /// <param name="loop">Not started yet.</param>
+    /// <param name="reader">For gets and scans.</param>
+    /// <param name="clock">The loop's.</param>
+    /// <param name="errors">Has the time limit of requests.</param>
+    /// <param name="audit">Is told of every login and refusal.</param>
+    public StoreService(NodeLoop loop, IKeyValueReader reader, MonotonicClock clock, RequestErrors errors, AuditLog audit)
+    {
+        (Loop, _reader, _clock, Errors) = (loop, reader, clock, errors);
+        Access = new AccessGate(loop, CatchUpAsync, audit);
+        loop.OnAnswersDue += Answers.Flush;
+    }
+
+    public NodeLoop Loop { get; }
+
+    public AccessGate Access { get; }
+
+    public RequestErrors Errors { get; }
+
+    public AnswerQueue Answers { get; } = new();
+
+    /// <summary>For spans.</summary>
+    public uint Node { get; init; }
+
+    /// <summary>For all other queries; null: the node has no store.</summary>
+    public IStore? Store { get; init; }
+
+    /// <summary>The node's limits of keys, values and transactions.</summary>
+    public KeyValueRequests Limits { get; init; } = new(KeyValueLimits.MaxKeyBytes, KeyValueLimits.MaxValueBytes);
+
+    public ReadRule Reads { get; init; } = new(ReadConsistency.Linearizable, AllowsOverride: true);
+
+    /// <summary>Reads so far, by their consistency.</summary>
+    public long[] ReadCounts { get; init; } = new long[Enum.GetValues<ReadConsistency>().Length];
+
+    /// <summary>Runs a watch, which ends only with an exception.</summary>
+    public Func<StoreService, RequestContext, WatchRequest, CancellationToken, IAsyncEnumerable<WatchBatch>> Watches { get; init; } =
+        static (_, _, _, _) => throw RequestErrors.NoStore();
+
+    public TimeSpan Now => _clock.Now;
+
+    /// <summary>Of a request that begins now.</summary>
+    public TimeSpan NextDeadline => _clock.Now + Errors.Timeout;
+
+    /// <summary>Carries a command through the node's own session, with its caller in front while logins are required.</summary>
+    public Call<T> ExecuteAsync<T>(in RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken) =>
+        Access.IsEnabled && form.Machine is null
+            ? AdmitAndExecuteAsync(context, command, form, cancellationToken)
+            : new PendingWrite<T>(this, context, command, form, cancellationToken).Submit();
+
+    /// <summary>The log has refused a command. It is sent again, with its caller, if this node had not heard that logins are required.</summary>
+    public async Call<T> ExecuteAgainAsync<T>(RequestContext context, CommandBuffer command, AccessVerdict verdict, ReplyForm<T> form, CancellationToken cancellationToken)
+    {
+        if (CallerMark.IsIn(command.Span)) throw Access.Refuse(context.Caller, verdict, RequestOf(command));
+        if (context.Caller == Caller.Trusted) return await Submit(context, CallerMark.Trusted, command, form, cancellationToken).ConfigureAwait(false);
+        _ = await Access.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        CallerMark mark = Access.Demand(context.Caller, RequestOf(command));
+        return mark == default
+            ? throw Access.Refuse(context.Caller, verdict, RequestOf(command))
+            : await Submit(context, mark, command, form, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Answers a get or a query.</summary>
+    /// <param name="context">Of the caller.</param>
+    /// <param name="request">Its bytes stay as they are until the call has completed.</param>
+    /// <param name="asked">Null: the node's default.</param>
+    /// <param name="resultOf">Runs on the thread that has read.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public Call<T> QueryAsync<T>(in RequestContext context, in StoreRequest request, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
+        new PendingQuery<T>(this, context.Caller, request, Counted(Reads.Of(asked, context.InsistsOnConsistency)), resultOf, cancellationToken).Begin();
+
+    /// <summary>A get that needs neither the loop nor an object. False: it needs <see cref="QueryAsync"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public bool TryGet(in RequestContext context, ReadOnlyMemory<byte> key, ReadConsistency? asked, out KeyValueRecord? record)
+    {
+        ReadConsistency consistency = Reads.Of(asked, context.InsistsOnConsistency);
+        record = null;
+
+        // Only a store in memory cannot fail, so its callers need no try block.
+        if (_reader is not KeyValueStore || !Loop.TryGet(_reader, consistency, key.Span, out record)) return false;
+        if (Access.State is { IsEnabled: true } rights && !Admission.Of(rights, context.Caller, StoreRequest.Get(key)).IsAllowed) return false;
+        Counted(consistency);
+        return true;
+    }
+
+    public IAsyncEnumerable<WatchBatch> WatchAsync(in RequestContext context, WatchRequest request, CancellationToken cancellationToken) =>
+        Watches(this, context, request, cancellationToken);
+
+    /// <summary>Completes when the published state is recent enough for such a read, which the caller makes itself.</summary>
+    public Call<bool> ConfirmAsync(ReadConsistency consistency, CancellationToken cancellationToken) =>
+        Loop.Admits(Counted(consistency)) ? new(true) : WaitForLoopAsync(consistency, cancellationToken);
+
+    /// <summary>Completes when this node has applied what was committed when this was called. Not by the lease, which outlasts the majority.</summary>
+    public Call<bool> CatchUpAsync(CancellationToken cancellationToken) => WaitForLoopAsync(ReadConsistency.Linearizable, cancellationToken);
+
+    public ReadConsistency Counted(ReadConsistency consistency)
+    {
+        Interlocked.Increment(ref ReadCounts[(int)consistency]);
+        return consistency;
+    }
+
+    /// <summary>First step of a read. When it is told <see cref="ReadStatus.Ready"/>, <see cref="Read"/> and <see cref="Conclude"/> follow, whenever its owner has room.</summary>
+    /// <returns>Completes when the caller has been judged.</returns>
+    public Call<bool> BeginRead(IPendingRead read)
+    {
+        if (Access.IsEnabled && read.Caller != Caller.Trusted) return AdmitAndConfirmAsync(read);
+        Confirm(read);
+        return new(true);
+    }
+
+    public void Confirm(IPendingRead read)
+    {
+        if (Loop.Admits(read.Consistency)) read.OnDecided(ReadStatus.Ready);
+        else if (Loop.TrySubmitRead(read, read.Consistency) is not PostResult.Accepted and var posted) read.OnDecided(posted == PostResult.Full ? ReadStatus.Overloaded : ReadStatus.Stopping);
+    }
+
+    /// <summary>The one place where requests read the published state. Never on the loop.</summary>
+    /// <exception cref="NotReadyException">The store has been closed.</exception>
+    /// <exception cref="IOException">A value is on a disk and cannot be read.</exception>
+    public ReadResult Read(Caller caller, in StoreRequest request)
+    {
+        try
+        {
+            if (request.Kind == StoreRequestKind.Get) return new(_reader.TryGet(request.Bytes.Span, out KeyValueRecord? record) ? record : null, null);
+            return new(null, request.Query switch
+            {
+                null => null,
+                StoreQuery.Scan scan => QueryReader.Scan(_reader, scan),
+                StoreQuery.Users => AnswerUsers(caller, Access.State),
+                var query => (Store ?? throw RequestErrors.NoStore()).Read(query, QueryReader.Answer),
+            });
+        }
+        catch (ObjectDisposedException)
+        {
+            throw new NotReadyException(RequestErrors.Stopped);
+        }
+    }
+
+    /// <summary>Last step of a read. Ready: the result may be shown. Null: the read will be told again.</summary>
+    public ReadStatus? Conclude(IPendingRead read, in ReadResult result)
+    {
+        Admission admission = Access.State is { IsEnabled: true } rights ? Admission.Of(rights, read.Caller, read.Request, result.Answer) : default;
+        AfterRead next = admission.After(result.Answer, read.Consistency);
+        if (next != AfterRead.ReadAgain) return next == AfterRead.Answer ? ReadStatus.Ready : Refuse(read, admission.Verdict);
+        read.Consistency = ReadConsistency.Linearizable;
+        Confirm(read);
+        return null;
+    }
+
+    /// <summary>It does not become the current span of the caller, whose method goes on.</summary>
+    public Activity? StartSpan(string name)
+    {
+        if (!EngineActivities.HasListeners) return null;
+        Activity? callers = Activity.Current;
+        Activity? span = EngineActivities.Start(name)?.SetTag(EngineActivities.NodeTag, (long)Node);
+        Activity.Current = callers;
+        return span;
+    }
+
+    private static StoreRequest RequestOf(CommandBuffer command) => StoreRequest.Command(command.Payload[SessionEnvelope.HeaderSize..]);
+
+    private static StoreAnswer AnswerUsers(Caller caller, AccessState rights) => new(StoreStatus.Ok, 0, 0, 0) { Access = rights.ViewOf(caller.MarkIn(rights)) };
+
+    private Call<bool> WaitForLoopAsync(ReadConsistency consistency, CancellationToken cancellationToken) =>
+        new PendingQuery<bool>(this, Caller.Trusted, default, consistency, static _ => true, cancellationToken).Begin();
+
+    private Call<T> Submit<T>(in RequestContext context, CallerMark mark, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken) =>
+        new PendingWrite<T>(this, context, mark == default ? command : mark.Before(command.Span), form, cancellationToken).Submit();
+
+    private async Call<T> AdmitAndExecuteAsync<T>(RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
+    {
+        CallerMark mark = await Access.DemandAsync(context.Caller, RequestOf(command), cancellationToken).ConfigureAwait(false);
+        return await Submit(context, mark, command, form, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Call<bool> AdmitAndConfirmAsync(IPendingRead read)
+    {
+        Admission admission = await Access.AdmitAsync(read.Caller, read.Request, CancellationToken.None).ConfigureAwait(false);
+        if (admission.IsAllowed) Confirm(read);
+        else read.OnDecided(Refuse(read, admission.Verdict));
+        return admission.IsAllowed;
+    }
+
+    private ReadStatus Refuse(IPendingRead read, AccessVerdict verdict)
+    {
+        _ = Access.Refuse(read.Caller, verdict, read.Request);
+        return verdict == AccessVerdict.Denied ? ReadStatus.PermissionDenied : ReadStatus.Unauthenticated;
+    }
+}
