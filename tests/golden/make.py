@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the golden set of a release with that release's own program. Usage: make.py PATH/TO/dengine RELEASE"""
+"""Writes the golden set of a release with that release's own program. Usage: make.py PATH/TO/dengine VERSION"""
 import base64
 import json
 import shutil
@@ -40,7 +40,7 @@ class Cluster:
     def __init__(self, program, root, name, size, log, state, snapshots):
         self.program, self.root, self.name = program, root, name
         self.addresses = {node: f"127.0.0.1:{free_port()}" for node in range(1, size + 1)}
-        self.processes = {}
+        self.processes, self.headers = {}, {"Content-Type": "application/json"}
         members = ", ".join(
             f'{{ id = {node}, address = "{address}", role = {3 if node == 4 else 0}, status = {1 if node == 4 else 2} }}'
             for node, address in self.addresses.items())
@@ -67,9 +67,12 @@ class Cluster:
         self.processes[node].kill()
         self.processes.pop(node).wait()
 
+    def send(self, node, path, body=None, timeout=20):
+        data = None if body is None else json.dumps(body).encode()
+        return HTTP.open(urllib.request.Request(f"http://{self.addresses[node]}{path}", data, self.headers), timeout=timeout)
+
     def ask(self, node, path, body=None, timeout=20):
-        request = urllib.request.Request(f"http://{self.addresses[node]}{path}", body and json.dumps(body).encode(), {"Content-Type": "application/json"})
-        with HTTP.open(request, timeout=timeout) as answer:
+        with self.send(node, path, body, timeout) as answer:
             return json.load(answer)
 
     def run(self, *arguments):
@@ -99,6 +102,83 @@ class Cluster:
 
     def catch_up(self, node):
         until(lambda: self.ask(node, "/cluster")["applied_index"] >= self.ask(1, "/cluster")["commit_index"])
+
+
+def describe_store(node, compacted):
+    """History, leases, users and roles as the release serves them. StoreDescription.cs makes the same lines."""
+    def ask(path, body=None):
+        return node.ask(1, path, body)
+
+    def text(encoded):
+        return base64.b64decode(encoded).decode()
+
+    def entry_text(entry):
+        return f"{entry['key']}={entry['value']} created {entry['create_revision']} changed {entry['revision']} version {entry['version']} lease {entry.get('lease', 0)}"
+
+    last = ask("/put", {"key": "last", "value": "change"})["revision"]
+    yield f"history {compacted} {last}"
+    for revision in range(compacted, last + 1):
+        yield from (f"at {revision} {entry_text(entry)}" for entry in ask(f"/scan?revision={revision}")["entries"])
+    with node.send(1, f"/watch?prefix=&from_revision={compacted}") as stream:
+        for batch in (json.loads(line[len("data:"):]) for line in stream if line.startswith(b"data:")):
+            yield from (f"event {batch['revision']} {event['type']} {event['key']}" for event in batch["events"])
+            if batch["events"] and batch["revision"] == last:
+                break
+    for lease in sorted(int(lease["id"]) for lease in ask("/leases")["leases"]):
+        found = ask(f"/lease?id={lease}&keys=true")
+        yield f"lease {lease} for {found['granted_ttl_secs']} s: {' '.join(sorted(key['key'] for key in found['keys']))}"
+    for user in ask("/v3/auth/user/list", {})["users"]:
+        yield f"user {user}: {' '.join(ask('/v3/auth/user/get', {'name': user}).get('roles', []))}"
+    for role in ask("/v3/auth/role/list", {})["roles"]:
+        for permission in ask("/v3/auth/role/get", {"role": role}).get("perm", []) if role != "root" else []:
+            yield f"role {role}: {permission.get('permType', 'READ').lower()} {text(permission['key'])} to {text(permission['range_end'])}"
+
+
+def write_store(program, root, log):
+    """One node with logins. Each kind of command is both in its snapshot and in the log behind that."""
+    with Cluster(program, root, "store", 1, log, "memory" if log == "wal" else "faster", snapshots=True) as node:
+        def ask(path, body=None):
+            return node.ask(1, path, body)
+
+        def administer(*commands):
+            for command in commands:
+                assert node.run(*command.split(), *login), command
+
+        def change(name):
+            """Returns the revision of its first put."""
+            administer(f"role add {name}", f"role grant-permission {name} readwrite {name}/ --prefix", f"role grant-permission {name} read all/ --prefix",
+                       f"user add {name}:{name}-password", f"user grant-role {name} {name}", "user add gone:gone-password", "user delete gone")
+            kept, revoked = (ask("/lease/grant", {"ttl_secs": 86400})["id"] for _ in range(2))
+            first = ask("/put", {"key": "all/counter", "value": f"{name}-1"})["revision"]
+            ask("/txn", {"compare": [{"key": "all/counter", "target": "value", "op": "=", "value": f"{name}-1"}], "success": [
+                {"put": {"key": "all/counter", "value": f"{name}-2"}}, {"put": {"key": f"{name}/leased", "value": "kept", "lease": kept}},
+                {"put": {"key": f"{name}/revoked", "value": "gone", "lease": revoked}}, {"put": {"key": f"{name}/old/1", "value": "gone"}}]})
+            ask("/lease/keepalive", {"id": kept})
+            ask("/lease/revoke", {"id": revoked})
+            ask("/delete", {"prefix": f"{name}/old/"})
+            return first
+
+        login = []
+        until(lambda: ask("/put", {"key": "all/counter", "value": "compacted"}))
+        administer("user add root:root-password", "auth enable")
+        login = ["--user", "root:root-password"]
+        node.headers["Authorization"] = ask("/login", {"user": "root", "password": "root-password"})["token"]
+        compacted = change("early") + 1
+        ask("/compact", {"revision": compacted - 1})
+        filled = ask("/cluster")["applied_index"]
+        until(lambda: ask("/put", {"key": "filler", "value": "x"}) and ask("/cluster")["snapshot_index"] > filled)
+
+        # From here on all stays in the log.
+        node.kill(1)
+        config = root / "store-1.toml"
+        config.write_text(config.read_text().replace("enable = true", "enable = false"))
+        node.start(1)
+        until(lambda: ask("/put", {"key": "filler", "value": "restarted"}))
+        change("late")
+        ask("/compact", {"revision": compacted})
+        (root / "store.txt").write_text("".join(f"{line}\n" for line in describe_store(node, compacted)))
+        administer("snapshot save store.snap")
+        ask("/put", {"key": "expiring", "value": "soon", "ttl_secs": 2})
 
 
 def write_set(program, root, log):
@@ -143,8 +223,9 @@ def main(program, release):
     for log in ("wal", "faster"):
         with tempfile.TemporaryDirectory() as work:
             write_set(str(Path(program).resolve()), Path(work), log)
+            write_store(str(Path(program).resolve()), Path(work), log)
             with tarfile.open(Path(__file__).parent / f"{release}-{log}.tar.gz", "w:gz") as archive:
-                for name in ("single", "single.tsv", "cluster", "cluster.tsv", "backup.snap", "backup.tsv", "restored"):
+                for name in ("single", "single.tsv", "cluster", "cluster.tsv", "backup.snap", "backup.tsv", "restored", "store", "store.snap", "store.txt"):
                     archive.add(Path(work) / name, name, filter=anonymous)
 
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
+using DEngine.Configuration;
 using DEngine.Core.Members;
 using DEngine.Core.Snapshots;
 using DEngine.Hosting.Tests.Engine;
@@ -24,8 +25,16 @@ internal sealed class GoldenSet : IDisposable
         TarFile.ExtractToDirectory(archive, _directory.FullName, overwriteFiles: false);
     }
 
-    /// <summary>Release and log, such as c70f3e9-wal.</summary>
+    /// <summary>Release and log, such as 0.2.0-wal.</summary>
     public static IEnumerable<string> Names => Directory.GetFiles(Folder(), "*" + Suffix).Select(path => Path.GetFileName(path)[..^Suffix.Length]).Order(StringComparer.Ordinal);
+
+    public static bool IsFaster(string name) => name.EndsWith("-faster", StringComparison.Ordinal);
+
+    public static void Configure(DEngineOptions options, string name, bool isStateOnFaster)
+    {
+        options.Storage.Log = IsFaster(name) ? LogStorageKind.Faster : LogStorageKind.Wal;
+        options.Storage.StateMachine = isStateOnFaster ? StateMachineKind.Faster : StateMachineKind.Memory;
+    }
 
     public string PathOf(string name) => Path.Combine(_directory.FullName, name);
 

@@ -19,7 +19,7 @@ public sealed class GoldenTests
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(4, options =>
         {
-            Configure(options, name, isStateOnFaster: IsFaster(name));
+            GoldenSet.Configure(options, name, isStateOnFaster: GoldenSet.IsFaster(name));
             options.Cluster.InitialCluster[Learner - 1].Role = MemberRole.Learner;
             options.Cluster.InitialCluster[Learner - 1].Status = MemberStatus.ReadOnly;
             options.Snapshot.MaxLogEntriesBeforeSnapshot = 60;
@@ -31,7 +31,7 @@ public sealed class GoldenTests
         await Task.WhenAll(Enumerable.Range(1, 4).Select(cluster.StopNodeAsync));
         await StartAndWriteAsync();
         int migrations = cluster.Loggers.LinesOf(EngineLog.EngineCategory).Count(line => line.Contains("Migrated", StringComparison.Ordinal));
-        Assert.Equal(name.StartsWith("c70f3e9", StringComparison.Ordinal) ? 4 : 0, migrations);
+        Assert.Equal(name.StartsWith("0.1.0-preview", StringComparison.Ordinal) ? 4 : 0, migrations);
         Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("one of them is wrong", StringComparison.Ordinal));
         Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("is a member already", StringComparison.Ordinal));
         Assert.Empty(cluster.Fatal);
@@ -57,7 +57,7 @@ public sealed class GoldenTests
     [Fact]
     public async Task A_client_with_one_endpoint_finds_the_other_members_of_a_migrated_cluster()
     {
-        using var golden = new GoldenSet("c70f3e9-wal");
+        using var golden = new GoldenSet("0.1.0-preview-wal");
         await using var cluster = new EngineCluster(3);
         for (int node = 1; node <= 3; node++) golden.MoveTo(cluster, "cluster", node);
         await AssertStartsWithAsync(golden, "cluster", cluster);
@@ -72,7 +72,7 @@ public sealed class GoldenTests
     public async Task A_node_that_was_stopped_cleanly_serves_every_key(string name)
     {
         using var golden = new GoldenSet(name);
-        await using var cluster = new EngineCluster(1, options => Configure(options, name, isStateOnFaster: !IsFaster(name)));
+        await using var cluster = new EngineCluster(1, options => GoldenSet.Configure(options, name, isStateOnFaster: !GoldenSet.IsFaster(name)));
         golden.MoveTo(cluster, "single", 1);
         await AssertStartsWithAsync(golden, "single", cluster);
     }
@@ -82,7 +82,7 @@ public sealed class GoldenTests
     public async Task A_backup_begins_one_cluster_whether_its_release_or_this_one_restores_it(string name)
     {
         using var golden = new GoldenSet(name);
-        await using var cluster = new EngineCluster(2, options => Configure(options, name, isStateOnFaster: false));
+        await using var cluster = new EngineCluster(2, options => GoldenSet.Configure(options, name, isStateOnFaster: false));
         golden.MoveTo(cluster, "restored", 1);
         using (FileStream backup = File.OpenRead(golden.PathOf("backup.snap"))) await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(2).Cluster.DbRootDir, 2);
         await AssertStartsWithAsync(golden, "backup", cluster);
@@ -114,13 +114,5 @@ public sealed class GoldenTests
             await EngineCluster.UntilAsync(async () => (await engine.GetStatusAsync()).AppliedIndex >= revision);
             await golden.AssertServedAsync(set, engine, NewKey, "unacknowledged");
         }
-    }
-
-    private static bool IsFaster(string name) => name.EndsWith("-faster", StringComparison.Ordinal);
-
-    private static void Configure(DEngineOptions options, string name, bool isStateOnFaster)
-    {
-        options.Storage.Log = IsFaster(name) ? LogStorageKind.Faster : LogStorageKind.Wal;
-        options.Storage.StateMachine = isStateOnFaster ? StateMachineKind.Faster : StateMachineKind.Memory;
     }
 }

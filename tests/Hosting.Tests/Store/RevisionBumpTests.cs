@@ -74,8 +74,8 @@ public sealed class RevisionBumpTests
     }
 
     [Theory]
-    [InlineData("c70f3e9-wal")]
-    [InlineData("dd92420-wal")]
+    [InlineData("0.1.0-preview-wal")]
+    [InlineData("0.1.0-wal")]
     public async Task The_backup_of_a_release_is_bumped(string name)
     {
         using var golden = new GoldenSet(name);
@@ -122,7 +122,7 @@ public sealed class RevisionBumpTests
     [Fact]
     public async Task A_nodes_own_snapshot_is_no_backup_with_a_bump_either()
     {
-        using var golden = new GoldenSet("dd92420-wal");
+        using var golden = new GoldenSet("0.1.0-wal");
         using var snapshot = new MemoryStream(await File.ReadAllBytesAsync(Directory.GetFiles(golden.PathOf("cluster/1"), "*.snap")[0]));
         await using var cluster = new EngineCluster(1);
         var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(snapshot, cluster, 1, Bump));

@@ -4,14 +4,14 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Server.Tests.Releases;
 
-/// <summary>The commands that need no node, on backups and unmigrated directories of release c70f3e9 (tests/golden).</summary>
+/// <summary>The commands that need no node, on backups and unmigrated directories of release 0.1.0-preview (tests/golden).</summary>
 public sealed class OldDataCommandTests : IDisposable
 {
     private readonly string _work = Directory.CreateTempSubdirectory("dengine-old-").FullName;
 
     public OldDataCommandTests()
     {
-        string golden = Path.Combine("tests", "golden", "c70f3e9-wal.tar.gz");
+        string golden = Path.Combine("tests", "golden", "0.1.0-preview-wal.tar.gz");
         string from = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(from, golden))) from = Path.GetDirectoryName(from)!;
         using var tar = new GZipStream(File.OpenRead(Path.Combine(from, golden)), CompressionMode.Decompress);

@@ -17,7 +17,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Faster.Tests.Migration;
 
-/// <summary>Node 1's directory of a golden set of release c70f3e9 (tests/golden), for a simulated disk.</summary>
+/// <summary>Node 1's directory of a golden set of release 0.1.0-preview (tests/golden), for a simulated disk.</summary>
 internal sealed class GoldenDirectory
 {
     public static readonly DirectoryOwner Owner = new("dengine", new NodeId(1));
@@ -32,7 +32,7 @@ internal sealed class GoldenDirectory
         _isFaster = log == "faster";
         string root = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(root, "DEngine.sln"))) root = Path.GetDirectoryName(root)!;
-        using var archive = new TarReader(new GZipStream(File.OpenRead(Path.Combine(root, "tests", "golden", $"c70f3e9-{log}.tar.gz")), CompressionMode.Decompress));
+        using var archive = new TarReader(new GZipStream(File.OpenRead(Path.Combine(root, "tests", "golden", $"0.1.0-preview-{log}.tar.gz")), CompressionMode.Decompress));
         while (archive.GetNextEntry() is { } entry)
         {
             if (entry.DataStream is null) continue;
