@@ -41,7 +41,7 @@ internal sealed class Comparison : IDisposable
                 if (request is TxnRequest transaction && Differences.HasOverlookedOverlap(transaction)) continue;
 
                 // A watch that is behind a compaction ends, so how far each has come must not be left to chance.
-                if (request is CompactionRequest) await CompareEventsAsync();
+                if (request is CompactionRequest) await PrepareCompactionAsync();
                 await AskAsync(request);
             }
 
@@ -146,6 +146,18 @@ internal sealed class Comparison : IDisposable
 
             pair.Watches.Add(Number(created["watch_id"]), watch);
         }
+    }
+
+    /// <summary>
+    /// A watch shows by its events that it has caught up. One that filters out both kinds shows nothing, and etcd catches up only every 100 ms: its stream
+    /// is closed.
+    /// </summary>
+    private async Task PrepareCompactionAsync()
+    {
+        while (_streams.Any(pair => pair.Watches.Values.Any(IsSilent))) await CloseStreamAsync();
+        await CompareEventsAsync();
+
+        static bool IsSilent(WatchCreateRequest watch) => watch.Filters.Contains(FilterType.Noput) && watch.Filters.Contains(FilterType.Nodelete);
     }
 
     private async Task CloseStreamAsync()
