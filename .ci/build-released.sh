@@ -1,19 +1,55 @@
 #!/usr/bin/env bash
-# Builds the server of release dd92420 from this repository's history, once, and prints its path.
+# Builds releases from this repository's history, each once, and prints the folder that holds them: artifacts/released.
+#     .ci/build-released.sh                  the server of every release that runs beside today's: VERSION/dengine
+#     .ci/build-released.sh VERSION ...      of those only
+#     .ci/build-released.sh --bench VERSION  for measurements: VERSION-bench/dist/dengine as `make build` makes it, and VERSION-bench/bench/DEngine.Bench
 set -euo pipefail
 cd "$(dirname "$0")/.."
-release=dd92420
-target=$PWD/artifacts/released/$release
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+folder=$PWD/artifacts/released
 
-if [ ! -x "$target/dengine" ]; then
-  git cat-file -e "$release^{commit}" 2>/dev/null || { echo "This clone lacks the commit $release. Run: git fetch --unshallow" >&2; exit 1; }
-  # Outside the repository, so that today's build files do not apply to it.
-  sources=$(mktemp -d)
-  trap 'rm -rf "$sources"' EXIT
-  git archive "$release" | tar -x -C "$sources"
-  dotnet publish "$sources/server/DEngine.Server.csproj" -c Release -o "$sources/dist" --nologo -v quiet -p:RunAnalyzers=false >&2
-  rm -rf "$target"
-  mkdir -p "$(dirname "$target")"
-  mv "$sources/dist" "$target"
+# Version, commit, and the project of the server.
+releases='0.1.0 dd92420 server
+0.2.0 45b1a9c0 transport/Server'
+
+# Outside the repository, so that today's build files do not apply to it.
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+fail() { echo "$*" >&2; exit 1; }
+
+# Only the programs are wanted: publish PROJECT OUTPUT OPTION ...
+publish() {
+  dotnet publish "$work/sources/$1" -c Release -o "$work/out/$2" --nologo -v quiet "${@:3}" \
+    -p:RunAnalyzers=false -p:EnforceCodeStyleInBuild=false -p:GenerateDocumentationFile=false >&2
+}
+
+# build VERSION [-bench]
+build() {
+  local target=$folder/$1${2:-} commit server
+  read -r _ commit server < <(awk -v version="$1" '$1 == version' <<<"$releases") || fail "There is no release $1. The releases are" $(cut -d' ' -f1 <<<"$releases")
+  [ ! -d "$target" ] || return 0
+  git cat-file -e "$commit^{commit}" 2>/dev/null || fail "This clone lacks release $1 (commit $commit). Run: git fetch --unshallow"
+  echo "Building release $1 ..." >&2
+  rm -rf "$work/sources"
+  mkdir -p "$work/sources" "$folder"
+  git archive "$commit" | tar -x -C "$work/sources"
+  if [ -n "${2:-}" ]; then
+    [ -d "$work/sources/bench/Etcd" ] || fail "Release $1 has no bench that can run beside today's."
+    publish "$server" dist -p:ForThisMachine=true
+    publish bench bench
+  else
+    publish "$server" .
+  fi
+  # In two steps, as the first may copy: an interrupted build must leave no folder of that name.
+  rm -rf "$target.new"
+  mv "$work/out" "$target.new"
+  mv "$target.new" "$target"
+}
+
+if [ "${1:-}" = --bench ]; then
+  build "${2:?--bench takes a version}" -bench
+else
+  for version in ${*:-$(cut -d' ' -f1 <<<"$releases")}; do build "$version"; done
 fi
-echo "$target/dengine"
+echo "$folder"

@@ -1,0 +1,169 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Releases;
+
+/// <summary>Three processes, each of a release or of today's program, with a writer that goes on through their restarts.</summary>
+/// <param name="release">Such as 0.2.0.</param>
+/// <param name="settings">More lines of every node's configuration.</param>
+internal sealed class MixedCluster(string release, string settings = "") : IDisposable
+{
+    /// <summary>Of the writer's keys.</summary>
+    public const string Prefix = "k";
+
+    /// <summary>A node that was down has to read a snapshot, which the other version may have written.</summary>
+    private const string Snapshots = """
+        [raft.snapshot]
+        max_log_entries_before_snapshot = 40
+        retained_log_entries = 5
+        """;
+
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(10) };
+    private readonly ConcurrentQueue<string> _acknowledged = new();
+    private string[] _login = [];
+    private string? _token;
+
+    public RealCluster Nodes { get; } = new($"{RealCluster.Quick}\n{Snapshots}\n{settings}");
+
+    public void StartReleased(int node) => Nodes.StartOther(node, ReleasedTheoryAttribute.ProgramOf(release));
+
+    /// <summary>The node must not have ended by itself.</summary>
+    public async Task StopAsync(int node)
+    {
+        Assert.False(Nodes[node].HasExited, Nodes[node].Said);
+        Assert.Equal(0, await Nodes[node].TerminateAsync());
+    }
+
+    public async Task RestartAsync(int node, bool isReleased)
+    {
+        await StopAsync(node);
+        await UntilWrittenAsync();
+        if (isReleased) StartReleased(node);
+        else Nodes.Start(node);
+        await UntilReadyAsync(node);
+        await UntilWrittenAsync();
+    }
+
+    /// <summary>All later commands are this user's, and all later HTTP requests carry the one token that node 1 gives now.</summary>
+    public async Task LogInAsync(string user, string password)
+    {
+        string? answer = null;
+        await RealCluster.UntilAsync(async () => (answer = await AskAsync(1, "login", $$"""{"user":"{{user}}","password":"{{password}}"}""")) is not null);
+        _token = JsonDocument.Parse(answer!).RootElement.GetProperty("token").GetString();
+        _login = ["--user", $"{user}:{password}"];
+    }
+
+    /// <summary>Repeats a command until it succeeds, and returns its output.</summary>
+    public async Task<string> RunAsync(params string[] arguments)
+    {
+        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; ; await Task.Delay(50))
+        {
+            Session session = await Nodes.Run([.. arguments, .. _login]);
+            if (session.ExitCode == 0) return session.Out;
+            Assert.True(DateTime.UtcNow < deadline, $"{string.Join(' ', arguments)}: {session.Error}");
+        }
+    }
+
+    /// <summary>A client of all nodes, or of that one alone.</summary>
+    public DEngineClient Connect(int? node = null, string? user = null, string? password = null) => new(new()
+    {
+        Endpoints = node is { } only ? [Nodes.Addresses[only - 1]] : Nodes.Addresses,
+        DiscoversMembers = false,
+        RequestTimeout = RealCluster.Patience,
+        User = user,
+        Password = password,
+    });
+
+    public async Task<JsonElement> ViewOfAsync(int node)
+    {
+        string? view = null;
+        await RealCluster.UntilAsync(async () => (view = await AskAsync(node, "cluster")) is not null);
+        return JsonDocument.Parse(view!).RootElement;
+    }
+
+    public async Task<string?> LevelAtAsync(int node) => (await ViewOfAsync(node)).GetProperty("feature_level").GetString();
+
+    public Task UntilReadyAsync(int node) => RealCluster.UntilAsync(async () => await AskAsync(node, "readyz") is not null);
+
+    /// <summary>Waits for more writes than lie between two snapshots.</summary>
+    public Task UntilWrittenAsync()
+    {
+        int count = _acknowledged.Count + 60;
+        return RealCluster.UntilAsync(() => Task.FromResult(_acknowledged.Count >= count));
+    }
+
+    /// <summary>Runs the steps under writes. Then every node must still run, and have each write that was acknowledged.</summary>
+    public async Task UnderWritesAsync(Func<Task> steps)
+    {
+        using var stop = new CancellationTokenSource();
+        Task writing = WriteAsync(stop.Token);
+        try
+        {
+            await UntilWrittenAsync();
+            await steps();
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await writing;
+        }
+
+        for (int node = 1; node <= 3; node++)
+        {
+            await RealCluster.UntilAsync(() => HasEveryWriteAsync(node));
+            Assert.False(Nodes[node].HasExited, Nodes[node].Said);
+            Assert.Equal(0, (await ViewOfAsync(node)).GetProperty("doubt_index").GetInt64());
+        }
+    }
+
+    public void Dispose()
+    {
+        Nodes.Dispose();
+        _http.Dispose();
+    }
+
+    private async Task WriteAsync(CancellationToken stop)
+    {
+        for (int i = 0; !stop.IsCancellationRequested; i++)
+        {
+            string key = $"{Prefix}{i}";
+            if (await AskAsync(1 + (i % 3), "put", $$"""{"key":"{{key}}","value":"{{key}}"}""") is not null) _acknowledged.Enqueue(key);
+            await Task.Delay(10, CancellationToken.None);
+        }
+    }
+
+    private async Task<bool> HasEveryWriteAsync(int node)
+    {
+        var held = new HashSet<string?>();
+        for (string after = ""; await AskAsync(node, $"scan?prefix={Prefix}&limit=500&consistency=eventual{after}") is { } body;)
+        {
+            JsonElement page = JsonDocument.Parse(body).RootElement;
+            string?[] values = [.. page.GetProperty("entries").EnumerateArray().Select(entry => entry.GetProperty("value").GetString())];
+            held.UnionWith(values);
+            if (!page.GetProperty("more").GetBoolean()) return held.IsSupersetOf(_acknowledged);
+            after = $"&after={values[^1]}";
+        }
+
+        return false;
+    }
+
+    /// <returns>The body of an answer with status 200; null: there was another, or none.</returns>
+    private async Task<string?> AskAsync(int node, string route, string? posted = null)
+    {
+        using var request = new HttpRequestMessage(posted is null ? HttpMethod.Get : HttpMethod.Post, $"http://{Nodes.Addresses[node - 1]}/{route}");
+        if (posted is not null) request.Content = new StringContent(posted);
+        if (_token is not null) request.Headers.Authorization = new("Bearer", _token);
+        try
+        {
+            using HttpResponseMessage response = await _http.SendAsync(request);
+            return response.StatusCode == HttpStatusCode.OK ? await response.Content.ReadAsStringAsync() : null;
+        }
+        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,13 @@
+namespace DEngine.Server.Tests.Releases;
+
+/// <summary>A test that runs the servers of releases: skipped, with a line that says so, where they are not built.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class ReleasedTheoryAttribute : TheoryAttribute
+{
+    private static readonly string Folder = Environment.GetEnvironmentVariable("DENGINE_RELEASES") ?? "";
+
+    public override string? Skip => Folder.Length == 0 ? "DENGINE_RELEASES names no folder with released servers; `make test-update` builds them." : null;
+
+    /// <param name="release">Such as 0.2.0.</param>
+    public static string ProgramOf(string release) => Path.Combine(Folder, release, "dengine");
+}
