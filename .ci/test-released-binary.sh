@@ -1,47 +1,47 @@
 #!/usr/bin/env bash
-# Compiles a program against the client of release dd92420, and runs that binary on the present one. It uses the types that have moved to DEngine.Protocol.
+# Compiles each program of released-programs against its release. That binary must work on the release's libraries and on today's, and with today's server.
+# A program ends by printing the version of the libraries that it ran on.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
-released=$(.ci/build-released.sh)
+releases=$(.ci/build-released.sh)
+make --no-print-directory build
+today=$(sed -n 's|.*<Version>\(.*\)</Version>|\1|p' Directory.Build.props)
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+trap '{ kill $(jobs -p) || true; wait; } 2>/dev/null; rm -rf "$work"' EXIT
 
-cat >"$work/old.csproj" <<XML
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
-  <ItemGroup><Reference Include="${released%/*}/DEngine.Client.dll" /><Reference Include="${released%/*}/DEngine.Protocol.dll" /></ItemGroup>
+fail() { echo "released binary: $*" >&2; exit 1; }
+
+dist/dengine dev --listen 127.0.0.1:0 >"$work/server.out" 2>&1 &
+until endpoint=$(grep -oE -m 1 '127\.0\.0\.1:[1-9][0-9]*' "$work/server.out" | head -n 1); [ -n "$endpoint" ]; do
+  kill -0 $! 2>/dev/null || fail "the server has ended: $(cat "$work/server.out")"
+  sleep 0.1
+done
+
+# runs_on RELEASE VERSION_OF_LIBRARIES
+runs_on() {
+  local said
+  said=$(cd "$work/$1" && timeout 180 dotnet out/old.dll "$endpoint") || fail "the program of $1 fails on the libraries of $2"
+  [ "$said" = "$2" ] || fail "the program of $1 says \"$said\" on the libraries of $2"
+}
+
+for program in .ci/released-programs/*.cs; do
+  release=$(basename "$program" .cs)
+  mkdir "$work/$release"
+  cp "$program" "$work/$release/Program.cs"
+  # Without a list of dependencies it takes the libraries that lie beside it.
+  cat >"$work/$release/old.csproj" <<XML
+<Project Sdk="Microsoft.NET.Sdk.Web">
+  <PropertyGroup>
+    <TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable>
+    <GenerateDependencyFile>false</GenerateDependencyFile><ServerGarbageCollection>false</ServerGarbageCollection>
+  </PropertyGroup>
+  <ItemGroup><Reference Include="$releases/$release/DEngine.*.dll" /></ItemGroup>
 </Project>
 XML
-cat >"$work/Program.cs" <<'CS'
-using System.Net;
-using System.Net.Sockets;
-using DEngine;
-
-var page = new ScanPage([new KeyValueEntry("k"u8.ToArray(), "v"u8.ToArray(), 1) with { Revision = 7 }], 7, false);
-(_, _, long revision) = page.Entries[0];
-using var silent = new TcpListener(IPAddress.Loopback, 0);
-silent.Start();
-await using DEngineClient client = DEngineClient.Connect(silent.LocalEndpoint.ToString());
-try
-{
-    await client.GetAsync("");
-}
-catch (DEngineException error) when (error is InvalidRequestException)
-{
-    Console.WriteLine($"{page.Entries[0].ValueText} {revision} {error.Code} {typeof(ErrorCodes).Assembly.GetName().Name}");
-}
-CS
-
-says() {
-  local said
-  said=$(dotnet "$work/out/old.dll")
-  [ "$said" = "$1" ] || { echo "released binary: it says \"$said\", not \"$1\"" >&2; exit 1; }
-}
-
-dotnet build "$work" -o "$work/out" --nologo -v quiet
-says 'v 7 invalid_request DEngine.Client'
-dotnet build transport/Client -c Release --nologo -v quiet -p:RunAnalyzers=false
-cp transport/Client/bin/Release/net10.0/DEngine.{Client,Protocol}.dll "$work/out"
-says 'v 7 invalid_request DEngine.Protocol'
-echo "released binary: ok"
+  dotnet build "$work/$release" -o "$work/$release/out" --nologo -v quiet -p:RunAnalyzers=false >"$work/built" || fail "$(cat "$work/built")"
+  runs_on "$release" "$release"
+  cp dist/*.dll "$work/$release/out"
+  runs_on "$release" "$today"
+  echo "released binary: $release: ok"
+done

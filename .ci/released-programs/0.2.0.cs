@@ -1,0 +1,55 @@
+// An application of release 0.2.0. It uses the whole store, embedded and at a server. See test-released-binary.sh.
+using DEngine;
+using static DEngine.Txn;
+
+// The directory stays from the run on the released libraries to the run on today's.
+await using (EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync("data")) await UseAsync(engine.Client);
+
+await using DEngineClient client = DEngineClient.Connect(args[0]);
+await UseAsync(client);
+
+await client.Auth.AddUserAsync("root", "a password");
+await client.Auth.GrantRoleAsync("root", "root");
+await client.Auth.EnableAsync();
+await using var root = new DEngineClient(new DEngineClientOptions { Endpoints = [args[0]], User = "root", Password = "a password" });
+await UseAsync(root);
+try
+{
+    await client.PutAsync("a", "without a login");
+}
+catch (UnauthenticatedException)
+{
+    await root.Auth.DisableAsync();
+    await client.Auth.DeleteUserAsync("root");
+    Console.WriteLine(typeof(DEngineClient).Assembly.GetName().Version!.ToString(3));
+}
+
+static async Task UseAsync(IKeyValueClient store)
+{
+    string prefix = $"{Guid.NewGuid()}/", stock = prefix + "stock";
+    long stocked = await store.PutAsync(stock, "3");
+    Expect(true, (await store.CommitAsync(If(Value(stock).Is("3")).Then(Put(stock, "2")).Else(Get(stock)))).Succeeded);
+    Expect("3", (await store.GetAtAsync(stock, stocked))?.ValueText);
+    Expect("2", (await store.ScanAsync(prefix)).Entries.Single().ValueText);
+
+    await using (KeyLease lease = await store.LeaseAsync(TimeSpan.FromMinutes(1)))
+    {
+        await store.PutAsync(prefix + "leased", "x", new PutOptions { Lease = lease.Id });
+        Expect(lease.Id, (await store.RenewLeaseAsync(lease.Id))?.Id);
+    }
+
+    await store.PutAsync(prefix + "offer", "x", TimeSpan.FromMilliseconds(200));
+    string[] events = await store.WatchAsync(KeyRange.Prefix(prefix), new KeyWatchOptions { FromRevision = stocked }).SelectMany(batch => batch.Events)
+        .Select(change => $"{change.Type} {change.Entry.KeyText[prefix.Length..]}").Take(6).ToArrayAsync();
+    Expect("Put stock, Put stock, Put leased, Delete leased, Put offer, Delete offer", string.Join(", ", events));
+
+    await using KeyLock held = await store.LockAsync(prefix + "lock", new KeyLockOptions { TimeToLive = TimeSpan.FromMinutes(1) });
+    Expect(null, await store.TryLockAsync(prefix + "lock"));
+    Expect(true, (await store.CommitAsync(If(held.IsHeld).Then(Put(prefix + "done", "yes")))).Succeeded);
+    Expect(false, held.Lost.IsCancellationRequested);
+}
+
+static void Expect(object? expected, object? actual)
+{
+    if (!Equals(expected, actual)) throw new InvalidOperationException($"expected {expected}, not {actual}");
+}
