@@ -13,7 +13,7 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Migration;
 
 /// <summary>
-/// Rewrites a data directory of release c70f3e9 in today's formats (docs/wal-format.md): its newest snapshot, the entries behind that, term, vote and identity.
+/// Rewrites a data directory of release 0.1.0-preview in today's formats (docs/wal-format.md): its newest snapshot, the entries behind that, term, vote and identity.
 /// The old files stay untouched until the new ones are durable, and a crash at any step leaves a directory on which the next run succeeds.
 /// </summary>
 internal static class DirectoryMigration
@@ -61,14 +61,14 @@ internal static class DirectoryMigration
         {
             staged.Clear();
             throw new StorageDamagedException(
-                $"This directory of release c70f3e9 cannot be migrated: {damage.Message}. Its files are unchanged. Run the cluster with that release, which repairs "
+                $"This directory of release 0.1.0-preview cannot be migrated: {damage.Message}. Its files are unchanged. Run the cluster with that release, which repairs "
                 + $"damage, until this node has saved a new snapshot; then update again. Or: {ResetAdvice.Text}");
         }
         catch (IOException full) when (full is DiskFullException || full.InnerException is DiskFullException)
         {
             staged.Clear();
             throw new DiskFullException(
-                "This directory of release c70f3e9 cannot be migrated: the disk is full. Its files are unchanged. Free as much room as the newest snapshot and the "
+                "This directory of release 0.1.0-preview cannot be migrated: the disk is full. Its files are unchanged. Free as much room as the newest snapshot and the "
                 + "log take, and some to spare; then start again.", full);
         }
         catch (WrongDirectoryException)

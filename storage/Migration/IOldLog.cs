@@ -7,7 +7,7 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Migration;
 
-/// <summary>A log of release c70f3e9.</summary>
+/// <summary>A log of release 0.1.0-preview.</summary>
 internal interface IOldLog
 {
     /// <summary>Reads the records in the order in which they were written. Changes nothing, keeps no entry, and may be called again.</summary>

@@ -15,7 +15,7 @@ namespace DEngine.Storage.Migration;
 internal delegate void PieceWriter(SnapshotSection section, ReadOnlySpan<byte> piece);
 
 /// <summary>
-/// Translates the pieces of a snapshot of release c70f3e9, and then the entries behind it. The result depends on replicated data alone, so nodes that migrate
+/// Translates the pieces of a snapshot of release 0.1.0-preview, and then the entries behind it. The result depends on replicated data alone, so nodes that migrate
 /// apart, from snapshots at different indexes, have the same entry at every position.
 /// </summary>
 /// <remarks>

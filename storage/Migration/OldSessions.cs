@@ -3,7 +3,7 @@ using DEngine.Protocol.Client;
 
 namespace DEngine.Storage.Migration;
 
-/// <summary>Decides, as release c70f3e9 did, which commands of its log are applied and which are repetitions. A session's id was the index that opened it.</summary>
+/// <summary>Decides, as release 0.1.0-preview did, which commands of its log are applied and which are repetitions. A session's id was the index that opened it.</summary>
 internal sealed class OldSessions
 {
     private const int SessionsMax = 10_000;

@@ -60,7 +60,7 @@ public sealed record LogInspection
         if (WriteAheadLog.IsIn(disk) && DirectoryMigration.IsDue(disk, hasLog: true))
         {
             throw new IOException(
-                "This directory is of release c70f3e9, and its migration is not done. Start the node, which migrates it, and inspect it then. "
+                "This directory is of release 0.1.0-preview, and its migration is not done. Start the node, which migrates it, and inspect it then. "
                 + "To inspect it as it is, use 'dengine wal inspect' of that release.");
         }
 

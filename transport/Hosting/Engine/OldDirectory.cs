@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>Migrates a data directory of release c70f3e9, with whichever log it has.</summary>
+/// <summary>Migrates a data directory of release 0.1.0-preview, with whichever log it has.</summary>
 internal static partial class OldDirectory
 {
     /// <summary>Does nothing to a directory in today's formats.</summary>
@@ -24,9 +24,9 @@ internal static partial class OldDirectory
         Migrated(logger, owner.Node.Value, disk.DirectoryPath);
     }
 
-    [LoggerMessage(110, LogLevel.Warning, "[Node {Node}] Migrating {Directory} from the formats of release c70f3e9, for cluster \"{Cluster}\". If this is interrupted, start the node again")]
+    [LoggerMessage(110, LogLevel.Warning, "[Node {Node}] Migrating {Directory} from the formats of release 0.1.0-preview, for cluster \"{Cluster}\". If this is interrupted, start the node again")]
     private static partial void Migrating(ILogger logger, uint node, string directory, string cluster);
 
-    [LoggerMessage(111, LogLevel.Warning, "[Node {Node}] Migrated {Directory}. Release c70f3e9 cannot use it any more, and cannot talk to this node: update all nodes now")]
+    [LoggerMessage(111, LogLevel.Warning, "[Node {Node}] Migrated {Directory}. Release 0.1.0-preview cannot use it any more, and cannot talk to this node: update all nodes now")]
     private static partial void Migrated(ILogger logger, uint node, string directory);
 }

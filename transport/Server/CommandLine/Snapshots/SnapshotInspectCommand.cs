@@ -49,7 +49,7 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
         if (content.Store is { } store)
             terminal.Out.WriteLine($"revision {store.Revision}, history from revision {store.CompactRevision} in {store.HistoryBytes} bytes, {store.Leases} leases");
         if (verifier.IsOld)
-            terminal.Out.WriteLine("format 1, of release c70f3e9: a restore translates it, and its sessions end");
+            terminal.Out.WriteLine("format 1, of release 0.1.0-preview: a restore translates it, and its sessions end");
         SnapshotChunkFound[] listed = [.. content.Chunks.Where(chunk => all || !chunk.IsSound)];
         if (listed.Length > 0)
             terminal.Out.WriteLine($"{"offset",12}  {"section",-10}{"bytes",12}  checksum");
