@@ -18,6 +18,8 @@ MINUTES ?= 30
 FLAT_SECONDS ?= 600
 KILL_SECONDS ?= 300
 ETCD_SEEDS ?= 20
+SOAK_MINUTES ?= 30
+FUZZ_MINUTES ?= 5
 
 # Everything that an executable is made of; a change of any of it builds anew.
 SOURCES := $(shell find core storage transport simulation \
@@ -27,8 +29,11 @@ SOURCES := $(shell find core storage transport simulation \
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
+# Where .ci/tools.sh puts the programs that it fetches.
+export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/tools/conda/bin
+
 .DEFAULT_GOAL := build
-.PHONY: build packages test test-long test-store test-etcd test-update coverage tidy api format bench bench-etcd bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
+.PHONY: build packages test release-check test-long test-store test-etcd test-update coverage tidy api format bench bench-etcd bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
@@ -62,6 +67,10 @@ packages: ## the NuGet packages, with their symbols: artifacts/packages
 test: ## the tests; the last line is the total
 	@.ci/test.sh
 
+release-check: ## every test that CI leaves out; installs what they need, and a skip fails; PARTS="etcd store" runs only those
+	@PROPERTY_SEEDS=$(PROPERTY_SEEDS) KILL_SECONDS=$(KILL_SECONDS) ETCD_SEEDS=$(ETCD_SEEDS) SOAK_MINUTES=$(SOAK_MINUTES) FUZZ_MINUTES=$(FUZZ_MINUTES) \
+		.ci/release-check $(PARTS)
+
 test-long: build ## the long tests of real processes; then core, storage, simulator and engine at full size; PROPERTY_SEEDS=360
 	@FILTER='Size=Long&FullyQualifiedName!~Tests.Etcd.Clients&FullyQualifiedName!~Tests.Etcd.Differential' DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
 	@FILTER='Size=Long|Size!=Long' DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation Hosting))
@@ -80,9 +89,8 @@ test-etcd: build ## random requests beside a real etcd; etcdctl, client librarie
 	@DENGINE_ETCD_SEEDS=$(ETCD_SEEDS) NODE_PATH=$(CURDIR)/artifacts/npm/node_modules DENGINE_PROGRAM=$(CURDIR)/dist/dengine \
 		dotnet test tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false --filter Tests.Etcd --logger "console;verbosity=detailed"
 
-test-update: build ## updates a real cluster of release dd92420, which it builds from the history
-	@released=$$(.ci/build-released.sh) && FILTER=RollingUpdateTests DENGINE_RELEASED_PROGRAM=$$released DENGINE_PROGRAM=$(CURDIR)/dist/dengine \
-		.ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
+test-update: ## updates real clusters of 0.1.0 and 0.2.0, which it builds from the history, and runs programs compiled for them
+	@.ci/release-check update
 
 coverage: ## the tests under coverlet, as one report: artifacts/coverage/index.html
 	@rm -rf artifacts/coverage
@@ -134,8 +142,10 @@ bench: build ## load on three servers and on three embedded engines; then puts b
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- cluster dist/dengine
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- strategies
 
-bench-etcd: build ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots
-	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- etcd dist/dengine artifacts/bench $(ETCD_BENCH)
+bench-etcd: build ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots; RELEASE=0.2.0: beside that release
+	@$(if $(RELEASE),releases=$$(.ci/build-released.sh --bench $(RELEASE)) &&) \
+	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- etcd dist/dengine artifacts/bench \
+		$(if $(RELEASE),--release "$$releases/$(RELEASE)-bench") $(ETCD_BENCH)
 
 bench-flat: build ## puts at full speed over 20,000 keys; fails if memory or disk of a node grows; FLAT_SECONDS=600
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- flat dist/dengine $(FLAT_SECONDS)

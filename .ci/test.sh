@@ -3,7 +3,7 @@
 #     N passed, N failed[, N skipped]
 # which counts what ran. Exit code 0: at least one test ran, none failed, and every project could be built and ran to its end.
 # Output of a project is shown when it fails; otherwise one line for each project. With COVERAGE=DIRECTORY, coverlet writes its results there.
-# Tests with the trait Size=Long are left to `make test-long`, which sets FILTER.
+# Tests with the trait Size=Long are left to `make release-check`, which sets FILTER, and NO_SKIPS=1: then a skipped test fails the run too.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 exec </dev/null
@@ -27,7 +27,7 @@ options=(--filter "${FILTER:-Size!=Long}")
 
 if [ $# -gt 0 ]; then
   projects=("$@")
-  for project in "$@"; do build dotnet build "$project" -c Release --nologo -v quiet; done
+  for project in "$@"; do build dotnet build "$project" -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-true}"; done
 else
   echo "Building ..."
   # The analyzers would double the time. `dotnet build` and CI run them.
@@ -58,7 +58,7 @@ run() {
     nice -n "$niceness" dotnet test "$project" -c Release --no-build --nologo "${options[@]}" >"$work/$name.out" 2>&1
     code=$?
     passed=$(count Passed "$work/$name.out") failed=$(count Failed "$work/$name.out") skipped=$(count Skipped "$work/$name.out")
-    [ "$code" -eq 0 ] || cat "$work/$name.out"
+    if [ "$code" -ne 0 ] || { [ -n "${NO_SKIPS:-}" ] && [ "$skipped" -gt 0 ]; }; then cat "$work/$name.out"; fi
     if [ "$code" -ne 0 ] && [ "$failed" -eq 0 ]; then
       # Counted as a failure: a total without the project would look better than it is.
       echo "$name did not run to its end (exit code $code)"
@@ -82,10 +82,10 @@ done
 exec 3>&1
 run 15 ${computing[@]+"${computing[@]}"} >&3 | run 0 ${on_clocks[@]+"${on_clocks[@]}"} >&3 | run 0 ${processes[@]+"${processes[@]}"}
 
-awk -v projects=${#projects[@]} '
+awk -v projects=${#projects[@]} -v no_skips="${NO_SKIPS:-}" '
   { passed += $1; failed += $2; skipped += $3 }
   END {
     failed += projects - NR
     printf "%d passed, %d failed%s\n", passed, failed, skipped ? ", " skipped " skipped" : ""
-    exit !(failed == 0 && passed > 0)
+    exit !(failed == 0 && passed > 0 && !(no_skips && skipped))
   }' "$work/counts"

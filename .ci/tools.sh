@@ -1,0 +1,52 @@
+# Sourced by .ci/run and .ci/release-check: fetches the programs of others that tests run. What is on PATH already is left alone.
+# Each function says what it could not get, and returns 1.
+
+tools=$PWD/artifacts/tools
+export PATH=$PATH:$tools/usr/bin:$tools/conda/bin NODE_PATH=$PWD/artifacts/npm/node_modules
+
+lacks() { echo "$1 is missing, and cannot be fetched: $2" >&2; return 1; }
+
+# Runs apt-get, and once more with fresh lists.
+apt_get() {
+  local command=(env DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300)
+  { "${command[@]}" "$@" || { "${command[@]}" update && "${command[@]}" "$@"; }; } >/dev/null 2>&1
+}
+
+# Installs those of Debian's packages that are missing: install_packages PACKAGE ...
+install_packages() {
+  local package missing=()
+  for package in "$@"; do [ "$(dpkg-query -Wf '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package"); done
+  [ ${#missing[@]} -gt 0 ] || return 0
+  echo "installing ${missing[*]}"
+  apt_get install -y --no-install-recommends "${missing[@]}" || lacks "${missing[*]}" "run \`sudo apt-get install ${missing[*]}\`"
+}
+
+# install_program PROGRAM PACKAGE
+install_program() { command -v "$1" >/dev/null || install_packages "$2"; }
+
+# Unpacks a program that needs no library, from Debian or else from conda-forge. Installing it would start a service, and needs root:
+# unpack_program PROGRAM DEBIAN_PACKAGE CONDA_PACKAGE
+unpack_program() {
+  command -v "$1" >/dev/null && return 0
+  mkdir -p "$tools"
+  (cd "$tools" && apt_get download "$2" && dpkg-deb -x "$2"_*.deb . && rm "$2"_*.deb) && return 0
+  local verb=create
+  [ ! -d "$tools/conda" ] || verb=install
+  micromamba "$verb" -y -p "$tools/conda" --override-channels -c conda-forge "$3" >/dev/null 2>&1 || lacks "$1" "Debian has it in $2"
+}
+
+need_etcd() { unpack_program etcd etcd-server etcd && unpack_program etcdctl etcd-client etcd; }
+
+need_promtool() { unpack_program promtool prometheus prometheus; }
+
+need_browser() {
+  local name
+  [ -z "${CHROME:-}" ] || return 0
+  for name in chromium chromium-browser google-chrome google-chrome-stable; do command -v "$name" >/dev/null && return 0; done
+  install_packages chromium
+}
+
+need_etcd_clients() {
+  install_packages python3-etcd3 python3-etcd3gw patroni postgresql && install_program npm npm || return 1
+  [ -d "$NODE_PATH/etcd3" ] || npm install --prefix artifacts/npm --ignore-scripts --silent etcd3@1.1.2 || lacks etcd3 "npm has failed"
+}
