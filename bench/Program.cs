@@ -49,8 +49,8 @@ switch (args)
             budget [FILE]                 bytes allocated per operation against bench/allocation-budget.json; fails when over
             cluster EXECUTABLE [SECONDS]  load on three servers of that executable, and on three embedded engines; 5 s per scenario
             stalled EXECUTABLE [SECONDS]  of those only: writers with and without a follower that stands still, and its catching up
-            etcd EXECUTABLE DIRECTORY [--rounds N] [--window SECONDS] [--warm-up SECONDS] [--cases A,B] [--etcd PATH] [--data DIRECTORY]
-                                          three nodes beside three of etcd, by turns; writes ratios.json, results.json and index.html
+            etcd EXECUTABLE DIRECTORY [--rounds N] [--window SECONDS] [--warm-up SECONDS] [--cases A,B] [--etcd PATH|none] [--release DIRECTORY] [--data DIRECTORY]
+                                          three nodes beside three of etcd and of a release, by turns; writes ratios.json, results.json and index.html
             flat EXECUTABLE SECONDS       puts at full speed over 20,000 keys, for 3 s or more; fails if memory or disk of a node grows
             snapshot EXECUTABLE [--keys N] [--value-bytes N] [--writes-per-second N] [--seconds N]
                                           writers, memory and bytes while 1 GiB is saved, and installed on a follower; fails beyond its bounds

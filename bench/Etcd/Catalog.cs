@@ -101,12 +101,28 @@ internal static class Catalog
         new("local_read_per_second", "local reads a second", "local-eventual", null),
     ];
 
+    /// <summary>What is compared with a release: each figure of DEngine that a ratio uses, and the rate of its other reads.</summary>
+    public static IReadOnlyList<(string Case, string Figure)> ReleaseLines { get; } =
+    [
+        .. Ratios.Select(ratio => (Case: ratio.Ours, ratio.Figure)).Where(line => !IsEtcds(line.Case) && line.Figure != Figure.MeanMs)
+            .Union([("local-lease", Figure.PerSecond), ("local-hot", Figure.PerSecond)]).OrderBy(line => Names.ToList().IndexOf(line.Item1)),
+    ];
+
+    /// <summary>Puts and reads on every way in, which the filter "quick" selects.</summary>
+    private static string[] Quick =>
+    [
+        "native-put-1", "native-put-100", "native-read-1", "native-read-100", "http-put-100", "http-read-100", "grpc-put-100", "grpc-read-100",
+        "diskfirst-put-1", "diskfirst-put-100", "diskfirst-read-1", "diskfirst-read-100", "memfirst-put-100", "local-eventual",
+    ];
+
+    public static bool NeedsEtcd(string name) => IsEtcds(name) || Loads.Any(load => load.Name == name && load.Operation == Operation.Paced);
+
     /// <summary>The case that a filter names, or else those whose names have all its words, and those that they are compared with. "put-100" does not select put-1000.</summary>
     /// <exception cref="ArgumentException">A filter selects nothing.</exception>
     public static IReadOnlySet<string> Select(IEnumerable<string> filters)
     {
         var selected = new HashSet<string>();
-        foreach (string filter in filters)
+        foreach (string filter in filters.SelectMany(filter => filter == "quick" ? Quick : [filter]))
         {
             string[] matches = Names.Contains(filter) ? [filter] : [.. Names.Where(name => filter.Split('-').All(name.Split('-').Contains))];
             if (matches.Length == 0) throw new ArgumentException($"No case matches \"{filter}\". The cases are {string.Join(", ", Names)}.");
@@ -117,6 +133,8 @@ internal static class Catalog
         if (selected.Contains("etcd-paced")) selected.Add(PaceSetter);
         return selected;
     }
+
+    private static bool IsEtcds(string name) => name.StartsWith("etcd", StringComparison.Ordinal);
 
     private static LoadCase[] Puts(Api api) => [new(api, Operation.Put, 1), new(api, Operation.Put, 100), new(api, Operation.Put, 1000)];
 

@@ -8,7 +8,7 @@ namespace DEngine.Bench.Etcd;
 /// <summary>DEngine beside etcd on this machine. docs/benchmarks.md has the method.</summary>
 internal static class EtcdCommand
 {
-    /// <summary>0 if every request succeeded, 1 if one failed or the run could not finish, 2 if it could not begin.</summary>
+    /// <summary>0 if every request succeeded; 1 if one failed, a line is worse than the release's, or the run could not finish; 2 if it could not begin.</summary>
     public static async Task<int> RunAsync(string executable, string directory, string[] arguments, CancellationToken cancellationToken)
     {
         EtcdOptions options;
@@ -19,7 +19,7 @@ internal static class EtcdCommand
             if (!OperatingSystem.IsLinux()) throw new ArgumentException("The bench beside etcd runs on Linux only: it reads /proc.");
             options = EtcdOptions.Parse(executable, directory, arguments);
             Directory.CreateDirectory(options.Output);
-            machine = MachineInfo.Read(EtcdVersion(options.Etcd), Directory.CreateDirectory(options.Data).FullName);
+            machine = MachineInfo.Read(options.Etcd is null ? "not run" : EtcdVersion(options.Etcd), Directory.CreateDirectory(options.Data).FullName);
             data = Directory.CreateDirectory(Path.Combine(options.Data, $"data-{Guid.NewGuid():N}"));
         }
         catch (Exception error) when (error is ArgumentException or IOException or UnauthorizedAccessException)
@@ -57,7 +57,7 @@ internal static class EtcdCommand
         File.WriteAllText(Path.Combine(options.Output, "ratios.svg"), SummaryPlot.Render(results));
         Terminal.WriteRatios(results);
         Console.WriteLine($"The plots are in {page}, beside ratios.json and results.json.");
-        return results.Failed == 0 ? 0 : 1;
+        return results.Failed == 0 && !results.BesideRelease.Any(line => line.IsWorse is true) ? 0 : 1;
     }
 
     private static string EtcdVersion(string etcd)

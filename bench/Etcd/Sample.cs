@@ -1,7 +1,7 @@
 namespace DEngine.Bench.Etcd;
 
 /// <summary>One measurement of a case. A round has several of a failover or a start, and one of any other case.</summary>
-/// <param name="Case">One of <see cref="Catalog.Names"/>.</param>
+/// <param name="Case">One of <see cref="Catalog.Names"/>, for a release with its <see cref="Systems.Build.Label"/>.</param>
 /// <param name="Figures">By the names in <see cref="Figure"/>.</param>
 /// <param name="OthersShare">The share of the machine that went to other processes meanwhile, 0 to 1.</param>
 internal sealed record Sample(string Case, IReadOnlyDictionary<string, double> Figures, double OthersShare)

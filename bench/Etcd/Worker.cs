@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Etcd.Measuring;
+using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Etcd;
 
@@ -12,7 +13,8 @@ internal sealed record Reply(bool Leads, Sample? Sample);
 
 /// <summary>
 /// A child process of the bench: the load generator, or an embedded node with the callers in it.
-/// It answers each line of JSON with one line, and ends when its input ends.
+/// It answers each line of JSON with one line, and ends when its input ends. The workers of a release get today's orders, so those may only gain fields
+/// and cases at their end.
 /// </summary>
 internal static class Worker
 {
@@ -22,9 +24,9 @@ internal static class Worker
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     /// <summary>Without a configuration it has no engine.</summary>
-    public static ServerProcess Start(string? configPath, string endpoint)
+    public static ServerProcess Start(Build build, string? configPath, string endpoint)
     {
-        var start = new ProcessStartInfo(Environment.ProcessPath!);
+        var start = new ProcessStartInfo(build.Bench ?? Environment.ProcessPath!);
         if (Path.GetFileName(start.FileName) == "dotnet") start.ArgumentList.Add(typeof(Worker).Assembly.Location);
         start.ArgumentList.Add(Command);
         if (configPath is not null) start.ArgumentList.Add(configPath);

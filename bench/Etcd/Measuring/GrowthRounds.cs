@@ -19,17 +19,32 @@ internal sealed class GrowthRounds(EtcdOptions options, DirectoryInfo data, Resu
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         if (!options.Cases.Contains(Small) && !options.Cases.Contains(Large)) return;
-        results.Announce("growth: filling one cluster with 100,000 keys and one with 1,000,000");
-        var product = new ServerProduct(options.DEngine);
-        using NodeGroup small = new(product, data, 3), large = new(product, data, 3);
         Keys few = KeysOf(SmallKeys), many = KeysOf(LargeKeys);
-        double smallBytes = await FillAsync(small, few, cancellationToken), largeBytes = await FillAsync(large, many, cancellationToken);
-        double bytesPerKey = ((largeBytes - smallBytes) / (LargeKeys - SmallKeys)) - many.Bytes[0].Length - many.Value.Length;
-        for (int round = 1; round <= options.Rounds; round++)
+        (NodeGroup Small, NodeGroup Large)[] pairs =
+            [.. options.Builds.Select(build => new ServerProduct(build)).Select(product => (new NodeGroup(product, data, 3), new NodeGroup(product, data, 3)))];
+        try
         {
-            results.Add(await MeasureAsync(Small, small, few, cancellationToken) with { Round = round });
-            Sample sample = await MeasureAsync(Large, large, many, cancellationToken) with { Round = round };
-            results.Add(round == 1 ? sample.With(Figure.BytesPerKey, bytesPerKey) : sample);
+            var bytesPerKey = new Dictionary<NodeGroup, double>();
+            foreach ((NodeGroup small, NodeGroup large) in pairs)
+            {
+                results.Announce($"{small.Product.Label("growth")}: filling one cluster with 100,000 keys and one with 1,000,000");
+                double smallBytes = await FillAsync(small, few, cancellationToken), largeBytes = await FillAsync(large, many, cancellationToken);
+                bytesPerKey[large] = ((largeBytes - smallBytes) / (LargeKeys - SmallKeys)) - many.Bytes[0].Length - many.Value.Length;
+            }
+
+            for (int round = 1; round <= options.Rounds; round++)
+            {
+                foreach ((NodeGroup small, NodeGroup large) in pairs)
+                {
+                    results.Add(await MeasureAsync(Small, small, few, cancellationToken) with { Round = round });
+                    Sample sample = await MeasureAsync(Large, large, many, cancellationToken) with { Round = round };
+                    results.Add(round == 1 ? sample.With(Figure.BytesPerKey, bytesPerKey[large]) : sample);
+                }
+            }
+        }
+        finally
+        {
+            foreach (NodeGroup cluster in pairs.SelectMany(pair => (NodeGroup[])[pair.Small, pair.Large])) cluster.Dispose();
         }
     }
 
@@ -61,7 +76,7 @@ internal sealed class GrowthRounds(EtcdOptions options, DirectoryInfo data, Resu
             var others = new OthersMeter(() => cluster.Nodes.Aggregate(Linux.ProcessorTime(Environment.ProcessId), (sum, node) => sum + Linux.ProcessorTime(node.Id)));
             var generator = new LoadGenerator(RunUp, TimeSpan.FromSeconds(Windows * options.Window), static () => []);
             LoadResult load = await generator.RunAsync(new Scenario(name, Writers, new KeyValueTarget(clients) { Keys = keys }.Put, keys.Bytes.Length), cancellationToken);
-            return new Sample(name, new Dictionary<string, double> { [Figure.PerSecond] = load.PerSecond }, others.Read())
+            return new Sample(cluster.Product.Label(name), new Dictionary<string, double> { [Figure.PerSecond] = load.PerSecond }, others.Read())
             {
                 Failed = load.Failed,
                 Error = load.Error,

@@ -13,7 +13,8 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(5), ProbePatience = TimeSpan.FromSeconds(30);
 
-    private readonly Product[] _products = [new EtcdProduct(options.Etcd), new ServerProduct(options.DEngine)];
+    private readonly Product[] _products =
+        [.. options.Etcd is null ? [] : (Product[])[new EtcdProduct(options.Etcd)], .. options.Builds.Select(build => new ServerProduct(build))];
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -39,7 +40,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
 
     private IEnumerable<Product> Selected(string what) => _products.Where(product => options.Cases.Contains($"{product.Name}-{what}"));
 
-    /// <summary>Both clusters rest at the same time: they leave the machine nearly idle, and settle only once.</summary>
+    /// <summary>The clusters rest at the same time: they leave the machine nearly idle, and settle only once.</summary>
     private async Task RestAsync(CancellationToken cancellationToken)
     {
         results.Announce("at rest: starting three nodes of each, and letting them settle");
@@ -68,7 +69,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
                         [Figure.ResidentMb] = cluster.Nodes.Average(node => node.ResidentBytes) / 1e6,
                         [Figure.CorePercent] = 100 * (after[i] - before[i]) / seconds / cluster.Nodes.Count,
                     };
-                    results.Add(new Sample($"{cluster.Product.Name}-rest", figures, share) { Round = round });
+                    results.Add(new Sample(cluster.Product.Label($"{cluster.Product.Name}-rest"), figures, share) { Round = round });
                 }
             }
         }
@@ -85,7 +86,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
         var others = new OthersMeter(() => Linux.FamilyTime);
         TimeSpan took;
         using (var cluster = new NodeGroup(product, data, nodes)) took = await StartAndWriteAsync(cluster, cancellationToken);
-        return Timed($"{product.Name}-start-{nodes}", took, others.Read());
+        return Timed(product.Label($"{product.Name}-start-{nodes}"), took, others.Read());
     }
 
     private async Task<IEnumerable<Sample>> FailOverAsync(Product product, CancellationToken cancellationToken)
@@ -98,7 +99,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
         }
 
         double share = others.Read();
-        return times.Select(time => Timed($"{product.Name}-failover", time, share));
+        return times.Select(time => Timed(product.Label($"{product.Name}-failover"), time, share));
     }
 
     private static async Task<TimeSpan> StartAndWriteAsync(NodeGroup cluster, CancellationToken cancellationToken)

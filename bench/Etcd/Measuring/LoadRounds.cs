@@ -18,32 +18,51 @@ internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Result
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        bool needsTls = loads.Any(load => load.Api is Api.EtcdTls or Api.NativeTls && options.Cases.Contains(load.Name));
-        Product[] withTls = needsTls && TlsFiles.Create(options.DEngine, data) is var tls
-            ? [new ServerProduct(options.DEngine) { Tls = tls }, new EtcdProduct(options.Etcd) { Tls = tls }]
-            : [];
-        Product[] products =
-            [new EtcdProduct(options.Etcd), new ServerProduct(options.DEngine), .. withTls, new EmbeddedProduct(Api.DiskFirst), new EmbeddedProduct(Api.MemFirst)];
         var clusters = new List<NodeGroup>();
-        using ServerProcess generator = Worker.Start(configPath: null, "the load generator");
+
+        // Each build is loaded through its own client.
+        using ServerProcess today = Worker.Start(options.Builds[0], configPath: null, "the load generator");
+        using ServerProcess? released = options.Release is null ? null : Worker.Start(options.Release, configPath: null, "the release's load generator");
         try
         {
-            foreach (Product product in products.Where(product => CasesOf(product).Length > 0))
+            foreach (Product product in Products().Where(product => CasesOf(product).Length > 0))
             {
-                results.Announce($"{product.Name}: starting three nodes, filling and warming up");
+                results.Announce($"{product.Label(product.Name)}: starting three nodes, filling and warming up");
                 clusters.Add(new NodeGroup(product, data, 3));
-                await WarmUpAsync(clusters[^1], generator, cancellationToken);
+                await WarmUpAsync(clusters[^1], GeneratorOf(product), cancellationToken);
             }
 
             for (int round = 1; round <= options.Rounds; round++)
             {
                 if (MeasuresMachine) results.Add(MachineLimit.Measure(data) with { Round = round });
-                foreach (NodeGroup cluster in clusters) await TakeTurnAsync(cluster, generator, round, cancellationToken);
+
+                // The builds of one product follow each other, and each is first in every other round.
+                foreach (NodeGroup cluster in clusters.GroupBy(cluster => cluster.Product.Api).SelectMany(builds => round % 2 == 0 ? builds.Reverse() : builds))
+                    await TakeTurnAsync(cluster, GeneratorOf(cluster.Product), round, cancellationToken);
             }
         }
         finally
         {
             foreach (NodeGroup cluster in clusters) cluster.Dispose();
+        }
+
+        ServerProcess GeneratorOf(Product product) => product.Build?.Version is null ? today : released!;
+    }
+
+    private IEnumerable<Product> Products()
+    {
+        if (options.Etcd is not null) yield return new EtcdProduct(options.Etcd);
+        foreach (Build build in options.Builds) yield return new ServerProduct(build);
+        if (loads.Any(load => load.Api is Api.EtcdTls or Api.NativeTls && options.Cases.Contains(load.Name)))
+        {
+            TlsFiles tls = TlsFiles.Create(options.DEngine, data);
+            foreach (Build build in options.Builds) yield return new ServerProduct(build) { Tls = tls };
+            if (options.Etcd is not null) yield return new EtcdProduct(options.Etcd) { Tls = tls };
+        }
+
+        foreach (Api api in (Api[])[Api.DiskFirst, Api.MemFirst])
+        {
+            foreach (Build build in options.Builds) yield return new EmbeddedProduct(build, api);
         }
     }
 
@@ -102,7 +121,7 @@ internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Result
         try
         {
             Reply reply = await (order.Case.IsEmbedded ? leader : generator).AskAsync(new Order(order), cancellationToken);
-            return reply.Sample! with { LeaderChanged = !await cluster.Product.LeadsAsync(leader, cancellationToken) };
+            return reply.Sample! with { Case = cluster.Product.Label(order.Case.Name), LeaderChanged = !await cluster.Product.LeadsAsync(leader, cancellationToken) };
         }
         finally
         {

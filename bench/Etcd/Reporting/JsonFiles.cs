@@ -25,6 +25,8 @@ internal static class JsonFiles
                 let spread = results.Of(ratio)
                 where spread is not null
                 select new { ratio.Key, ratio.Label, ratio.LowerIsBetter, spread.Median, Rounds = spread.Values, Disturbed = results.IsDisturbed(ratio) },
+            Release = results.Options.Release?.Version,
+            results.BesideRelease,
             results.Samples,
         });
 

@@ -23,6 +23,9 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
     public bool Disturbed => Measured.Any(sample => sample.Disturbed);
 
+    /// <summary>Empty without a release.</summary>
+    public IReadOnlyList<ReleaseLine> BesideRelease => options.Release is null ? [] : [.. ReleaseLine.Of(this, options.Release)];
+
     private IEnumerable<Sample> Measured => _samples.Where(sample => sample.Round > 0);
 
     public void Announce(string step) => Terminal.WriteProgress(this, step);
@@ -39,6 +42,10 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
     public double? InRound(string name, string figure, int round) => Of(Measured.Where(sample => sample.Round == round), name, figure)?.Median;
 
+    /// <summary>One value for each round that has the figure.</summary>
+    public Spread? OfRounds(string name, string figure) =>
+        Spread.Of([.. Enumerable.Range(1, options.Rounds).Select(round => InRound(name, figure, round)).OfType<double>()]);
+
     /// <summary>One value for each round in which both sides were measured; null if there was no such round.</summary>
     public Spread? Of(Ratio ratio) => Spread.Of(
     [
@@ -50,11 +57,22 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
            select value.GetValueOrDefault(),
     ]);
 
-    public bool IsDisturbed(Ratio ratio) => Measured.Any(sample => sample.Disturbed && (sample.Case == ratio.Ours || sample.Case == ratio.Theirs));
+    public bool IsDisturbed(Ratio ratio) => IsDisturbed(ratio.Ours, ratio.Theirs);
+
+    public bool IsDisturbed(string ours, string? theirs) => Measured.Any(sample => sample.Disturbed && (sample.Case == ours || sample.Case == theirs));
 
     /// <summary>Sentences about how far the figures can be trusted.</summary>
     public IEnumerable<(string Text, bool IsWarning)> Verdicts()
     {
+        if (options.Release?.Version is { } release)
+        {
+            string[] worse = [.. BesideRelease.Where(line => line.IsWorse is true).Select(line => $"{line.Case} ({line.Figure})")];
+            int judged = BesideRelease.Count(line => line.IsWorse is not null);
+            yield return judged == 0 ? ($"Nothing is judged against {release}: that takes {ReleaseLine.RoundsMin} rounds.", true)
+                : worse.Length == 0 ? ($"Today's code is no worse than {release} in each of {judged} lines.", false)
+                : ($"Today's code is worse than {release} in {worse.Length} of {judged} lines: {string.Join(", ", worse)}.", true);
+        }
+
         if (Failed == 0) yield return ("No request failed.", false);
         foreach (IGrouping<string, Sample> failures in _samples.Where(sample => sample.Failed > 0).GroupBy(sample => sample.Case))
             yield return ($"{failures.Sum(sample => sample.Failed):N0} requests failed in {failures.Key}. One of them: {failures.First().Error}", true);

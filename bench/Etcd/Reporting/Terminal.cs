@@ -14,7 +14,7 @@ internal static class Terminal
         double others = samples.Max(sample => sample.OthersShare);
         string notes = (first.Failed > 0 ? $"  {first.Failed:N0} FAILED" : "") + (first.LeaderChanged ? "  (the leader changed)" : "")
             + (others > Sample.OthersShareMax ? $"  (disturbed: others took {100 * others:0}%)" : "");
-        WriteProgress(results, $"{round}  {first.Case,-18} {string.Join("  ", figures)}{notes}");
+        WriteProgress(results, $"{round}  {first.Case.PadRight(results.Options.Release is null ? 18 : 27)} {string.Join("  ", figures)}{notes}");
     }
 
     public static void WriteRatios(Results results)
@@ -29,8 +29,23 @@ internal static class Terminal
             Console.WriteLine($"{ratio.Label,-47} {Spread.Text(spread.Median),8}{mark}  {spread.RangeText(),-20} {better,-7} {ratio.Key}".TrimEnd());
         }
 
+        if (results.Options.Release?.Version is { } release) WriteBesideRelease(results.BesideRelease, release);
         Console.WriteLine();
         foreach ((string text, bool isWarning) in results.Verdicts()) Console.WriteLine(isWarning ? $"WARNING: {text}" : text);
+    }
+
+    private static void WriteBesideRelease(IReadOnlyList<ReleaseLine> lines, string release)
+    {
+        Console.WriteLine();
+        Console.WriteLine($"{"case",-19} {"figure",-14} {"today: median (range)",-31} {$"{release}: median (range)",-31} {"ratio",5}   verdict");
+        Console.WriteLine(new string('-', 120));
+        foreach (ReleaseLine line in lines)
+        {
+            string verdict = line.IsWorse switch { true => "WORSE", false => "no worse", null => "too few rounds" };
+            Console.WriteLine($"{line.Case,-19} {line.Figure,-14} {Text(line.Today),-31} {Text(line.Released),-31} {line.Ratio,5:0.00}{(line.Disturbed ? "*" : " ")}  {verdict}");
+        }
+
+        static string Text(Spread spread) => $"{Spread.Text(spread.Median)} ({spread.RangeText()})";
     }
 
     private static string Describe(string figure, string value) => figure switch

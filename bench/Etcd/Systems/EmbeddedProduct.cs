@@ -3,7 +3,7 @@ using DEngine.Bench.Cluster;
 namespace DEngine.Bench.Etcd.Systems;
 
 /// <summary>Engines embedded in <see cref="Worker"/>s, one to a process.</summary>
-internal sealed class EmbeddedProduct(Api api) : Product
+internal sealed class EmbeddedProduct(Build build, Api api) : Product
 {
     private const string MemFirst = """
         [raft.persistence]
@@ -15,8 +15,10 @@ internal sealed class EmbeddedProduct(Api api) : Product
 
     public override Api Api => api;
 
+    public override Build Build => build;
+
     public override ServerProcess Start(ClusterLayout layout, int node) =>
-        Worker.Start(ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, api == Api.MemFirst ? MemFirst : ""), layout.Endpoints[node]);
+        Worker.Start(build, ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, api == Api.MemFirst ? MemFirst : ""), layout.Endpoints[node]);
 
     public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken) =>
         (await node.AskAsync(new Order(), cancellationToken)).Leads;

@@ -101,7 +101,7 @@ internal sealed class NodeGroup : IDisposable
         {
             await Task.Delay(interval, cancellationToken);
             ThrowIfEnded();
-            if (Stopwatch.GetElapsedTime(begun) > Patience) throw new TimeoutException($"{Product.Name} did not {what} in {Patience.TotalSeconds} s.");
+            if (Stopwatch.GetElapsedTime(begun) > Patience) throw new TimeoutException($"{Product.Label(Product.Name)} did not {what} in {Patience.TotalSeconds} s.");
         }
     }
 

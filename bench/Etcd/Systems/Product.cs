@@ -12,10 +12,16 @@ internal abstract class Product
 
     public abstract Api Api { get; }
 
+    /// <summary>Null for etcd.</summary>
+    public virtual Build? Build => null;
+
     /// <summary>Null: peers and clients speak clear text.</summary>
     public TlsFiles? Tls { get; init; }
 
     protected string Scheme => Tls is null ? "http" : "https";
+
+    /// <inheritdoc cref="Build.Label"/>
+    public string Label(string name) => Build?.Label(name) ?? name;
 
     /// <summary>What a new cluster needs before its first load.</summary>
     public virtual Task SetUpAsync(ServerProcess leader, CancellationToken cancellationToken) => Task.CompletedTask;

@@ -4,11 +4,13 @@ using DEngine.Bench.Cluster;
 namespace DEngine.Bench.Etcd.Systems;
 
 /// <summary>The `dengine` server.</summary>
-internal sealed class ServerProduct(string executable) : Product
+internal sealed class ServerProduct(Build build) : Product
 {
     public override string Name => Tls is null ? "dengine" : "dengine with TLS and a login";
 
     public override Api Api => Tls is null ? Api.Native : Api.NativeTls;
+
+    public override Build Build => build;
 
     public override Task SetUpAsync(ServerProcess leader, CancellationToken cancellationToken) =>
         Tls is null ? Task.CompletedTask : Login.RequireAsync(leader.Endpoint, Tls, cancellationToken);
@@ -33,7 +35,7 @@ internal sealed class ServerProduct(string executable) : Product
         string config = ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, settings + tls);
 
         // A killed runtime leaves its diagnostic socket and pipes in TMPDIR. Turning them off would shorten the start that is measured.
-        var start = new ProcessStartInfo(executable, ["start", "--config", config])
+        var start = new ProcessStartInfo(build.Server, ["start", "--config", config])
         {
             Environment = { ["LOG_LEVEL"] = "error", ["TMPDIR"] = layout.Directory },
         };
