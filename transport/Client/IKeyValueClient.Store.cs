@@ -37,6 +37,10 @@ public partial interface IKeyValueClient
     /// The changes of a key or range, one batch for each revision, in order, none left out and none twice. It goes on across failovers, and never ends without
     /// an exception or a cancellation.
     /// </summary>
+    /// <remarks>
+    /// Without <see cref="KeyWatchOptions.FromRevision"/> it begins some time after the first <c>MoveNextAsync</c>, and may lack a write that is sent meanwhile.
+    /// To watch and then act, use <see cref="KeyWatchExtensions.OpenWatchAsync"/>.
+    /// </remarks>
     /// <exception cref="RevisionCompactedException">The store no longer keeps what is next: the watch began too far back, or its reader was too slow.</exception>
     /// <exception cref="DEngineException">The watch cannot go on; the message says why.</exception>
     IAsyncEnumerable<WatchBatch> WatchAsync(KeyRange keys, KeyWatchOptions? options = null, CancellationToken cancellationToken = default) =>

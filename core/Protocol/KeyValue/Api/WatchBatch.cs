@@ -5,7 +5,10 @@ namespace DEngine;
 /// <summary>What a watch delivers.</summary>
 public sealed record KeyWatchOptions
 {
-    /// <summary>The first revision to deliver; 0: the changes after the watch has begun, which is at the first <c>MoveNextAsync</c>.</summary>
+    /// <summary>
+    /// The first revision to deliver; 0: the changes after the watch is established. That is when <c>OpenWatchAsync</c> completes, or the first batch of progress
+    /// arrives. A write that is sent earlier may be left out.
+    /// </summary>
     public long FromRevision { get; init; }
 
     /// <summary>Events have the entry that they replace.</summary>
@@ -15,7 +18,7 @@ public sealed record KeyWatchOptions
 
     public bool SkipDeletes { get; init; }
 
-    /// <summary>Deliver a batch without events when the watch has begun, and now and then while nothing matches.</summary>
+    /// <summary>Deliver a batch without events when the watch is established, and now and then while nothing matches.</summary>
     public bool WithProgress { get; init; }
 
     /// <summary>Not on the wire.</summary>
