@@ -35,6 +35,19 @@ public sealed class StoreProcessTests
     }
 
     [Fact]
+    public async Task Watch_with_progress_says_when_it_is_established_and_has_every_write_from_then_on()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(1, RealCluster.Quick);
+        using RealNode watch = RealNode.Run(RealNode.Executable, "watch", "reply", "--progress", "--timeout", "60", "--endpoints", cluster.Addresses[0]);
+        await watch.UntilSaidAsync("\tprogress");
+
+        await cluster.PutAsync("reply", "1");
+
+        await watch.UntilSaidAsync("\tput\treply\t1");
+        Assert.Equal(0, await watch.TerminateAsync());
+    }
+
+    [Fact]
     public async Task Watch_goes_on_at_another_node_without_a_gap_or_a_repeat()
     {
         using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.Quick);

@@ -21,6 +21,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
     private readonly Argument<string> _key = new("KEY") { Description = "The key" };
     private readonly Option<bool> _prefix = new("--prefix") { Description = "All keys that begin with KEY" };
     private readonly Option<bool> _previous = new("--previous") { Description = "Print the value that each change replaces too, in a last column" };
+    private readonly Option<bool> _progress = new("--progress") { Description = "Print a line when the watch is established, and now and then while nothing changes" };
     private readonly Option<long?> _from = new("--from-revision")
     {
         Description = "Begin with the changes of this revision; from now when left out",
@@ -29,7 +30,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
     };
 
     protected override Command Define() =>
-        new("watch", "Print changes until interrupted: revision, put or delete, key and value, with tabs between") { _key, _prefix, _from, _previous };
+        new("watch", "Print changes until interrupted: revision, put or delete, key and value, with tabs between") { _key, _prefix, _from, _previous, _progress };
 
     protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -40,7 +41,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         {
             while (true)
             {
-                EventReader events = new(json => cluster.LastEventId = Print(output, json, IsJson(parsed)));
+                EventReader events = new(json => cluster.LastEventId = Print(output, json, IsJson(parsed), parsed.GetValue(_progress)));
                 if (await FollowAsync(cluster, path, events, cancellationToken).ConfigureAwait(false) is { } end)
                     return end;
 
@@ -81,15 +82,19 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
     }
 
     /// <returns>The revision up to which everything is printed.</returns>
-    private static long Print(Terminal output, byte[] json, bool isJson)
+    private static long Print(Terminal output, byte[] json, bool isJson, bool withProgress)
     {
         RevisionAnswer revision = JsonSerializer.Deserialize(json, ApiJson.Default.RevisionAnswer)!;
         try
         {
-            if (!isJson)
-                Array.ForEach(revision.Events, change => Print(output, revision.Revision, change));
-            else if (revision.Events.Length > 0)
+            if (revision.Events.Length == 0 && !withProgress)
+                return revision.Revision;
+            if (isJson)
                 output.Out.WriteLine(Encoding.UTF8.GetString(json));
+            else if (revision.Events.Length == 0)
+                output.Out.WriteLine($"{revision.Revision}\tprogress");
+            else
+                Array.ForEach(revision.Events, change => Print(output, revision.Revision, change));
             return revision.Revision;
         }
         catch (IOException e)
