@@ -57,7 +57,7 @@ public sealed class WatchClusterTests
         NotReadyException ended = await Assert.ThrowsAsync<NotReadyException>(remote.NextChangeAsync);
         await (await cluster.StartNodeAsync(1)).Client.PutAsync("key", "1");
 
-        Assert.Contains("has not heard from a leader", ended.Message, StringComparison.Ordinal);
+        Assert.Contains("has not caught up with a leader", ended.Message, StringComparison.Ordinal);
         Assert.Equal("Put key=1", Watcher.Describe(await next));
     }
 

@@ -1,3 +1,4 @@
+using DEngine.Core.EventLoop;
 using DEngine.Core.Identity;
 using DEngine.Engine;
 using DEngine.Protocol.Messages;
@@ -9,12 +10,14 @@ namespace DEngine.Store;
 /// <summary>Decides whether this node may go on serving a watch, by what the loop has published. Any thread.</summary>
 internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, MonotonicClock clock, TimeSpan electionTimeoutMax)
 {
-    private const int LeaderlessTimeoutsMax = 3;
+    /// <summary>Longer than a change of leader takes.</summary>
+    private const int UnconfirmedTimeoutsMax = 3;
+
+    /// <summary>A lease is proof enough, and spares the leader a round.</summary>
+    private readonly LagProbe _lag = new(
+        electionTimeoutMax / 2, electionTimeoutMax * UnconfirmedTimeoutsMax, probe => loop.TrySubmitRead(probe, ReadConsistency.Lease));
 
     private volatile bool _isStopped;
-    private long _leaderHeardAtTicks;
-    private TimeSpan _askedAt;
-    private Task _asking = Task.CompletedTask;
 
     public TimeSpan Now => clock.Now;
 
@@ -27,7 +30,7 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
     public bool EndsAll => WhyRefused is not null || IsHidden;
 
     /// <summary>Whether <see cref="ThrowIfEnded"/> ends the remote watches that are old enough.</summary>
-    public bool IsLeaderless => Now - new TimeSpan(Volatile.Read(ref _leaderHeardAtTicks)) > LeaderPatience;
+    public bool IsBehind => _lag.IsBehind;
 
     /// <summary>Another one after each accepted loss; 0 until the cluster is formed.</summary>
     public ulong Branch => loop.Counters.Members.History.Branch;
@@ -36,8 +39,6 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
     public long AccessRevision => loop.Access.Published.Revision;
 
     private string? WhyRefused => _isStopped ? NodeCondition.Stopped : condition.WhyRefused;
-
-    private TimeSpan LeaderPatience => electionTimeoutMax * LeaderlessTimeoutsMax;
 
     public void Stop() => _isStopped = true;
 
@@ -53,30 +54,18 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
         else if (watch.Branch != Branch || loop.Counters.Standing == DirectoryStanding.Abandoned) throw StoreErrors.HistoryChanged();
         ThrowIfRefused();
         if (IsHidden) throw new NotReadyException("This node does not show its state until a leader has confirmed it. Watch at another node, or try again.");
-        if (watch.IsRemote && IsLeaderless && Now - watch.OpenedAt > LeaderPatience)
-            throw new NotReadyException($"This node has not heard from a leader for {LeaderPatience.TotalSeconds:0.#} s, and may miss changes. Resume the watch at another node.");
+        if (!IsOutdated(watch)) return;
+        string why = condition.WhyNotReady ?? "Its leader does not answer it, or its disk or its loop does not keep up.";
+        throw new NotReadyException(
+            $"This node has not caught up with a leader for {_lag.Patience.TotalSeconds:0.#} s, and may miss changes. Resume the watch at another node. {why}");
     }
 
-    /// <summary>
-    /// Asks the loop now and then whether it hears a leader. The leader that the node knows would not do: a learner that is cut off goes on knowing its last one.
-    /// The dispatcher only.
-    /// </summary>
-    public void ListenForLeader()
-    {
-        if (!_asking.IsCompleted || Now - _askedAt < electionTimeoutMax / 2) return;
-        _askedAt = Now;
-        _asking = AskAsync();
-    }
+    /// <summary>Whether a watch has waited long enough at a node that is behind, and its caller can go elsewhere.</summary>
+    public bool IsOutdated(OpenWatch watch) => watch.IsRemote && _lag.HasBeenBehindSince(watch.OpenedAt);
 
-    private async Task AskAsync()
+    /// <summary>At each tick of the hub.</summary>
+    public void Probe()
     {
-        try
-        {
-            if (await loop.CallAsync(static (node, _) => node.Raft.ProtectsLeader()).ConfigureAwait(false)) Volatile.Write(ref _leaderHeardAtTicks, Now.Ticks);
-        }
-        catch (ObjectDisposedException)
-        {
-            Stop();
-        }
+        if (_lag.Look(Now) == PostResult.Closed) Stop();
     }
 }

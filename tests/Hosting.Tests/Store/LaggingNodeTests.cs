@@ -1,0 +1,152 @@
+using DEngine.Configuration;
+using DEngine.Core.EventLoop;
+using DEngine.Core.Persistence;
+using DEngine.Hosting.Tests.Engine;
+using DEngine.Network.Access;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage;
+using DEngine.Store;
+
+namespace DEngine.Hosting.Tests.Store;
+
+/// <summary>A remote watch is current, or it ends.</summary>
+public sealed class LaggingNodeTests
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    public enum Trouble
+    {
+        DiskHangs,
+        DiskIsFull,
+        LoopStalls,
+    }
+
+    /// <summary>Node 2 is a learner, and its leader goes on sending to it.</summary>
+    [Theory]
+    [InlineData(Trouble.DiskHangs)]
+    [InlineData(Trouble.DiskIsFull)]
+    [InlineData(Trouble.LoopStalls)]
+    public async Task A_node_that_falls_behind_sends_its_remote_watches_elsewhere_and_keeps_its_embedded_ones(Trouble trouble)
+    {
+        using var isWell = new ManualResetEventSlim(initialState: true);
+        await using var cluster = new EngineCluster(2, options =>
+            (options.Cluster.InitialCluster[1].Role, options.Cluster.InitialCluster[1].Status) = (MemberRole.Learner, MemberStatus.ReadOnly));
+        cluster.StateMachines["counter"] = () => new BlockingMachine(() => { });
+        EmbeddedEngine leader = await cluster.StartNodeAsync(1);
+        EmbeddedEngine lagging = cluster.Engines[1] = await EmbeddedEngine.StartAsync(cluster.OptionsOf(2), new EngineServices
+        {
+            LogStorage = _ => new TroubledLog(() =>
+            {
+                if (trouble == Trouble.DiskHangs) isWell.Wait();
+                if (trouble == Trouble.DiskIsFull && !isWell.IsSet) throw new DiskFullException("The test's disk is full.");
+            }),
+            StateMachines = { ["counter"] = () => new BlockingMachine(isWell.Wait) },
+            OnFatal = cluster.Fatal.Enqueue,
+        });
+        await lagging.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await using DEngineClient native = await ConnectToAsync(cluster, node: 2);
+        await using KeyWatch moved = await native.OpenWatchAsync("key");
+        await using KeyWatch remote = await lagging.ClientFor(Caller.Trusted).OpenWatchAsync("key");
+        await using KeyWatch embedded = await lagging.Client.OpenWatchAsync("key");
+        Task<WatchBatch> ending = OpenWatchTests.NextAsync(remote);
+
+        long written;
+        isWell.Reset();
+        try
+        {
+            // A node applies what it has in memory, so more is written than its leader sends without an acknowledgement.
+            if (trouble == Trouble.LoopStalls) await leader.StateMachine<BlockingMachine>().ProposeAsync(1);
+            else for (int i = 0; i < 40; i++) await leader.Client.PutAsync("filler", new string('v', 1 << 20));
+            written = await leader.Client.PutAsync("key", "1");
+
+            Assert.Contains("has not caught up", (await Assert.ThrowsAsync<NotReadyException>(() => ending)).Message, StringComparison.Ordinal);
+            Assert.Equal(written, (await OpenWatchTests.NextAsync(moved)).Revision);
+            Assert.True(lagging.Metrics.AppliedIndex < written);
+        }
+        finally
+        {
+            isWell.Set();
+        }
+
+        Assert.Equal(written, (await OpenWatchTests.NextAsync(embedded)).Revision);
+        Assert.Empty(cluster.Fatal);
+    }
+
+    [Theory]
+    [InlineData(ReadStatus.NoLeader)]
+    [InlineData(null)]
+    public void A_node_is_behind_when_it_is_refused_or_silent_for_longer_than_its_patience_and_no_longer_once_it_is_confirmed(ReadStatus? answer)
+    {
+        LagProbe probe = ProbeThatGets(() => answer);
+        Look(probe, fromSecond: 100, toSecond: 106);
+        Assert.False(probe.IsBehind);
+
+        Look(probe, fromSecond: 107, toSecond: 108);
+        Assert.True(probe.HasBeenBehindSince(100 * Second));
+        Assert.False(probe.HasBeenBehindSince(107 * Second), "a watch that has just come gets its own patience");
+
+        ((IReadReceiver)probe).OnReadResult(ReadStatus.Ready);
+        probe.Look(109 * Second);
+        Assert.False(probe.IsBehind);
+    }
+
+    /// <summary>The looks are the pool's, on which thousands of watches may be queued. Two questions in three meet a passing refusal.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5)]
+    [InlineData(60)]
+    public void A_healthy_node_is_not_behind_however_seldom_it_gets_to_ask(int secondsBetweenLooks)
+    {
+        int asked = 0;
+        LagProbe probe = ProbeThatGets(() => ++asked % 3 == 0 ? ReadStatus.Ready : ReadStatus.Overloaded);
+        for (int look = 1; look <= 20; look++)
+        {
+            probe.Look(look * secondsBetweenLooks * Second);
+            Assert.False(probe.IsBehind);
+        }
+
+        Assert.Equal(20, asked);
+    }
+
+    private static LagProbe ProbeThatGets(Func<ReadStatus?> answer) => new(Second, 6 * Second, receiver =>
+    {
+        if (answer() is { } status) receiver.OnReadResult(status);
+        return PostResult.Accepted;
+    });
+
+    private static void Look(LagProbe probe, int fromSecond, int toSecond)
+    {
+        for (int second = fromSecond; second <= toSecond; second++) probe.Look(second * Second);
+    }
+
+    /// <summary>A client begins at any of its endpoints.</summary>
+    private static async Task<DEngineClient> ConnectToAsync(EngineCluster cluster, uint node)
+    {
+        while (true)
+        {
+            DEngineClient client = RemoteStoreTests.Connect(cluster.EndpointOf(1), cluster.EndpointOf(2));
+            await client.GetAsync("key");
+            if (client.ConnectedNode == node) return client;
+            await client.DisposeAsync();
+        }
+    }
+
+    private sealed class TroubledLog(Action beforeWrite) : ILogStorage
+    {
+        private readonly MemoryLog _log = new();
+
+        public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default) => _log.Open(onEntry, snapshot);
+
+        public void Write(PersistBatch batch)
+        {
+            beforeWrite();
+            _log.Write(batch);
+        }
+
+        public void Sync() => _log.Sync();
+
+        public void Dispose() => _log.Dispose();
+    }
+}
