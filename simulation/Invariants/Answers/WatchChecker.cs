@@ -12,9 +12,12 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// <param name="asked">How the watch has begun.</param>
 internal sealed class WatchChecker(string who, WatchRequest asked)
 {
+    /// <summary>So low that the short histories of a simulation are searched too.</summary>
+    private const int MissesMax = 1;
+
     private readonly WatchRequest _asked = asked;
     private WatchRequest _rest = asked;
-    private WatchCursor _cursor = new(asked);
+    private WatchCursor _cursor = new(asked, MissesMax);
 
     /// <summary>The first revision that has not been delivered.</summary>
     private long _next = asked.Options.FromRevision;
@@ -23,7 +26,7 @@ internal sealed class WatchChecker(string who, WatchRequest asked)
     public int Events { get; private set; }
 
     /// <summary>The watcher goes to another node, with what it knows from its last batch.</summary>
-    public void Resume() => _cursor = new WatchCursor(_rest);
+    public void Resume() => _cursor = new WatchCursor(_rest, MissesMax);
 
     public void AskForProgress(CommittedStates states, PublishedRoot root)
     {

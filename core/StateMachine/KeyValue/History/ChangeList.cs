@@ -6,6 +6,9 @@ namespace DEngine.Core.StateMachine.KeyValue;
 internal readonly record struct Change(KeyValueRecord Record, KeyValueRecord? Replaced)
 {
     public long Revision => Record.ModifyRevision;
+
+    /// <summary>In the order within a revision: see <see cref="ChangeList.UnorderedMax"/>.</summary>
+    public bool IsBefore(int step, ReadOnlySpan<byte> key) => Record.Step != step ? Record.Step < step : Record.KeyBytes.SequenceCompareTo(key) < 0;
 }
 
 /// <summary>
@@ -14,6 +17,12 @@ internal readonly record struct Change(KeyValueRecord Record, KeyValueRecord? Re
 /// </summary>
 internal struct ChangeList
 {
+    /// <summary>
+    /// Behind its first so many changes, a revision is in order of step and key (V4). Only an entry that ends several leases has another order at all, and it
+    /// begins no lease behind this place.
+    /// </summary>
+    public const int UnorderedMax = StoreEngine.ExpiriesMax;
+
     private const int ChunkShift = 9;
     private const int ChunkLength = 1 << ChunkShift;
 

@@ -7,18 +7,30 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// fallen behind a compaction is told so. Replicas have the same list, so a watch goes on at any of them (V1). One thread at a time, off the loop.
 /// </summary>
 /// <param name="request">With a first revision of 1 or more.</param>
-internal sealed class WatchCursor(WatchRequest request)
+/// <param name="missesMax">Changes of other keys that it walks over before it searches for its own. A search costs the writer copies of paths.</param>
+internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
 {
-    /// <summary>Changes that one read looks at, matching or not, so that it keeps its thread for a short time only.</summary>
-    private const int ChangesMax = 65_536;
+    /// <summary>The <see cref="Work"/> after which a read begins no further revision, so that it keeps its thread for a short time only.</summary>
+    private const int ReadWorkMax = 65_536;
 
     /// <summary>A read begins no further revision once it has so many bytes, for a reader that stalls keeps what it has read.</summary>
     private const int ReadBytesMax = 32 << 10;
 
+    private readonly ChangeSearch _search = new(request.Keys);
     private int _offset = request.Offset;
+    private long _walked;
+
+    /// <summary>Since it last searched, or had caught up.</summary>
+    private long _misses;
 
     /// <summary>Everything before this revision has been delivered.</summary>
     public long NextRevision { get; private set; } = request.Options.FromRevision;
+
+    /// <summary>The next read looks at the trees, so its state has to be held. No other read does.</summary>
+    public bool NeedsTrees { get; private set; }
+
+    /// <summary>Records that it has looked at.</summary>
+    public long Work => _walked + _search.Work;
 
     /// <summary>Whether the watch asks for a change.</summary>
     public bool Matches(KeyValueRecord record) =>
@@ -42,22 +54,33 @@ internal sealed class WatchCursor(WatchRequest request)
     /// <summary>Adds the next batches, each of one page at most, and moves behind them. Anything but <see cref="StoreStatus.Ok"/> ends the watch.</summary>
     public StoreStatus Read(PublishedRoot root, List<WatchBatch> output)
     {
+        (bool searches, NeedsTrees) = (NeedsTrees, false);
         if (!root.Header.HasHistory) return StoreStatus.UpgradeRequired;
         if (NextRevision < root.Header.CompactRevision) return StoreStatus.Compacted;
         if (!IsBehind(root)) return StoreStatus.Ok;
         ChangeList changes = root.Changes;
         int position = changes.PositionOf(NextRevision);
         if (_offset > 0) position += Math.Min(_offset, changes.PositionOf(NextRevision + 1) - position);
-        long end = Math.Min((long)position + ChangesMax, changes.Count);
-        long bytes = 0;
+        if (searches && position < changes.Count) _search.Run(root, position);
+        (long workEnd, long bytes) = (Work + ReadWorkMax, 0);
 
-        while (position < end && bytes < ReadBytesMax)
+        while (position < changes.Count && Work < workEnd && bytes < ReadBytesMax && !NeedsTrees)
         {
-            if (ReadRevision(root, ref position, ref bytes) is not { } batch) continue;
-            output.Add(batch);
-            if (batch.More) return StoreStatus.Ok;
+            (long revision, long before) = (changes[position].Revision, Work);
+            if (_search.NextRevisionFrom(revision) is var next && next > revision)
+            {
+                position = changes.PositionOf(next);
+                continue;
+            }
+
+            WatchBatch? batch = ReadRevision(root, ref position, ref bytes);
+            if (batch is not null) output.Add(batch);
+            if (batch is { More: true }) return StoreStatus.Ok;
+            if (revision > _search.Through) _misses += Work - before - (batch?.Events.Count ?? 0);
+            NeedsTrees = _misses > missesMax && changes.Count - position > missesMax;
         }
 
+        if (NeedsTrees || position == changes.Count) _misses = 0;
         (NextRevision, _offset) = (position < changes.Count ? changes[position].Revision : root.AppliedIndex + 1, 0);
         return StoreStatus.Ok;
     }
@@ -67,8 +90,10 @@ internal sealed class WatchCursor(WatchRequest request)
         ChangeList changes = root.Changes;
         long revision = changes[position].Revision;
         (List<KeyEvent>? events, long before) = (null, bytes);
-        for (; position < changes.Count && changes[position].Revision == revision; position++)
+        for (int ordered = position + ChangeList.UnorderedMax; position < changes.Count && changes[position].Revision == revision;
+            position = position < ordered ? position + 1 : _search.NextInRevision(changes, position))
         {
+            _walked++;
             (KeyValueRecord record, KeyValueRecord? replaced) = changes[position];
             if (!Matches(record)) continue;
             if (!request.Options.WithPrevious) replaced = null;
