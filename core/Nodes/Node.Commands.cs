@@ -219,11 +219,10 @@ public sealed partial class Node
         StoreEngine? store = Store;
         long workEnd = (store?.Work ?? 0) + StoreWorkMax;
         long first = _applier.AppliedIndex + 1;
+        _storeKeeper?.Store.Prepare(_raft.Log, first, last);
         for (long index = first; index <= last && _timer.MayApply && (store is null || store.Work < workEnd); index++)
         {
             ref readonly Entry entry = ref _raft.Log[index];
-            if (store is not null && (index - first) % PathPrefetch.EntriesMax == 0) PathPrefetch.Run(store.Keys.Live.Root, _raft.Log, index, last);
-            store?.Keys.Payload = entry.Payload;
             ApplyStatus status = _timer.Apply(_applier, entry, out ReadOnlySpan<byte> reply);
             _appliedBytes += entry.Size;
             if (index >= _unansweredIndex) AnswerWaitingNotice();
@@ -235,7 +234,6 @@ public sealed partial class Node
             else _appliedReplies.Add(new AppliedReply(proposal.Target, ToCommandStatus(status), _replyBytes.Add(reply)));
         }
 
-        store?.Keys.Payload = default;
         using (_timer.Time(nameof(IStateMachine.Publish), AppliedIndex)) _applier.Publish();
         foreach (AppliedReply applied in _appliedReplies) Answer(applied.Target, applied.Status, _replyBytes.Get(applied.Reply));
         _appliedReplies.Clear();

@@ -49,6 +49,8 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     /// <summary>When a lease next needs an entry; null: never. Compaction is looked at in every pass, and a leader has one each second at least.</summary>
     public TimeSpan? NextDeadline { get; private set; }
 
+    public IStore Store => store;
+
     public StoreEngine Engine => store.Engine;
 
     /// <summary>At the end of a pass.</summary>

@@ -1,3 +1,4 @@
+using DEngine.Core.Log;
 using DEngine.Core.StateMachine.Named;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -10,6 +11,12 @@ internal interface IStore
 
     /// <summary>Called on the loop after a state with another revision has been published. It may take that state, and wake another thread.</summary>
     Action? OnChanged { get; set; }
+
+    /// <summary>
+    /// Names the entries that the loop is about to apply, in this order, until the next publish; it may stop early. It changes no state and no reply. The store
+    /// may fetch what they need, and keep their payloads.
+    /// </summary>
+    void Prepare(RaftLog log, long first, long last) => Engine.Prepare(log, first, last);
 
     /// <summary>Reads the newest published state, whose values can be loaded during the call only. Any thread.</summary>
     /// <exception cref="ObjectDisposedException">The store has been closed.</exception>

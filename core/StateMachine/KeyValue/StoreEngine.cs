@@ -1,4 +1,5 @@
 using System.Buffers;
+using DEngine.Core.Log;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 
@@ -16,6 +17,10 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     private readonly List<long> _emptiedLeases = [];
     private StoreHeader _header;
     private long _lastApplied;
+    private PreparedEntries _prepared;
+
+    /// <summary>Of the entry that is being applied, if it was prepared.</summary>
+    private ReadOnlyMemory<byte> _payload;
 
     public VersionedKeys Keys { get; } = new(fill, values);
 
@@ -49,12 +54,16 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
     public void Restore(in StoreHeader header) => (_header, Keys.KeepsHistory) = (header, true);
 
+    /// <inheritdoc cref="IStore.Prepare"/>
+    public void Prepare(RaftLog log, long first, long last) => _prepared = new PreparedEntries(log, first, last);
+
     /// <inheritdoc cref="KeyValueStore.Apply"/>
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         ArgumentNullException.ThrowIfNull(reply);
         Invariant.Holds(context.Index > _lastApplied, "commands reach the store in order of index", context.Index, _lastApplied);
         _lastApplied = context.Index;
+        _payload = _prepared.OnEntry(context.Index, Keys.Live.Root);
 
         bool isSimple = KeyValueCommand.TryRead(command, out KeyValueCommand simple);
         StoreCommand? read = isSimple || !_header.HasHistory ? null : StoreCommand.TryRead(command);
@@ -77,7 +86,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     public PublishedRoot Freeze(long appliedIndex)
     {
         Invariant.Holds(appliedIndex >= _lastApplied, "what is published covers what was applied", appliedIndex, _lastApplied);
-        _lastApplied = appliedIndex;
+        (_lastApplied, _prepared, _payload) = (appliedIndex, default, default);
         return new PublishedRoot(Keys.Live.Freeze(appliedIndex), appliedIndex, Keys.Live.Count, values)
         {
             Deleted = Keys.Deleted.Freeze(appliedIndex),
@@ -164,7 +173,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
     private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, int step)
     {
-        Change change = Keys.Put(key, value, lease, _lastApplied, step);
+        Change change = Keys.Put(key, value, lease, _lastApplied, step, _payload);
         OnChanged();
         if (lease == (change.Replaced?.Lease ?? 0)) return;
         if (change.Replaced is { } replaced) Detach(replaced);

@@ -24,9 +24,6 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     /// <summary>False below feature level 0.2: a change lets go of what it replaces.</summary>
     public bool KeepsHistory { get; set; }
 
-    /// <summary>Of the entry that a node is applying; else empty. It never changes, so a record may point into it.</summary>
-    public ReadOnlyMemory<byte> Payload { get; set; }
-
     /// <summary>The sum of the digests of all versions that are kept, so that a change costs only those that come and go.</summary>
     public ulong Digest { get; private set; }
 
@@ -43,10 +40,11 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
 
     public long BytesOf(in Change change) => ChangeOverheadBytes + (change.Replaced is { } replaced ? BytesOf(replaced) : change.Record.Key.Length);
 
-    public Change Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, long revision, int step)
+    /// <summary>The payload, if there is one, never changes, so the record may point into it.</summary>
+    public Change Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, long revision, int step, ReadOnlyMemory<byte> payload)
     {
         TreeSlot slot = Live.Seek(key);
-        return Replace(slot, key, value, RecordFacts.OfPut(slot.Record, revision, lease), step);
+        return Replace(slot, key, value, RecordFacts.OfPut(slot.Record, revision, lease), step, payload);
     }
 
     /// <returns>What was deleted; null: the key did not exist.</returns>
@@ -68,14 +66,14 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     }
 
     /// <summary>A put from a snapshot's history.</summary>
-    public void RestorePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step) => Replace(Live.Seek(key), key, value, facts, step);
+    public void RestorePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step) => Replace(Live.Seek(key), key, value, facts, step, payload: default);
 
     /// <summary>A version from a snapshot that is older than its history.</summary>
     public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts)
     {
         TreeSlot slot = Live.Seek(key);
         if (slot.Record is { } twice) LiveBytes -= BytesOf(twice);
-        Live.Set(slot, NewRecord(key, value, facts, step: 0));
+        Live.Set(slot, NewRecord(key, value, facts, step: 0, payload: default));
     }
 
     /// <summary>Drops the oldest changes below a revision, and what they replaced. It stops at the end of a revision once it has dropped so many.</summary>
@@ -116,11 +114,11 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         return TreeValidator.Validate(Live.Root, Live.Count, fill);
     }
 
-    private Change Replace(in TreeSlot slot, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step)
+    private Change Replace(in TreeSlot slot, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step, ReadOnlyMemory<byte> payload)
     {
         KeyValueRecord? replaced = slot.Record;
         KeyValueRecord? previous = replaced ?? (Deleted.Count > 0 ? Deleted.Remove(key) : null);
-        var change = new Change(NewRecord(key, value, facts, step), replaced);
+        var change = new Change(NewRecord(key, value, facts, step, payload), replaced);
         Live.Set(slot, change.Record);
         if (replaced is not null) LiveBytes -= BytesOf(replaced);
         if (KeepsHistory)
@@ -136,12 +134,12 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         return change;
     }
 
-    private KeyValueRecord NewRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step)
+    private KeyValueRecord NewRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step, ReadOnlyMemory<byte> payload)
     {
         ulong digest = facts.Digest(key, value);
         Digest += digest;
         LiveBytes += key.Length + value.Length;
-        return new KeyValueRecord(values.Keep(key, value, digest, Payload), key.Length, facts) { Step = step };
+        return new KeyValueRecord(values.Keep(key, value, digest, payload), key.Length, facts) { Step = step };
     }
 
     private void Remember(in Change change)
