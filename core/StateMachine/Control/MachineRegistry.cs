@@ -72,6 +72,7 @@ internal sealed class MachineRegistry
     public MachineStep? OnFirstCommand(string name, in ApplyContext context)
     {
         MachineRecord record = RecordOf(name);
+        Invariant.Holds(!record.IsUsed, "a state machine's version and initial state are fixed once (U9)", name, context.Index);
         MachineCode oldest = OldestOf(name);
         (record.IsUsed, record.Code) = (true, oldest with { Initial = [] });
         if (oldest.Initial.Count == 0) return null;

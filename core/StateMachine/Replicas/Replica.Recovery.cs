@@ -1,5 +1,6 @@
 using DEngine.Core.StateMachine.Control;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
@@ -84,6 +85,7 @@ internal sealed partial class Replica
     /// <summary>Takes one step of the journal, or runs again when none is left. Call it between runs, while <see cref="HasStepsToTake"/>.</summary>
     public void CatchUp()
     {
+        Invariant.Holds(HasStepsToTake && _next >= 0, "a replica that catches up has every step, and runs only when it is verified (U8)", _phase, _next);
         if (_next < _journal.Count)
         {
             Execute(_journal[_next++], reply: null);
@@ -109,6 +111,8 @@ internal sealed partial class Replica
 
     private void OnBuilt(MachineJob.Build build)
     {
+        Invariant.Holds(_phase == Phase.Halted, "only a halted replica's state is replaced (U8)", name, _phase);
+        Invariant.Holds(build.Image.Index <= set.PublishedIndex, "a replica is not built ahead of its node (U8)", build.Image.Index, set.PublishedIndex);
         if ((build.Failure ?? code!.TryRestore(build.Take(), build.Image.Index)) is { } failure)
         {
             // A peer's state that is of no use here does not change why this one has halted.

@@ -62,6 +62,9 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     /// <param name="reply">For the proposer of a command.</param>
     public void Take(in MachineStep step, IBufferWriter<byte>? reply = null)
     {
+        long newest = _journal.Count > 0 ? _journal[^1].Index : _journalAfter;
+        Invariant.Holds(step.Index >= newest && step.Index > _journalAfter, "a replica's journal is in the order of the log (U8)", step.Index, newest);
+
         // The bytes are part of a frame of many entries, which a long journal must not keep alive.
         _journal.Add(IsRunning ? step : step with { Bytes = step.Bytes.ToArray() });
         if (IsRunning) Execute(step, reply);

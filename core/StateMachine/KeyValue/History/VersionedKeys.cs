@@ -52,6 +52,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     {
         if (Live.Remove(key) is not { } removed) return null;
         LiveBytes -= BytesOf(removed);
+        Invariant.Holds(Live.Count == 0 ? LiveBytes == 0 : LiveBytes >= 0, "the live bytes are those of the keys that exist (V4)", LiveBytes, Live.Count);
         if (!KeepsHistory)
         {
             Digest -= values.Release(removed);
@@ -92,6 +93,8 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         }
 
         _changes.DropFirst(count);
+        Invariant.Holds(HistoryRevisions <= _changes.Count && (HistoryRevisions > 0 || _changes.Count == 0), "whole revisions are dropped (V4)", HistoryRevisions, _changes.Count);
+        Invariant.Holds(_changes.Count == 0 ? HistoryBytes == 0 : HistoryBytes > 0, "the bytes of history are those of its changes (V4)", HistoryBytes, _changes.Count);
         return count;
     }
 
@@ -105,6 +108,8 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         foreach (KeyValueRecord record in TreeReader.Range(Live.Root, KeyRange.All)) (sum, bytes) = (sum + values.Load(record).Digest(), bytes + BytesOf(record));
         for (int i = 0; i < _changes.Count; i++)
         {
+            if (i > ChangeList.UnorderedMax && _changes[i - ChangeList.UnorderedMax - 1].Revision == _changes[i].Revision)
+                Invariant.Holds(_changes[i - 1].IsBefore(_changes[i].Record.Step, _changes[i].Record.KeyBytes), "a large revision is in order (V4)", _changes[i].Revision, i);
             if (_changes[i].Record.IsTombstone) sum += _changes[i].Record.Digest();
             if (_changes[i].Replaced is { } replaced) sum += values.Load(replaced).Digest();
         }
@@ -144,7 +149,9 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
 
     private void Remember(in Change change)
     {
-        if (_changes.Count == 0 || _changes[_changes.Count - 1].Revision != change.Revision) HistoryRevisions++;
+        long newest = _changes.Count == 0 ? 0 : _changes[_changes.Count - 1].Revision;
+        Invariant.Holds(change.Revision >= newest, "changes are kept in order of revision (V4)", change.Revision, newest);
+        if (change.Revision != newest) HistoryRevisions++;
         HistoryBytes += BytesOf(change);
         _changes.Add(change);
     }
