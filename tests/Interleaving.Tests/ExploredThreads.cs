@@ -1,10 +1,11 @@
 using System.Runtime.CompilerServices;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Threads;
 
 namespace DEngine.Interleaving.Tests;
 
 /// <summary>Production's hand-overs under threads whose every order is tried: each operation that others can see is a step.</summary>
-internal readonly struct ExploredThreads : IThreads
+internal readonly struct ExploredThreads : IThreads, ISteps
 {
     private static readonly ConditionalWeakTable<object, GateState> Gates = [];
     private static readonly ConditionalWeakTable<AutoResetEvent, StrongBox<bool>> Signals = [];

@@ -9,18 +9,19 @@ namespace DEngine.Interleaving.Tests;
 /// </summary>
 internal static class Interleavings
 {
-    /// <summary>A trial with more orders proves nothing in the time that a test has: it needs fewer steps.</summary>
+    /// <summary>A trial with more orders proves nothing in the time that a test has: it needs fewer steps, or fewer preemptions.</summary>
     private const long TriedMax = 100_000;
 
     /// <summary>Tries all of them and says how many there were.</summary>
     /// <param name="output">Gets the number.</param>
     /// <param name="what">Of the trial, for people.</param>
     /// <param name="begin">Makes what the threads share, anew for each order; the same each time.</param>
+    /// <param name="preemptionsMax">For long trials: only the orders in which at most so often a thread that could go on is stopped for another.</param>
     /// <exception cref="InterleavingException">An order with a wrong outcome: it names the steps.</exception>
-    public static long TryAll(ITestOutputHelper output, string what, Func<Trial> begin)
+    public static long TryAll(ITestOutputHelper output, string what, Func<Trial> begin, int preemptionsMax = int.MaxValue)
     {
         var path = new ChoicePath();
-        using var threads = new ThreadSet();
+        using var threads = new ThreadSet(preemptionsMax);
         long tried = 0;
         do
         {

@@ -19,6 +19,18 @@ public sealed class InterleavingsTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_bound_on_preemptions_leaves_out_only_the_orders_that_have_more()
+    {
+        List<string> seen = [];
+        Interleavings.TryAll(output, "letters", () =>
+        {
+            var letters = new List<char>();
+            return new Trial([() => Write(letters, "ab"), () => Write(letters, "xy")], () => seen.Add(new string([.. letters])));
+        }, preemptionsMax: 1);
+        Assert.Equal(["abxy", "axyb", "xaby", "xyab"], seen.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
     public void An_update_that_is_lost_in_some_orders_is_found_and_its_steps_are_named()
     {
         InterleavingException found = Assert.Throws<InterleavingException>(() => Interleavings.TryAll(output, "counter", () =>

@@ -1,7 +1,8 @@
 namespace DEngine.Interleaving.Tests;
 
 /// <summary>Threads of which one runs at a time. At each step the <see cref="ChoicePath"/> decides which one goes on.</summary>
-internal sealed class ThreadSet : IDisposable
+/// <param name="preemptionsMax">How often in one run a thread that could go on is stopped for another.</param>
+internal sealed class ThreadSet(int preemptionsMax) : IDisposable
 {
     [ThreadStatic]
     private static Member? _current;
@@ -13,6 +14,7 @@ internal sealed class ThreadSet : IDisposable
     private ChoicePath _path = new();
     private Exception? _failure;
     private int _running;
+    private int _preemptions;
     private bool _isBeginning;
     private volatile bool _isAbandoned;
 
@@ -27,7 +29,7 @@ internal sealed class ThreadSet : IDisposable
     public void Run(Action[] bodies, ChoicePath path)
     {
         while (_members.Count < bodies.Length) _members.Add(new Member(this, _members.Count + 1));
-        (_path, _failure, _isAbandoned, _running) = (path, null, false, bodies.Length);
+        (_path, _failure, _isAbandoned, _running, _preemptions) = (path, null, false, bodies.Length, 0);
         _steps.Clear();
         _isBeginning = true;
         for (int i = 0; i < bodies.Length; i++)
@@ -97,12 +99,16 @@ internal sealed class ThreadSet : IDisposable
     {
         _ready.Clear();
         if (self is { IsReady: true }) _ready.Add(self);
+        bool canGoOn = _ready.Count > 0;
+        if (canGoOn && _preemptions == preemptionsMax) return self;
         foreach (Member member in _members)
         {
             if (member != self && member.IsReady) _ready.Add(member);
         }
 
-        return _ready.Count == 0 ? null : _ready[_path.Choose(_ready.Count)];
+        Member? next = _ready.Count == 0 ? null : _ready[_path.Choose(_ready.Count)];
+        if (canGoOn && next != self) _preemptions++;
+        return next;
     }
 
     /// <summary>The order is wrong already: every thread that rests is thrown out of where it is.</summary>

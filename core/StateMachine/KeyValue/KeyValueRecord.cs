@@ -47,7 +47,7 @@ public sealed class KeyValueRecord
     internal int Step { get; init; }
 
     /// <summary>
-    /// The version before; null: there was none. This is the one field that is written after a publish: a compaction sets it to <see cref="Compacted"/>, so that
+    /// The version before; null: there was none. This is the one field of a record that is written after a publish: a compaction sets it to <see cref="Compacted"/>, so that
     /// memory is freed. A reader needs no fence for that, because either value gives a right answer: the old version, or "compacted".
     /// </summary>
     internal KeyValueRecord? Previous { get; set; }

@@ -16,7 +16,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     /// <summary>Bytes of a snapshot's pieces, about. Every store that is to give the same snapshot cuts it alike.</summary>
     internal const int PieceBytes = 64 << 10;
 
-    private readonly PublishedRootCell _published = new();
+    private readonly PublishedRootCell<NoSteps> _published = new();
     private readonly int _pieceBytes;
     private readonly NodeFill _fill;
     private StoreEngine _engine;
@@ -69,10 +69,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     public void Publish(long appliedIndex)
     {
         long before = _published.Peek().Header.Revision;
-        PublishedRoot root = _engine.Freeze(appliedIndex);
-        bool isPreviousHeld = _published.Publish(root);
-        _engine.Keys.Live.OnPublished(root.Tree, isPreviousHeld);
-        _engine.Keys.Deleted.OnPublished(root.Deleted, isPreviousHeld);
+        _published.Publish(_engine.Freeze(appliedIndex), _engine.Keys.Live, _engine.Keys.Deleted);
         if (_engine.Header.Revision != before) _onChanged?.Invoke();
     }
 

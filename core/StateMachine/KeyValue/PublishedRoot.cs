@@ -1,6 +1,6 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>One published state of the store. It never changes, but for <see cref="KeyValueRecord.Previous"/>.</summary>
+/// <summary>One published state of the store. What it shows never changes, but for <see cref="KeyValueRecord.Previous"/>; its trees only if it is held.</summary>
 internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count, IValueStore values)
 {
     internal static readonly PublishedRoot Initial = new(TreeView.Empty, 0, 0, MemoryValues.Instance);
@@ -64,54 +64,4 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
 
         return new KeyValueScan(appliedIndex, hasMore);
     }
-}
-
-/// <summary>
-/// Hands the newest <see cref="PublishedRoot"/> from the one writer to any number of readers. The only place in the core where memory ordering matters.
-/// </summary>
-/// <remarks>
-/// The argument:
-/// <list type="number">
-/// <item>Release: everything that the writer stored before <see cref="Publish"/> (nodes, records, the bytes of keys and values, the root's own fields) is
-/// visible to a reader that sees the reference, because the reference is stored by a release write and loaded by an acquire read.</item>
-/// <item>Freeze: nodes carry the stamp of the run that made them, and the tree moves to a new stamp before the root gets here
-/// (<see cref="KeyValueTree.Freeze(long)"/>). In older nodes the writer only replaces pointers, which the newest root's <see cref="TreeView"/> undoes.</item>
-/// <item>Hold: a reader marks the root and then looks whether it is still the newest; the writer replaces the root and then looks for the mark. With a full
-/// fence between the two steps of each, one of them sees the other: the writer leaves that root's nodes alone, or the reader tries again.</item>
-/// <item>One word: tree, index and count travel behind one reference, and a reference is loaded and stored whole. They cannot be mixed from two states.</item>
-/// <item>No going back: all roots go through one location, whose stores every thread sees in one order; a thread's second read is not older than its
-/// first.</item>
-/// <item>Lifetime: a reader's reference keeps its state alive; the garbage collector takes the place of epochs or reference counts.</item>
-/// </list>
-/// A reader that checks a lease first and then reads a root: the load of the lease must be an acquire too, so that the root is not loaded before it
-/// (R6).
-/// </remarks>
-internal sealed class PublishedRootCell
-{
-    private PublishedRoot _newest = PublishedRoot.Initial;
-
-#pragma warning disable RS0030 // The fences of "Hold" above.
-    /// <summary>Makes the state visible to readers. The writer's thread only.</summary>
-    /// <returns>A reader holds the state before it.</returns>
-    internal bool Publish(PublishedRoot root) => Interlocked.Exchange(ref _newest, root).IsHeld;
-
-    /// <summary>The newest published state, to keep for any time. It costs the writer a copy of each path that it next changes. Any thread.</summary>
-    internal PublishedRoot Hold()
-    {
-        while (true)
-        {
-            PublishedRoot root = Peek();
-            if (!root.IsHeld) root.IsHeld = true;
-            Interlocked.MemoryBarrier();
-            if (Peek() == root) return root;
-        }
-    }
-#pragma warning restore RS0030
-
-    /// <summary>The newest published state, for all but its trees. Any thread.</summary>
-    internal PublishedRoot Peek() => Volatile.Read(ref _newest);
-
-    /// <summary>Looks one key up in the newest published state, at no cost to the writer. Any thread.</summary>
-    internal KeyValueRecord? Find(ReadOnlySpan<byte> key) =>
-        TreeReader.TryFind(Peek().Tree, key, out KeyValueRecord? record) ? record : TreeReader.Find(Hold().Tree, key);
 }

@@ -1,16 +1,21 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
+/// <inheritdoc cref="KeyValueTree{TSteps}"/>
+internal sealed class KeyValueTree(NodeFill fill) : KeyValueTree<NoSteps>(fill)
+{
+    /// <summary>The tree with nothing in it. Its stamp is before every writer's first, so it is never written.</summary>
+    internal static readonly TreeNode Empty = new LeafNode(0);
+}
+
 /// <summary>
 /// The writer's side of the store: a persistent (copy-on-write) B+tree over records, ordered by the unsigned bytes of the key. One thread only; what it hands
 /// out in <see cref="Freeze()"/> may be read by any. A write goes down from the root once, splitting full nodes and refilling poor ones on its way, so that
 /// it never has to come back up; it copies the nodes on its path that have been published, and no others. Most changes copy one leaf or nothing: see
 /// <see cref="TreeView"/>.
 /// </summary>
-internal sealed class KeyValueTree(NodeFill fill)
+internal class KeyValueTree<TSteps>(NodeFill fill)
+    where TSteps : struct, ISteps
 {
-    /// <summary>The tree with nothing in it. Its stamp is before every writer's first, so it is never written.</summary>
-    internal static readonly TreeNode Empty = new LeafNode(0);
-
     private long _stamp = 1;
 
     /// <summary>Nodes up to this stamp may be in a view that a reader holds.</summary>
@@ -19,7 +24,7 @@ internal sealed class KeyValueTree(NodeFill fill)
     /// <summary>Null: no published node is written.</summary>
     private TreeView? _published;
 
-    internal TreeNode Root { get; private set; } = Empty;
+    internal TreeNode Root { get; private set; } = KeyValueTree.Empty;
 
     internal long Count { get; private set; }
 
@@ -67,7 +72,8 @@ internal sealed class KeyValueTree(NodeFill fill)
     {
         if (slot.Found >= 0)
         {
-            if (slot.Leaf.Stamp != _stamp) _published!.Note(record, slot.Record!);
+            if (slot.Leaf.Stamp != _stamp) _published!.Note<TSteps>(record, slot.Record!);
+            TSteps.Step();
             slot.Leaf.Replace(slot.Found, record);
             return;
         }
@@ -87,7 +93,8 @@ internal sealed class KeyValueTree(NodeFill fill)
         if (leaf.Stamp == _stamp) return leaf;
         if (parent is null || (parent.Stamp != _stamp && !MayOverwrite(parent))) return null;
         var copy = (LeafNode)leaf.Own(_stamp);
-        if (parent.Stamp != _stamp) _published!.Note(copy, leaf);
+        if (parent.Stamp != _stamp) _published!.Note<TSteps>(copy, leaf);
+        TSteps.Step();
         parent.Replace(parent.ChildFor(key), copy);
         return copy;
     }

@@ -13,15 +13,28 @@ internal static class TreeReader
     /// <summary>For the writer.</summary>
     internal static KeyValueRecord? Find(TreeNode root, ReadOnlySpan<byte> key) => LeafFor(root, key, out _).RecordOf(key);
 
-    internal static KeyValueRecord? Find(TreeView view, ReadOnlySpan<byte> key) =>
-        view.Resolve(LeafFor(view.Root, key, out _)).RecordOf(key) is { } record ? view.Resolve(record) : null;
-
-    /// <summary>For a view that is not held. False: the writer has gone on by more than one run, and has overwritten what the view had.</summary>
-    internal static bool TryFind(TreeView view, ReadOnlySpan<byte> key, out KeyValueRecord? record)
+    /// <summary>For a view that is held.</summary>
+    internal static KeyValueRecord? Find(TreeView view, ReadOnlySpan<byte> key)
     {
-        LeafNode leaf = view.Resolve(LeafFor(view.Root, key, out _));
-        record = !view.IsLater(leaf) && leaf.RecordOf(key) is { } present ? view.Resolve(present) : null;
-        return record is null ? !view.IsLater(leaf) : !view.IsLater(record);
+        TryFind<NoSteps>(view, key, out KeyValueRecord? record);
+        return record;
+    }
+
+    /// <summary>False: the view is not held, and the writer has gone on by more than one run and has overwritten what the view had.</summary>
+    internal static bool TryFind<TSteps>(TreeView view, ReadOnlySpan<byte> key, out KeyValueRecord? record)
+        where TSteps : struct, ISteps
+    {
+        record = null;
+        TSteps.Step();
+        LeafNode leaf = LeafFor(view.Root, key, out _);
+        TSteps.Step();
+        leaf = view.Resolve(leaf);
+        if (view.IsLater(leaf)) return false;
+        TSteps.Step();
+        if (leaf.RecordOf(key) is not { } present) return true;
+        TSteps.Step();
+        record = view.Resolve(present);
+        return !view.IsLater(record);
     }
 
     /// <summary>Adds the records that begin with the prefix and lie above <paramref name="after"/> (empty: all), in order, up to the limit.</summary>

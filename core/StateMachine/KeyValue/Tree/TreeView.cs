@@ -5,7 +5,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// <summary>
 /// A tree as of one revision, for <see cref="TreeReader"/>. A copy of the whole path for each change would be most of its cost. So the writer replaces one
 /// pointer in a published node: a record in its leaf, or a leaf in its parent. It notes the old one in the newest view only: an older view stays right only if
-/// a reader has held it (<see cref="PublishedRootCell"/>), for the writer then leaves its nodes alone.
+/// a reader has held it (<see cref="PublishedRootCell{TSteps}"/>), for the writer then leaves its nodes alone.
 /// </summary>
 /// <param name="root">Of the tree.</param>
 /// <param name="revision">Records that are made later have a higher one.</param>
@@ -29,9 +29,12 @@ internal sealed class TreeView(TreeNode root, long revision = long.MaxValue, lon
     public bool TakesOverwrites => _count < OverwritesMax;
 
     /// <summary>The writer's thread, before the pointer is replaced.</summary>
-    public void Note(object written, object replaced)
+    public void Note<TSteps>(object written, object replaced)
+        where TSteps : struct, ISteps
     {
+        TSteps.Step();
         if (_count++ % Overwrites.Capacity == 0) Volatile.Write(ref _newest, new Overwrites(_newest));
+        TSteps.Step();
         _newest!.Add(written, replaced);
     }
 
@@ -47,7 +50,7 @@ internal sealed class TreeView(TreeNode root, long revision = long.MaxValue, lon
 
     private object Undo(object found)
     {
-        // The slot was written after its note, so the notes are read after the slot.
+        // The writer stores the note and then the slot, both as releases. The slot was loaded plainly, so this keeps the loads of the notes behind it.
         Volatile.ReadBarrier();
         for (Overwrites? notes = Volatile.Read(ref _newest); notes is not null; notes = notes.Earlier) found = notes.Undo(found);
         return found;
