@@ -1,0 +1,82 @@
+using DEngine.Core.Orders;
+using DEngine.Core.StateMachine.Access;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.Orders;
+
+/// <summary>The leader judges what a follower passes on, whatever that follower has believed of its caller (A1).</summary>
+public sealed class CallerTests
+{
+    private readonly AddressedCluster _cluster = new(voters: 3);
+
+    public CallerTests() => Apply([.. RootAccount.Requiring, new(AccessAction.AddUser, "admin"), new(AccessAction.GrantRole, "admin", "root")]);
+
+    [Theory]
+    [InlineData("nothing", OrderStatus.Done)]
+    [InlineData("role", OrderStatus.Denied)]
+    [InlineData("user", OrderStatus.Unauthenticated)]
+    [InlineData("password", OrderStatus.Unauthenticated)]
+    public void An_order_needs_the_right_that_its_caller_has_at_the_leader(string withdrawn, OrderStatus expected)
+    {
+        CallerMark admin = MarkOf("admin");
+        Apply(withdrawn switch
+        {
+            "role" => [new(AccessAction.RevokeRole, "admin", "root")],
+            "user" => [new(AccessAction.DeleteUser, "admin")],
+            "password" => [new(AccessAction.ChangePassword, "admin")],
+            _ => [],
+        });
+
+        PendingOrder order = _cluster[2].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), admin);
+        _cluster.Run(seconds: 3);
+
+        Assert.Equal(expected, order.Result?.Answer.Status);
+        Assert.Equal(expected != OrderStatus.Done, _cluster[1].Raft.Membership.IsMember(new NodeId(3)));
+    }
+
+    [Fact]
+    public void A_session_is_opened_for_a_user_and_for_a_node_but_not_for_a_stranger()
+    {
+        int before = _cluster[1].Node.Sessions;
+        Open(default);
+        Open(new CallerMark(CallerKind.SessionOwner, Login: 1 << 20).ToArray());
+        Assert.Equal(before, _cluster[1].Node.Sessions);
+        Assert.DoesNotContain(CommandStatus.Applied, _cluster[2].Commands);
+
+        Open((MarkOf("admin") with { Kind = CallerKind.SessionOwner }).ToArray());
+        _cluster[3].Node.SubmitOperation(1, CallerMark.Trusted.Before(new StoreCommand.Grant(0, 60_000).Encode().Span), _cluster.Now + TimeSpan.FromSeconds(5), _cluster.Now);
+        _cluster.Run(seconds: 1);
+        Assert.Equal(before + 2, _cluster[1].Node.Sessions);
+        Assert.Equal([OperationOutcome.Applied], _cluster[3].Operations);
+
+        void Open(ReadOnlyMemory<byte> owner)
+        {
+            _cluster[2].Node.SubmitCommand(1, EntryKind.RegisterSession, owner, _cluster.Now);
+            _cluster.Run(seconds: 0.5);
+        }
+    }
+
+    [Fact]
+    public void A_node_that_has_not_caught_up_with_its_leader_decides_nothing_alone()
+    {
+        Assert.Null(_cluster[2].Node.Logins.Deciding(hasCaughtUp: false, isJudgedAgain: false));
+
+        _cluster[2].IsCutOff = true;
+        _cluster.Run(seconds: 5);
+        Assert.NotNull(_cluster[2].Node.Logins.Deciding(hasCaughtUp: false, isJudgedAgain: false)?.FindUser("admin"));
+    }
+
+    private CallerMark MarkOf(string user) => new(CallerKind.User, _cluster[1].Node.Access.State.FindUser(user)!.Login);
+
+    private void Apply(AccessCommand[] commands)
+    {
+        foreach (AccessCommand command in commands) _cluster[1].Node.SubmitCommand(1, EntryKind.Command, RootAccount.PayloadOf(command), _cluster.Now);
+        _cluster.Run(seconds: 0.5);
+    }
+}
