@@ -7,7 +7,7 @@ namespace DEngine.Core.Elections;
 
 /// <summary>
 /// A node's election state (paper §5.2): when it campaigns, when it last heard from a leader, and the votes it was granted.
-/// Invariant: it has votes only while it campaigns.
+/// Invariant: it has votes only while it campaigns. They stay while it asks for pre-votes for the next term, for the missing ones may wait for a slow disk.
 /// </summary>
 /// <param name="leaderProtection">How long no other node may be elected after a leader has been heard from (thesis §4.2.3, R3).</param>
 internal sealed class Election(TimeSpan leaderProtection)
@@ -16,6 +16,7 @@ internal sealed class Election(TimeSpan leaderProtection)
     private const int EarlyTries = 3;
 
     private readonly Dictionary<NodeId, NodeIdentity> _votes = [];
+    private readonly HashSet<NodeId> _preVotes = [];
     private TimeSpan? _leaderContact;
     private TimeSpan _boundUntil = TimeSpan.MinValue;
     private int _earlyTriesLeft;
@@ -92,7 +93,24 @@ internal sealed class Election(TimeSpan leaderProtection)
     /// <summary>A node that holds less has asked for a vote, and there is no leader.</summary>
     public void OnShorterCandidate() => IsNeeded = true;
 
-    /// <summary>The node campaigns: votes of before do not count.</summary>
+    /// <summary>The node has voted for itself in its term, and can still win it.</summary>
+    public bool IsOpen => _votes.Count > 0;
+
+    /// <summary>The node asks for pre-votes: those of before do not count.</summary>
+    public void BeginPreVote()
+    {
+        HasGivenWay = false;
+        _preVotes.Clear();
+    }
+
+    /// <summary>Counts a pre-vote, as <see cref="Count"/> does a vote.</summary>
+    public bool CountPreVote(NodeId voter, Membership membership)
+    {
+        _preVotes.Add(voter);
+        return Suffices(membership, _preVotes.Contains);
+    }
+
+    /// <summary>The node campaigns in a new term: votes of before do not count.</summary>
     public void Begin(long? givenUpTerm)
     {
         HasGivenWay = false;
@@ -109,7 +127,7 @@ internal sealed class Election(TimeSpan leaderProtection)
         Invariant.Holds(!voter.IsNone, "a vote has a voter");
         _votes[voter] = directory;
         if (givenUpTerm is not null) GivenUpTerm = Math.Max(givenUpTerm.Value, GivenUpTerm ?? 0);
-        return membership.IsInitial ? HasEveryVote(membership) : membership.IsQuorum(_votes.ContainsKey);
+        return Suffices(membership, _votes.ContainsKey);
     }
 
     /// <summary>The directory that a voter has voted on; none: it has not voted.</summary>
@@ -136,11 +154,12 @@ internal sealed class Election(TimeSpan leaderProtection)
         Invariant.Holds(_leaderContact is null || _leaderContact <= now, "a leader was heard from in the past", _leaderContact, now);
     }
 
-    private bool HasEveryVote(Membership membership)
+    private static bool Suffices(Membership membership, Func<NodeId, bool> hasGranted)
     {
+        if (!membership.IsInitial) return membership.IsQuorum(hasGranted);
         foreach (NodeId voter in membership.Voters)
         {
-            if (!_votes.ContainsKey(voter)) return false;
+            if (!hasGranted(voter)) return false;
         }
 
         return true;

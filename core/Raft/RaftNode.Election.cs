@@ -50,7 +50,7 @@ public sealed partial class RaftNode
 
         if (Role != Role.PreCandidate || response.Term != Term + 1 || !IsAnswerToThis(response.Candidate)) return;
         if (RefusesOutdated(from) || _election.HasGivenWay) return;
-        if (_election.Count(from, NodeIdentity.None, Membership)) StartElection(leadershipTransfer: false);
+        if (_election.CountPreVote(from, Membership)) StartElection(leadershipTransfer: false);
     }
 
     public void OnVoteRequest(NodeId from, in VoteRequest request, TimeSpan now)
@@ -88,7 +88,8 @@ public sealed partial class RaftNode
             return;
         }
 
-        if (Role != Role.Candidate || response.Term != Term || !response.Granted || !IsAnswerToThis(response.Candidate)) return;
+        bool awaitsVotes = Role == Role.Candidate || _election.IsOpen;
+        if (!awaitsVotes || response.Term != Term || !response.Granted || !IsAnswerToThis(response.Candidate)) return;
         if (RefusesOutdated(from)) return;
         if (_election.Count(from, response.Voter, Membership, response.GivenUpTerm)) BecomeLeader();
     }
@@ -106,6 +107,12 @@ public sealed partial class RaftNode
     /// </summary>
     private bool IsNeeded => _election.IsNeeded && Counts && IsMember && !IsWitness;
 
+    /// <summary>
+    /// The node's term or vote is on its way to the disk. Until it is there, the node neither asks for pre-votes nor grants one. So no new term overtakes an
+    /// election that only waits for syncs, however long they take (tests/scenarios/election-on-slow-disks.scenario).
+    /// </summary>
+    private bool IsStoringVote => _tickets.DurableHardState != HardState;
+
     /// <summary>Whether a leader was heard from so recently that no other node may be elected.</summary>
     internal bool ProtectsLeader() => Role == Role.Leader || _election.HasRecentLeader(_now);
 
@@ -118,7 +125,7 @@ public sealed partial class RaftNode
     {
         bool isForming = voter.IsNone && !Identity.IsNone;
         if (!IsAddressed(voter) || (isForming && IsExcluded)) return false;
-        if (term > Term) return true;
+        if (term > Term) return !IsStoringVote;
         return (HardState.VotedFor == candidate && !isForming) || (HardState.VotedFor.IsNone && Leader.IsNone);
     }
 
@@ -131,6 +138,7 @@ public sealed partial class RaftNode
             : !Counts ? "this node does not count, or is recovering"
             : isProtecting ? "this node leads, has lately heard a leader, or has just started"
             : !IsUpToDate(last) ? "the candidate's log is behind"
+            : term > Term && IsStoringVote ? "this node's disk is still storing its term or vote"
             : "the vote is given already, or another data directory was asked for it";
         Effects.Events.Add(new VoteAnswered(candidate, term, isPreVote, refusal));
     }
@@ -141,10 +149,10 @@ public sealed partial class RaftNode
         if (before != Role.PreCandidate) _asksSince = _now;
         Role = Role.PreCandidate;
         Leader = NodeId.None;
-        _election.Begin(_recovery.GivenUpTerm);
+        _election.BeginPreVote();
         TellIfForming();
         Effects.Events.Add(new RoleChange(before, Role.PreCandidate, Term, NodeId.None));
-        if (_election.Count(Id, Identity, Membership))
+        if (_election.CountPreVote(Id, Membership))
         {
             StartElection(leadershipTransfer: false);
             return;
@@ -179,13 +187,14 @@ public sealed partial class RaftNode
 
     private void CountOwnVoteIfDurable()
     {
-        if (Role != Role.Candidate || _tickets.DurableHardState != HardState) return;
+        if (Role != Role.Candidate || IsStoringVote) return;
         if (_election.Count(Id, Identity, Membership)) BecomeLeader();
     }
 
     private void BecomeLeader()
     {
-        Invariant.Holds(Role == Role.Candidate && HardState.VotedFor == Id, "a leader was elected by itself too (E1)");
+        Role before = Role;
+        Invariant.Holds(before is Role.Candidate or Role.PreCandidate && HardState.VotedFor == Id, "a leader was elected by itself too (E1)");
         Invariant.Holds(_tickets.DurableHardState == HardState, "a leader's term is durable (E4, BUGS D20)", _tickets.DurableHardState, HardState);
         Role = Role.Leader;
         Leader = Id;
@@ -196,7 +205,7 @@ public sealed partial class RaftNode
         _heartbeat.Begin(_now);
         _progress.Clear();
         UpdatePeers();
-        Effects.Events.Add(new RoleChange(Role.Candidate, Role.Leader, Term, Id));
+        Effects.Events.Add(new RoleChange(before, Role.Leader, Term, Id));
         if (Membership.IsInitial) AppendMembership(Membership.WithDirectories(DirectoryByVote, NewHistory()));
         // If a voter of this leader has accepted a loss, a new branch of the history begins. If none has, a majority that has lost nothing has elected it (Y3).
         else if (_election.GivenUpTerm is { } givenUp && Membership.History.IsFormed) AppendMembership(Branch(givenUp));

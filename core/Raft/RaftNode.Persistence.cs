@@ -7,6 +7,7 @@ namespace DEngine.Core.Raft;
 public sealed partial class RaftNode
 {
     private readonly PersistTickets _tickets;
+    private readonly DiskPace _pace;
 
     /// <summary>When the disk had room again: until then it could not do what waits for it.</summary>
     private TimeSpan _roomSince = TimeSpan.MinValue;
@@ -50,6 +51,7 @@ public sealed partial class RaftNode
     public void OnPersisted(long ticket, TimeSpan now)
     {
         AdvanceTo(now);
+        if (ticket > DurableTicket && DiskBusySince is { } since) _pace.OnWritten(now - since, now);
         _tickets.Complete(ticket);
         CountOwnVoteIfDurable();
         AdvanceCommit();

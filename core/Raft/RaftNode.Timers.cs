@@ -64,8 +64,8 @@ public sealed partial class RaftNode
             return;
         }
 
-        // A node whose disk hangs would only raise the term, again and again, and disturb a slower candidate.
-        if (DiskBusySince is { } since && now - since >= _options.ElectionTimeoutMax * 2) return;
+        // A node that waits for its disk would only raise the term, again and again, and disturb a slower candidate.
+        if (HungSince is { } since && (IsStoringVote || now - since >= _options.ElectionTimeoutMax * 2)) return;
         if (Counts && Log.Last >= RequiredLast) StartPreVote();
     }
 
@@ -96,7 +96,10 @@ public sealed partial class RaftNode
     }
 
     /// <summary>When the disk was given what it has done nothing about since, be it to write or to read.</summary>
-    private TimeSpan? BusySince => DiskBusySince is { } written && !(ReadingSince < written) ? written : ReadingSince;
+    private TimeSpan? BusySince => HungSince is { } written && !(ReadingSince < written) ? written : ReadingSince;
+
+    /// <summary>From when a write counts towards a disk that hangs. That is later for a disk that has been slow, so it may be in the future.</summary>
+    private TimeSpan? HungSince => DiskBusySince + _pace.Grace;
 
     /// <summary>
     /// The thread that reads snapshots also saves them, and runs the state machine's code for that. Such a wait counts only much later, so it may begin in
@@ -111,7 +114,7 @@ public sealed partial class RaftNode
     private bool GivesUpOnDisk(TimeSpan hangs)
     {
         if (hangs < _options.ElectionTimeoutMax) return false;
-        LeaderTrouble trouble = BusySince == DiskBusySince ? LeaderTrouble.LogHangs : LeaderTrouble.SnapshotHangs;
+        LeaderTrouble trouble = BusySince == HungSince ? LeaderTrouble.LogHangs : LeaderTrouble.SnapshotHangs;
         if (hangs < _options.ElectionTimeoutMax * 2)
         {
             if (!_transfer.IsUnderWay) TryHandOver(trouble);

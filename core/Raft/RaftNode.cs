@@ -86,6 +86,7 @@ public sealed partial class RaftNode
         _notices = new CommitNoticeTimer(options.CommitNoticeDelay);
         _rounds = new ConfirmationRounds(options.RoundsRemembered);
         _tickets = new PersistTickets(log.LastIndex, hardState);
+        _pace = new DiskPace(options.ElectionTimeoutMax);
         for (long index = snapshot.Last.Index + 1; index <= log.LastIndex; index++)
         {
             if (log[index].Kind == EntryKind.Membership) _memberships.Append(log[index]);

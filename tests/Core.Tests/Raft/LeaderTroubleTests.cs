@@ -84,8 +84,53 @@ public sealed class LeaderTroubleTests
         Assert.Equal([new LeaderGivesWay(LeaderTrouble.LogHangs, N2)], _n1.Told<LeaderGivesWay>());
     }
 
-    private void Beat(int times)
+    [Fact]
+    public void A_leader_stays_on_a_disk_that_is_as_slow_as_it_was_and_leaves_one_that_hangs()
     {
-        for (int i = 0; i < times && _n1.Raft.IsLeader; i++) _n1.Beat(2, 3);
+        ScriptedRaft node = new("1 2 3");
+        node.Follow(term: 2);
+        Write(node, () => node.Follow(term: 3), () => node.Pass(TimeSpan.FromSeconds(3)));
+        node.Lead();
+        for (int i = 0; i < 40; i++) Write(node, () => ProposeAndCommit(node), () => Beat(node, 60));
+        Assert.Empty(node.Told<LeaderGivesWay>());
+
+        Write(node, () => ProposeAndCommit(node), () => Beat(node, 250));
+        Assert.False(node.Raft.IsLeader);
     }
+
+    [Fact]
+    public void A_disk_that_is_fast_again_gets_no_more_time_than_any_other()
+    {
+        Write(_n1, () => ProposeAndCommit(_n1), () => Beat(19));
+        for (int i = 0; i < 130; i++)
+        {
+            ProposeAndCommit(_n1);
+            Beat(10);
+        }
+
+        Write(_n1, () => ProposeAndCommit(_n1), () => Beat(25));
+        Assert.Equal([new LeaderGivesWay(LeaderTrouble.LogHangs, N2)], _n1.Told<LeaderGivesWay>());
+    }
+
+    private static void ProposeAndCommit(ScriptedRaft node)
+    {
+        node.Propose();
+        node.Acknowledge(2, 3);
+    }
+
+    private static void Write(ScriptedRaft node, Action cause, Action meanwhile)
+    {
+        node.DiskHangs = true;
+        cause();
+        meanwhile();
+        node.DiskHangs = false;
+        node.Pump();
+    }
+
+    private static void Beat(ScriptedRaft node, int times)
+    {
+        for (int i = 0; i < times && node.Raft.IsLeader; i++) node.Beat(2, 3);
+    }
+
+    private void Beat(int times) => Beat(_n1, times);
 }

@@ -110,7 +110,7 @@ public sealed class CandidateTests
         ScriptedRaft node = Leading();
         Assert.True(node.Raft.TransferLeadership(N2, node.Now));
         Assert.True(node.Pass().Raft.HasForfeitedLease);
-        Assert.False(node.From(2, new StaleTerm(4)).Win().Raft.HasForfeitedLease);
+        Assert.False(node.From(2, new StaleTerm(4)).Sync().Win().Raft.HasForfeitedLease);
     }
 
     [Fact]

@@ -83,7 +83,7 @@ public sealed class StartAndPassTests
         Assert.Equal([new RoleChange(Role.Follower, Role.Follower, 3, N2)], node.HearLeader(3).Events);
         Assert.Empty(node.HearLeader(3).Events);
         Assert.Equal([new RoleChange(Role.Follower, Role.Follower, 4, N2)], node.HearLeader(4).Events);
-        node.TimeOut().Raft.LacksData = true;
+        node.Sync().TimeOut().Raft.LacksData = true;
         Assert.Equal([new RoleChange(Role.PreCandidate, Role.Follower, 4, NodeId.None)], node.Pass().Events);
     }
 
