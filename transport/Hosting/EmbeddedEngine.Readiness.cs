@@ -12,6 +12,7 @@ public sealed partial class EmbeddedEngine
     private static readonly TimeSpan ReadinessPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Probes share it while it is unanswered, so that they do not pile up before a loop that hangs.</summary>
+    private readonly SlowDiskLog _slowDisk;
     private volatile Task<EngineStatus>? _probedStatus;
 
     /// <summary>
@@ -23,6 +24,7 @@ public sealed partial class EmbeddedEngine
     {
         Readiness readiness = await JudgeReadinessAsync(ProbePatience, cancellationToken).ConfigureAwait(false);
         if (readiness.IsReady || IsStopping || Standing != EngineStatus.MemberStanding) return readiness;
+        readiness = new Readiness(null, readiness.Reason + _slowDisk.Describe(_clock.Now));
         try
         {
             if (_probedStatus is not { IsCompleted: false } asked) _probedStatus = asked = GetStatusAsync(CancellationToken.None);
@@ -96,5 +98,11 @@ public sealed partial class EmbeddedEngine
         }
 
         return _membersLog.WhyNotJoined;
+    }
+
+    private void OnSyncTimed(TimeSpan duration)
+    {
+        _slowDisk.OnSync(duration, _clock.Now);
+        Metrics.RecordSync(duration);
     }
 }

@@ -59,7 +59,8 @@ public sealed partial class EmbeddedEngine
         node = node with { Raft = node.Raft with { KnownLevel = services.KnownLevel } };
         NodeStart start = storage.Recovery.Begin(identity.Node, listed, node, storage.StateMachine, storage.Life.Stamp);
         start = start with { OnApplying = services.Progress!.OnApplying };
-        var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, Metrics.RecordSync, OnScrubbed, SetDirectory);
+        _slowDisk = new SlowDiskLog(_log, NodeId);
+        var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, OnSyncTimed, OnScrubbed, SetDirectory);
         _loop = new NodeLoop(start, ports, EngineSettings.ToLoop(options) with { HandOverTimeout = services.HandOverTimeout }, RandomSeed());
         _loop.OnStall = new StallLog(_log, NodeId, services.StateMachines.Keys).OnStall;
         _loop.OnSynced += Metrics.CountSync;

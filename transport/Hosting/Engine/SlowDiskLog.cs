@@ -1,0 +1,33 @@
+using DEngine.Network;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Engine;
+
+/// <summary>Says that the node's disk is slow: in the log, and beside the reason why the node is not ready. A slow disk alone leaves it ready. Any thread.</summary>
+internal sealed partial class SlowDiskLog(ILogger log, uint node)
+{
+    private static readonly TimeSpan SlowFrom = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    private readonly Throttle<uint> _lines = new(Interval);
+    private volatile SlowSync? _last;
+
+    public void OnSync(TimeSpan duration, TimeSpan now)
+    {
+        if (duration < SlowFrom) return;
+        SlowSync sync = _last = new SlowSync(duration, now);
+        if (_lines.IsDue(node, now, out int more)) Slow(log, node, sync.Text, more == 0 ? "" : $" ({more} more since the last such line)");
+    }
+
+    /// <summary>Sentences with a space in front; empty if no sync has lately been slow.</summary>
+    public string Describe(TimeSpan now) => _last is { } sync && now - sync.EndedAt < Interval ? $" {sync.Text}" : "";
+
+    [LoggerMessage(270, LogLevel.Warning, "[Node {Node}] {Reason}{More}")]
+    private static partial void Slow(ILogger logger, uint node, string reason, string more);
+
+    private sealed record SlowSync(TimeSpan Duration, TimeSpan EndedAt)
+    {
+        public string Text => $"The disk of this node is slow: a sync of the log took {(long)Duration.TotalMilliseconds} ms. Writes and elections wait for such syncs. "
+            + "Give the data directory a faster disk, or one of its own.";
+    }
+}
