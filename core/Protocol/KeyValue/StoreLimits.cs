@@ -17,7 +17,7 @@ internal static class StoreLimits
     /// <summary>Bytes of stored values that one transaction compares or keeps, beyond the last. A short command could else make the loop read and copy gigabytes.</summary>
     public const int StoredBytesMax = 8 << 20;
 
-    /// <summary>Leases above which none is granted. A put with a time to live is not refused, for its lease is bounded by its key.</summary>
+    /// <summary>Granted leases above which none is granted. A put with a time to live is not refused, for its lease is bounded by its key.</summary>
     public const int LeasesMax = 1_000_000;
 
     public const int RenewalsMax = 512;

@@ -1,3 +1,4 @@
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -17,7 +18,10 @@ internal sealed partial class StoreEngine
     private StoreReply Grant(StoreCommand.Grant grant, in ApplyContext context)
     {
         if (Leases.Find(grant.Id) is not null) return Refused(StoreStatus.LeaseExists, grant.Id);
-        if (Leases.Count >= StoreLimits.LeasesMax) return Refused(StoreStatus.TooManyLeases);
+
+        // Below feature level 0.3 a replica may run 0.2.0, which also counts the lease of each key with a time to live.
+        int counted = context.Level >= FeatureLevel.Third ? Leases.GrantedCount : Leases.Count;
+        if (counted >= StoreLimits.LeasesMax) return Refused(StoreStatus.TooManyLeases);
         return Done(AddLease(grant.Id != 0 ? grant.Id : Leases.NewId(context, step: 0), grant.TimeToLiveMs, isImplicit: false));
     }
 

@@ -9,6 +9,9 @@ internal sealed class LeaseTable
 
     public int Count => _deadlines.Count;
 
+    /// <summary>Of those that are not <see cref="LeaseRecord.IsImplicit"/>.</summary>
+    public int GrantedCount { get; private set; }
+
     /// <summary>The sum of the leases' digests.</summary>
     public ulong Digest { get; private set; }
 
@@ -48,11 +51,13 @@ internal sealed class LeaseTable
         {
             _deadlines.Remove((old.DeadlineMs, old.Id));
             Digest -= old.Digest();
+            if (!old.IsImplicit) GrantedCount--;
         }
 
         _leases = _leases.With(lease, _stamp);
         _deadlines.Add((lease.DeadlineMs, lease.Id));
         Digest += lease.Digest();
+        if (!lease.IsImplicit) GrantedCount++;
     }
 
     public void Remove(LeaseRecord lease)
@@ -60,6 +65,7 @@ internal sealed class LeaseTable
         _leases = _leases.Without(lease.Id, _stamp);
         _deadlines.Remove((lease.DeadlineMs, lease.Id));
         Digest -= lease.Digest();
+        if (!lease.IsImplicit) GrantedCount--;
     }
 
     public void Attach(KeyValueRecord record)
