@@ -1,18 +1,21 @@
+using System.Collections.Immutable;
+using DEngine.Protocol.Primitives;
+
 namespace DEngine.Core.StateMachine.Access;
 
 /// <summary>The union of ranges, as intervals in ascending order that neither overlap nor touch. Immutable.</summary>
 internal sealed class KeySet
 {
     /// <summary>An empty end is no bound.</summary>
-    private readonly List<(ReadOnlyMemory<byte> Start, ReadOnlyMemory<byte> End)> _intervals = [];
+    private readonly List<(ReadOnlyMemory<byte> Start, byte[] End)> _intervals = [];
 
     public KeySet(IEnumerable<KeyRange> ranges)
     {
         foreach (KeyRange range in ranges.Order(Order))
         {
-            ReadOnlyMemory<byte> end = range.IsSingleKey ? (byte[])[.. range.Start.Span, 0] : range.End;
-            if (_intervals is not [.., var last] || (!last.End.IsEmpty && last.End.Span.SequenceCompareTo(range.Start.Span) < 0)) _intervals.Add((range.Start, end));
-            else if (!EndsWithin(end.Span, last.End.Span)) _intervals[^1] = (last.Start, end);
+            byte[] end = range.IsSingleKey ? [.. range.Start.Span, 0] : range.End.ToArray();
+            if (_intervals is not [.., var last] || (last.End.Length > 0 && last.End.AsSpan().SequenceCompareTo(range.Start.Span) < 0)) _intervals.Add((range.Start, end));
+            else if (!EndsWithin(end, last.End)) _intervals[^1] = (last.Start, end);
         }
     }
 
@@ -25,10 +28,24 @@ internal sealed class KeySet
     public bool Covers(ReadOnlySpan<byte> key) => Find(key) >= 0;
 
     /// <summary>A range without keys counts as its start.</summary>
-    public bool Covers(in KeyRange keys) => Find(keys.Start.Span) is >= 0 and int at && (keys.IsSingleKey || EndsWithin(keys.End.Span, _intervals[at].End.Span));
+    public bool Covers(in KeyRange keys) => Find(keys.Start.Span) is >= 0 and int at && (keys.IsSingleKey || EndsWithin(keys.End.Span, _intervals[at].End));
 
-    /// <summary>Whether it has both keys and all between them.</summary>
-    public bool Covers(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last) => Find(first) is >= 0 and int at && Find(last) == at;
+    /// <summary>Whether it has all these keys. It looks at the first one in each interval, and seeks to that interval's end.</summary>
+    public bool Covers(ImmutableSortedSet<byte[]> keys)
+    {
+        for (int next = 0; next < keys.Count;)
+        {
+            int at = Find(keys[next]);
+            if (at < 0) return false;
+            if (_intervals[at].End.Length == 0) return true;
+            int found = keys.IndexOf(_intervals[at].End);
+            int behind = found < 0 ? ~found : found;
+            Invariant.Holds(behind > next, "an interval ends behind a key that it has", behind, next);
+            next = behind;
+        }
+
+        return true;
+    }
 
     private static bool EndsWithin(ReadOnlySpan<byte> end, ReadOnlySpan<byte> bound) => bound.IsEmpty || (!end.IsEmpty && end.SequenceCompareTo(bound) <= 0);
 

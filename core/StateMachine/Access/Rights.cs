@@ -34,10 +34,10 @@ internal sealed class Rights
             return _write.Covers(simple.Key) && (simple.Operation != KeyValueOperation.CompareAndSwap || _read.Covers(simple.Key));
         return StoreCommand.TryRead(command) switch
         {
-            StoreCommand.Transact transact => MayRun(transact.Transaction, leases),
+            StoreCommand.Transact transact => MayRun(transact.Transaction) && MayUse(LeasesOf(transact.Transaction), leases),
             StoreCommand.Grant => true,
-            StoreCommand.Renew renew => renew.Ids.Distinct().All(id => MayUse(leases?.Find(id))),
-            StoreCommand.Revoke revoke => MayUse(leases?.Find(revoke.Id)),
+            StoreCommand.Renew renew => MayUse(renew.Ids, leases),
+            StoreCommand.Revoke revoke => MayUse([revoke.Id], leases),
             _ => false,
         };
     }
@@ -48,7 +48,7 @@ internal sealed class Rights
     {
         StoreQuery.Ranges ranges => ranges.Queries.All(range => MayRead(range.Keys)),
         StoreQuery.Scan scan => MayRead(KeyRange.Prefix(scan.Prefix)),
-        StoreQuery.Evaluate evaluate => MayRun(evaluate.Transaction, leases: null),
+        StoreQuery.Evaluate evaluate => MayRun(evaluate.Transaction),
         StoreQuery.Lease => answer is null || answer.Leases.All(lease => lease.Keys.All(key => MayRead(key.Span))),
 
         // A lease without keys is anyone's who knows its id.
@@ -56,17 +56,20 @@ internal sealed class Rights
         _ => false,
     };
 
+    private static IEnumerable<long> LeasesOf(Txn transaction) => transaction.Success.Concat(transaction.Failure).SelectMany(static step =>
+        step is Txn nested ? LeasesOf(nested) : step is PutOperation { Options.Lease: not 0 } put ? [put.Options.Lease] : []);
+
     /// <summary>Both branches count, so that a refusal says nothing of the state.</summary>
-    private bool MayRun(TxnOperation operation, LeaseTable? leases) => operation switch
+    private bool MayRun(TxnOperation operation) => operation switch
     {
         GetOperation get => MayRead(get.Keys),
-        PutOperation put => _write.Covers(put.Key.Span) && (!put.Options.WithPrevious || MayRead(put.Key.Span)) && MayUse(leases?.Find(put.Options.Lease)),
+        PutOperation put => _write.Covers(put.Key.Span) && (!put.Options.WithPrevious || MayRead(put.Key.Span)),
         DeleteOperation delete => _write.Covers(delete.Keys) && (!delete.WithPrevious || MayRead(delete.Keys)),
-        Txn nested => nested.Conditions.All(condition => MayRead(condition.Keys)) && nested.Success.Concat(nested.Failure).All(step => MayRun(step, leases)),
+        Txn nested => nested.Conditions.All(condition => MayRead(condition.Keys)) && nested.Success.Concat(nested.Failure).All(step => MayRun(step)),
         _ => false,
     };
 
-    /// <summary>A lease decides how long its keys live. The look at its first and last key saves the walk where one permission covers all.</summary>
-    private bool MayUse(LeaseRecord? lease) =>
-        lease is null || lease.Keys.IsEmpty || _write.Covers(lease.Keys.Min, lease.Keys.Max) || lease.Keys.All(key => _write.Covers(key.AsSpan()));
+    /// <summary>A lease decides how long its keys live, so its user must be allowed to write them all.</summary>
+    private bool MayUse(IEnumerable<long> ids, LeaseTable? leases) =>
+        leases is null || ids.Distinct().All(id => leases.Find(id) is not { } lease || _write.Covers(lease.Keys));
 }
