@@ -238,7 +238,7 @@ public sealed class Applier
         hash.Add(((ulong)entry.Kind << 8) | (ulong)status);
         hash.Add(entry.Payload.Span);
         hash.Add(reply);
-        hash.Add(_stateMachine.StateDigest + Access.State.Digest);
+        hash.Add(_stateMachine.StateDigest + Access.State.DigestAt(Level));
         return hash.Value();
     }
 

@@ -42,11 +42,13 @@ internal static class AccessFields
     public static void Roles(this FieldWriter fields, IReadOnlyList<StoreRole> roles)
     {
         fields.Number(roles.Count);
-        foreach (StoreRole role in roles)
-        {
-            fields.Name(role.Name).Number(role.Permissions.Count);
-            foreach (KeyPermission permission in role.Permissions) fields.Range(permission.Keys).Byte((byte)permission.Access);
-        }
+        foreach (StoreRole role in roles) fields.Role(role);
+    }
+
+    public static void Role(this FieldWriter fields, StoreRole role)
+    {
+        fields.Name(role.Name).Number(role.Permissions.Count);
+        foreach (KeyPermission permission in role.Permissions) fields.Range(permission.Keys).Byte((byte)permission.Access);
     }
 
     public static StoreRole[] Roles(this FieldReader fields) => fields.List(int.MaxValue, static fields => new StoreRole(

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Numerics;
 
 namespace DEngine.Protocol.KeyValue;
 
@@ -6,6 +7,9 @@ namespace DEngine.Protocol.KeyValue;
 internal readonly struct FieldWriter(IBufferWriter<byte> output)
 {
     private const int NumberBytesMax = 10;
+
+    /// <summary>How many <see cref="Number"/> writes.</summary>
+    public static int BytesOf(long number) => (BitOperations.Log2((ulong)number) / 7) + 1;
 
     public FieldWriter Byte(byte value)
     {

@@ -1,37 +1,39 @@
 using System.Buffers;
 using DEngine.Protocol.Access;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Access;
 
 /// <summary>Users, roles and whether logins are required, as of one entry. Immutable, so any thread and any snapshot may keep it.</summary>
-internal sealed partial class AccessState
+internal sealed class AccessState
 {
-    private readonly Account[] _users;
-    private readonly StoreRole[] _roles;
-    private readonly Dictionary<string, int> _userByName = new(StringComparer.Ordinal);
-    private readonly Dictionary<long, int> _userByLogin = [];
-    private readonly Dictionary<string, StoreRole> _roleByName = new(StringComparer.Ordinal);
+    private readonly AccessTables _tables;
+    private readonly ulong _digestOfParts;
 
-    /// <summary>Of each user, from its first request on. Threads that race make equal ones.</summary>
-    private readonly Rights?[] _rights;
+    /// <summary>Made when it is first needed. Threads that race make equal ones.</summary>
+    private Encoded? _encoded;
 
-    private AccessState(long revision, long enabledAt, IEnumerable<Account> users, IEnumerable<StoreRole> roles)
+    private AccessState(long revision, long enabledAt, AccessTables tables)
     {
-        (Revision, EnabledAt) = (revision, enabledAt);
-        _users = [.. users.OrderBy(static user => user.Name, StringComparer.Ordinal)];
-        _roles = [.. roles.OrderBy(static role => role.Name, StringComparer.Ordinal)];
-        _rights = new Rights?[_users.Length];
-        for (int i = 0; i < _users.Length; i++) _userByName[_users[i].Name] = _userByLogin[_users[i].Login] = i;
-        foreach (StoreRole role in _roles) _roleByName[role.Name] = role;
-        if (revision == 0) return;
-        Bytes = Encode();
+        Invariant.Holds(enabledAt <= revision, "turning authentication on is a change", enabledAt, revision);
+        Invariant.Holds(enabledAt == 0 || AccessRules.RefusalToEnable(tables) == AccessStatus.Ok, "root has its role while authentication is on", enabledAt, revision);
+        (Revision, EnabledAt, _tables) = (revision, enabledAt, tables);
+        if (revision == 0)
+        {
+            _encoded = new Encoded([], 0);
+            return;
+        }
+
         var hash = default(StateHash);
-        hash.Add(Bytes.Span);
-        Digest = hash.Value();
+        hash.Add((ulong)revision);
+        hash.Add((ulong)enabledAt);
+        hash.Add(tables.Digest);
+        _digestOfParts = hash.Value();
     }
 
-    public static AccessState Blank { get; } = new(0, 0, [], []);
+    public static AccessState Blank { get; } = new(0, 0, AccessTables.Empty);
 
     /// <summary>Index of the last change; 0: there was none.</summary>
     public long Revision { get; }
@@ -41,53 +43,98 @@ internal sealed partial class AccessState
 
     public bool IsEnabled => EnabledAt > 0;
 
-    /// <summary>As a snapshot has it; empty before the first change.</summary>
-    public ReadOnlyMemory<byte> Bytes { get; }
+    /// <summary>As a snapshot has it; empty before the first change. The first call walks everything.</summary>
+    public ReadOnlyMemory<byte> Bytes => (_encoded ??= Encode()).Bytes;
 
-    /// <summary>0 before the first change.</summary>
-    public ulong Digest { get; }
+    /// <summary>Of <see cref="Bytes"/>; 0 before the first change.</summary>
+    public ulong Digest => (_encoded ??= Encode()).Digest;
 
-    public static AccessState Read(FieldReader fields) => new(
-        fields.Number(min: 1), fields.Number(min: 0),
-        fields.List(int.MaxValue, static fields => new Account(fields.Name(), fields.Number(min: 1), PasswordHash.Read(fields), fields.Names())), fields.Roles());
+    private long ByteCount => FieldWriter.BytesOf(Revision) + FieldWriter.BytesOf(EnabledAt) + FieldWriter.BytesOf(_tables.Users.Count)
+        + FieldWriter.BytesOf(_tables.Roles.Count) + _tables.ItemBytes;
 
-    public Account? FindUser(string name) => _userByName.TryGetValue(name, out int at) ? _users[at] : null;
-
-    /// <summary>Null: the user is gone, or has another password.</summary>
-    public Account? FindLogin(long login) => _userByLogin.TryGetValue(login, out int at) ? _users[at] : null;
-
-    /// <summary>Null: the caller has no valid login, and needs one.</summary>
-    public Rights? RightsOf(CallerMark caller)
+    /// <summary>Bytes that no state has been encoded to leave the reader invalid.</summary>
+    public static AccessState Read(FieldReader fields)
     {
-        if (!IsEnabled || caller.Kind == CallerKind.Trusted) return Rights.Root;
-        if (caller.Kind == CallerKind.Anonymous || !_userByLogin.TryGetValue(caller.Login, out int at)) return null;
-        return _rights[at] ??= new Rights(_users[at].Has(AccessFields.Root), [.. RolesOf(_users[at]).SelectMany(static role => role.Permissions)]);
-    }
-
-    public AccessView ViewOf(CallerMark caller)
-    {
-        var status = new StoreAuthStatus(IsEnabled, Revision);
-        if (RightsOf(caller) is not { } rights) return new(status, [], []) { Whole = AccessVerdict.Unauthenticated };
-        if (rights.IsRoot) return new(status, Array.ConvertAll(_users, static user => user.Describe()), Array.ConvertAll(_roles, Copy)) { Whole = AccessVerdict.Allowed };
-        Account own = FindLogin(caller.Login)!;
-        return new(status, [own.Describe()], [.. RolesOf(own).Select(Copy)]) { Whole = AccessVerdict.Denied };
-
-        static StoreRole Copy(StoreRole role) => role with { Permissions = [.. role.Permissions] };
-    }
-
-    private IEnumerable<StoreRole> RolesOf(Account user) => user.Roles.Select(name => _roleByName.GetValueOrDefault(name)).OfType<StoreRole>();
-
-    private byte[] Encode()
-    {
-        var bytes = new ArrayBufferWriter<byte>();
-        FieldWriter fields = new FieldWriter(bytes).Number(Revision).Number(EnabledAt).Number(_users.Length);
-        foreach (Account user in _users)
+        long revision = fields.Number(min: 1);
+        long enabledAt = fields.Number(0, revision);
+        Account[] users = fields.List(int.MaxValue, Account.Read);
+        AccessTables tables = fields.Roles().Aggregate(AccessTables.Empty, static (tables, role) => tables.With(role));
+        foreach (Account user in users)
         {
-            PasswordHash.Write(fields.Name(user.Name).Number(user.Login), user.Password);
-            fields.Names(user.Roles);
+            fields.Require(user.Login <= revision && tables.FindLogin(user.Login) is null && Array.TrueForAll(user.Roles, tables.MayGrant));
+            if (fields.IsValid) tables = tables.With(user);
         }
 
-        fields.Roles(_roles);
-        return bytes.WrittenSpan.ToArray();
+        fields.Require(enabledAt == 0 || AccessRules.RefusalToEnable(tables) == AccessStatus.Ok);
+        return fields.IsValid ? new(revision, enabledAt, tables) : Blank;
     }
+
+    /// <summary>
+    /// For the digest that replicas compare after each entry. Below feature level 0.3 they may run 0.2.0, which hashes all users and roles at each change.
+    /// </summary>
+    public ulong DigestAt(FeatureLevel level) => level >= FeatureLevel.Third ? _digestOfParts : Digest;
+
+    /// <summary>The state behind a command; this one if it is refused.</summary>
+    public AccessState After(AccessCommand command, long index, out AccessStatus status)
+    {
+        status = AccessRules.RefusalOf(command, _tables, IsEnabled);
+        if (status != AccessStatus.Ok) return this;
+        Invariant.Holds(index >= Revision, "users and roles change in the order of the log", index, Revision);
+        AccessState next = command.Action switch
+        {
+            AccessAction.Enable => IsEnabled ? this : new(index, enabledAt: index, _tables),
+            AccessAction.Disable => IsEnabled ? new(index, enabledAt: 0, _tables) : this,
+            _ => new(index, EnabledAt, AccessRules.Apply(command, _tables, index)),
+        };
+        bool adds = command.Action is AccessAction.AddUser or AccessAction.AddRole or AccessAction.GrantRole or AccessAction.GrantPermission;
+        if (!adds || next.ByteCount <= AccessFields.StateBytesMax) return next;
+        status = AccessStatus.Full;
+        return this;
+    }
+
+    public Account? FindUser(string name) => _tables.FindUser(name);
+
+    /// <summary>Null: the user is gone, or has another password.</summary>
+    public Account? FindLogin(long login) => _tables.FindLogin(login);
+
+    /// <summary>Null: the caller has no valid login, and needs one.</summary>
+    public Rights? RightsOf(CallerMark caller) =>
+        !IsEnabled || caller.Kind == CallerKind.Trusted ? Rights.Root : caller.Kind == CallerKind.Anonymous ? null : _tables.RightsOf(caller.Login);
+
+    /// <param name="caller">Who asks.</param>
+    /// <param name="query">Root's view then has only what answers this. Null: it has everything.</param>
+    public AccessView ViewOf(CallerMark caller, StoreQuery.Users? query = null)
+    {
+        if (RightsOf(caller) is not { } rights) return View([], [], AccessVerdict.Unauthenticated);
+        if (!rights.IsRoot && FindLogin(caller.Login) is { } own) return View([own], _tables.RolesOf(own), AccessVerdict.Denied);
+        return query?.Question switch
+        {
+            AccessQuestion.AuthStatus => View([], [], AccessVerdict.Allowed),
+            AccessQuestion.GetUser => View(FindUser(query.Name) is { } user ? [user] : [], [], AccessVerdict.Allowed),
+            AccessQuestion.GetRole => View([], _tables.FindRole(query.Name) is { } role ? [role] : [], AccessVerdict.Allowed),
+            _ => View(_tables.Users.Values, _tables.Roles.Values, AccessVerdict.Allowed),
+        };
+    }
+
+    private AccessView View(IEnumerable<Account> users, IEnumerable<StoreRole> roles, AccessVerdict whole) => new(
+        new StoreAuthStatus(IsEnabled, Revision),
+        [.. users.Select(static user => user.Describe())],
+        [.. roles.Select(static role => role with { Permissions = [.. role.Permissions] })])
+    {
+        Whole = whole,
+    };
+
+    private Encoded Encode()
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        FieldWriter fields = new FieldWriter(bytes).Number(Revision).Number(EnabledAt).Number(_tables.Users.Count);
+        foreach (Account user in _tables.Users.Values) user.Write(fields);
+        fields.Roles([.. _tables.Roles.Values]);
+        Invariant.Holds(bytes.WrittenCount == ByteCount, "the limit of users and roles counts their bytes", bytes.WrittenCount, ByteCount);
+        var hash = default(StateHash);
+        hash.Add(bytes.WrittenSpan);
+        return new Encoded(bytes.WrittenSpan.ToArray(), hash.Value());
+    }
+
+    private sealed record Encoded(byte[] Bytes, ulong Digest);
 }

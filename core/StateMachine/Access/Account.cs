@@ -1,4 +1,5 @@
 using DEngine.Protocol.Access;
+using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.Access;
 
@@ -9,6 +10,19 @@ namespace DEngine.Core.StateMachine.Access;
 /// <param name="Roles">In ordinal order.</param>
 internal sealed record Account(string Name, long Login, PasswordHash? Password, string[] Roles)
 {
+    public static Account Read(FieldReader fields)
+    {
+        var user = new Account(fields.Name(), fields.Number(min: 1), PasswordHash.Read(fields), fields.Names());
+        fields.Require(user.Name.Length > 0 && user.Roles.Zip(user.Roles.Skip(1), string.CompareOrdinal).All(static order => order < 0));
+        return user;
+    }
+
+    public void Write(FieldWriter fields)
+    {
+        PasswordHash.Write(fields.Name(Name).Number(Login), Password);
+        fields.Names(Roles);
+    }
+
     public bool Has(string role) => Array.BinarySearch(Roles, role, StringComparer.Ordinal) >= 0;
 
     public Account Without(string role) => Has(role) ? this with { Roles = Array.FindAll(Roles, other => other != role) } : this;

@@ -1,0 +1,54 @@
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine.Access;
+
+/// <summary>What commands do to users and roles. The rules are etcd's.</summary>
+internal static class AccessRules
+{
+    public static AccessStatus RefusalOf(AccessCommand command, AccessTables tables, bool isEnabled)
+    {
+        (Account? user, StoreRole? role) = (tables.FindUser(command.User), tables.FindRole(command.Role));
+        return command.Action switch
+        {
+            AccessAction.Enable => RefusalToEnable(tables),
+            AccessAction.AddUser => user is null ? AccessStatus.Ok : AccessStatus.UserExists,
+            AccessAction.AddRole => role is null ? AccessStatus.Ok : AccessStatus.RoleExists,
+            _ when isEnabled && command is { Action: AccessAction.DeleteUser, User: AccessFields.Root } or { Action: AccessAction.DeleteRole, Role: AccessFields.Root }
+                or { Action: AccessAction.RevokeRole, User: AccessFields.Root, Role: AccessFields.Root } => AccessStatus.RootRequired,
+            _ when command.NamesUser && user is null => AccessStatus.UserNotFound,
+            AccessAction.RevokeRole => user!.Has(command.Role) ? AccessStatus.Ok : AccessStatus.RoleNotGranted,
+            AccessAction.GrantRole when tables.MayGrant(command.Role) => AccessStatus.Ok,
+            _ when command.NamesRole && role is null => AccessStatus.RoleNotFound,
+            AccessAction.RevokePermission when Besides(role!, command.Keys).Count() == role!.Permissions.Count => AccessStatus.PermissionNotGranted,
+            _ => AccessStatus.Ok,
+        };
+    }
+
+    public static AccessStatus RefusalToEnable(AccessTables tables) =>
+        tables.FindUser(AccessFields.Root) is not { } root ? AccessStatus.RootUserMissing : root.Has(AccessFields.Root) ? AccessStatus.Ok : AccessStatus.RootRoleMissing;
+
+    /// <summary>For a command that is not refused, and names a user or a role.</summary>
+    public static AccessTables Apply(AccessCommand command, AccessTables tables, long index)
+    {
+        (Account user, StoreRole role) = (tables.FindUser(command.User)!, tables.FindRole(command.Role)!);
+        return command.Action switch
+        {
+            AccessAction.AddUser => tables.With(new Account(command.User, index, command.Password, [])),
+            AccessAction.DeleteUser => tables.Without(user),
+            AccessAction.ChangePassword => tables.With(user with { Login = index, Password = command.Password }),
+            AccessAction.GrantRole => tables.With(user with { Roles = [.. user.Without(command.Role).Roles.Append(command.Role).Order(StringComparer.Ordinal)] }),
+            AccessAction.RevokeRole => tables.With(user.Without(command.Role)),
+            AccessAction.AddRole => WithRole([]),
+            AccessAction.DeleteRole => tables.Without(role),
+            AccessAction.GrantPermission => WithRole(Besides(role, command.Keys).Append(new KeyPermission(command.Keys, command.Access))),
+            AccessAction.RevokePermission => WithRole(Besides(role, command.Keys)),
+            _ => throw new InvariantViolationException($"{command.Action} changes no user and no role"),
+        };
+
+        AccessTables WithRole(IEnumerable<KeyPermission> permissions) =>
+            tables.With(new StoreRole(command.Role, [.. permissions.OrderBy(static given => given.Keys, KeySet.Order)]));
+    }
+
+    private static IEnumerable<KeyPermission> Besides(StoreRole role, KeyRange keys) => role.Permissions.Where(given => KeySet.Order.Compare(given.Keys, keys) != 0);
+}

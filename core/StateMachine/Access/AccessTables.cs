@@ -1,0 +1,136 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine.Access;
+
+/// <summary>
+/// Users and roles in persistent trees, so that a change costs the size of its user or role and not their number. Immutable.
+/// Invariant: each user has a login of its own, and each of its roles but root exists.
+/// </summary>
+internal sealed record AccessTables
+{
+    private static readonly Comparer<(string Role, string User)> GrantOrder = Comparer<(string Role, string User)>.Create(static (left, right) =>
+        string.CompareOrdinal(left.Role, right.Role) is not 0 and var byRole ? byRole : string.CompareOrdinal(left.User, right.User));
+
+    private AccessTables()
+    {
+    }
+
+    public static AccessTables Empty { get; } = new();
+
+    public ImmutableSortedDictionary<string, Account> Users { get; private init; } = ImmutableSortedDictionary.Create<string, Account>(StringComparer.Ordinal);
+
+    public ImmutableSortedDictionary<string, StoreRole> Roles { get; private init; } = ImmutableSortedDictionary.Create<string, StoreRole>(StringComparer.Ordinal);
+
+    /// <summary>Of all users and roles as they are encoded, without their two counts.</summary>
+    public long ItemBytes { get; private init; }
+
+    /// <summary>The sum of the digests of all users and roles.</summary>
+    public ulong Digest { get; private init; }
+
+    private ImmutableDictionary<long, Login> Logins { get; init; } = ImmutableDictionary<long, Login>.Empty;
+
+    private ImmutableSortedSet<(string Role, string User)> Grants { get; init; } = ImmutableSortedSet.Create<(string Role, string User)>(GrantOrder);
+
+    /// <summary>A new object after each change of a role. An index would not do: states are also made from entries that are never committed.</summary>
+    private object RolesVersion { get; init; } = new();
+
+    public Account? FindUser(string name) => Users.TryGetValue(name, out Account? user) ? user : null;
+
+    public StoreRole? FindRole(string name) => Roles.TryGetValue(name, out StoreRole? role) ? role : null;
+
+    public Account? FindLogin(long login) => Logins.TryGetValue(login, out Login? found) ? found.User : null;
+
+    public bool MayGrant(string role) => role == AccessFields.Root || Roles.ContainsKey(role);
+
+    public IEnumerable<StoreRole> RolesOf(Account user) => user.Roles.Select(FindRole).OfType<StoreRole>();
+
+    /// <summary>Null: there is no such login. The rights are kept until the user or a role changes; threads that race make equal ones.</summary>
+    public Rights? RightsOf(long login)
+    {
+        if (!Logins.TryGetValue(login, out Login? found)) return null;
+        if (found.Known is { } known && known.RolesVersion == RolesVersion) return known.Rights;
+        var rights = new Rights(found.User.Has(AccessFields.Root), [.. RolesOf(found.User).SelectMany(static role => role.Permissions)]);
+        found.Known = new KnownRights(rights, RolesVersion);
+        return rights;
+    }
+
+    /// <summary>Adds a user, or replaces the one of its name.</summary>
+    public AccessTables With(Account user)
+    {
+        AccessTables others = FindUser(user.Name) is { } old ? Without(old) : this;
+        Invariant.Holds(others.FindLogin(user.Login) is null, "a login is of one user", user.Login, user.Name);
+        Invariant.Holds(Array.TrueForAll(user.Roles, MayGrant), "a user has only roles that exist", user.Name, user.Roles.Length);
+        (int bytes, ulong digest) = Measure(user);
+        return others with
+        {
+            Users = others.Users.Add(user.Name, user),
+            Logins = others.Logins.Add(user.Login, new Login(user)),
+            Grants = others.Grants.Union(GrantsOf(user)),
+            ItemBytes = others.ItemBytes + bytes,
+            Digest = others.Digest + digest,
+        };
+    }
+
+    public AccessTables Without(Account user)
+    {
+        Invariant.Holds(ReferenceEquals(FindLogin(user.Login), user), "a user leaves with its login", user.Login, user.Name);
+        (int bytes, ulong digest) = Measure(user);
+        return this with
+        {
+            Users = Users.Remove(user.Name),
+            Logins = Logins.Remove(user.Login),
+            Grants = Grants.Except(GrantsOf(user)),
+            ItemBytes = ItemBytes - bytes,
+            Digest = Digest - digest,
+        };
+    }
+
+    /// <summary>Adds a role, or replaces the one of its name.</summary>
+    public AccessTables With(StoreRole role)
+    {
+        (int oldBytes, ulong oldDigest) = FindRole(role.Name) is { } old ? Measure(old) : default;
+        (int bytes, ulong digest) = Measure(role);
+        return this with { Roles = Roles.SetItem(role.Name, role), RolesVersion = new(), ItemBytes = ItemBytes - oldBytes + bytes, Digest = Digest - oldDigest + digest };
+    }
+
+    /// <summary>Its users lose it too.</summary>
+    public AccessTables Without(StoreRole role)
+    {
+        AccessTables rest = this;
+
+        // No user has the empty name, so the search ends before the role's first grant.
+        for (int at = ~Grants.IndexOf((role.Name, "")); at < Grants.Count && Grants[at].Role == role.Name; at++)
+            rest = rest.With(Users[Grants[at].User].Without(role.Name));
+        (int bytes, ulong digest) = Measure(role);
+        return rest with { Roles = Roles.Remove(role.Name), RolesVersion = new(), ItemBytes = rest.ItemBytes - bytes, Digest = rest.Digest - digest };
+    }
+
+    private static IEnumerable<(string, string)> GrantsOf(Account user) => user.Roles.Select(role => (role, user.Name));
+
+    private static (int Bytes, ulong Digest) Measure(Account user) => Measure(kind: 0, user.Write);
+
+    private static (int Bytes, ulong Digest) Measure(StoreRole role) => Measure(kind: 1, fields => fields.Role(role));
+
+    private static (int Bytes, ulong Digest) Measure(ulong kind, Action<FieldWriter> write)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        write(new FieldWriter(bytes));
+        var hash = default(StateHash);
+        hash.Add(kind);
+        hash.Add(bytes.WrittenSpan);
+        return (bytes.WrittenCount, hash.Value());
+    }
+
+    private sealed record KnownRights(Rights Rights, object RolesVersion);
+
+    private sealed class Login(Account user)
+    {
+        public Account User => user;
+
+        public KnownRights? Known { get; set; }
+    }
+}
