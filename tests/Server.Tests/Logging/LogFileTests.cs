@@ -12,7 +12,7 @@ public sealed class LogFileTests
         string log = cluster.PathOfLog(1);
         File.Delete(log);
         await cluster.Run("put", "", "refused");
-        await cluster.UntilLoggedAsync(1, "/put is answered 400: the key is empty");
+        await cluster.UntilLoggedAsync(1, "/put is answered 400: invalid_request");
 
         DirectoryInfo inTheWay = Directory.CreateDirectory(log + ".1");
         using (FileStream file = new(log, FileMode.Open, FileAccess.Write, FileShare.ReadWrite)) file.SetLength(LineWriter.FileBytesMax + 1);

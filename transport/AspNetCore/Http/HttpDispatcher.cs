@@ -57,6 +57,8 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
             ApiError error = ApiError.From(e);
             if (error.Status == StatusCodes.Status500InternalServerError)
                 LogUnexpected(logger, e, context.Request.Path.Value);
+            else if (error.Status == StatusCodes.Status400BadRequest)
+                LogRefused(logger, context.Request.Path.Value, error.Status, error.Code); // The message may quote a value or a password.
             else if (error.Status != StatusCodes.Status404NotFound)
                 LogRefused(logger, context.Request.Path.Value, error.Status, error.Message);
             if (context.Response.HasStarted)

@@ -1,3 +1,4 @@
+using DEngine.Engine.Texts;
 using DEngine.Runtime.Threads;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -6,6 +7,7 @@ namespace DEngine.Engine;
 
 /// <summary>
 /// The application's loggers, which may throw or block. A line that cannot be written is no reason to end a node, to hold it up, or to leave its stop half done.
+/// They get no control characters, for lines quote what callers and peers have sent.
 /// </summary>
 internal sealed class ForgivingLoggers(ILoggerFactory loggers) : ILoggerFactory
 {
@@ -55,7 +57,10 @@ internal sealed class ForgivingLoggers(ILoggerFactory loggers) : ILoggerFactory
         {
             queue.Add(() =>
             {
-                if (logger.IsEnabled(logLevel)) logger.Log(logLevel, eventId, state, exception, formatter);
+                if (!logger.IsEnabled(logLevel)) return;
+                string text = formatter(state, exception), plain = PlainText.OneLine(text);
+                if (plain == text) logger.Log(logLevel, eventId, state, exception, formatter);
+                else logger.Log(logLevel, eventId, new PlainLogState(plain, state as IEnumerable<KeyValuePair<string, object?>> ?? []), exception, (_, _) => plain);
             });
             if (logLevel == LogLevel.Critical) queue.Flush(LastLinePatience, insists: true);
             else if (!NodeThread.IsCurrent) queue.Flush(LinePatience, insists: false);

@@ -48,7 +48,7 @@ internal sealed class NodeLogProvider(LineWriter lines, LogLevel minimum) : ILog
             string message = formatter(state, exception);
             if (exception is not null)
                 message += minimum <= LogLevel.Debug ? $" | {exception}" : $": {exception.Message}";
-            lines.Write(LogLine.Format(logLevel, category, message.Replace('\e', '?')));
+            lines.Write(LogLine.Format(logLevel, category, message));
         }
     }
 }
