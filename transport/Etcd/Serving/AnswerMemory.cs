@@ -35,7 +35,8 @@ internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
     {
         _bytes += bytes;
         if (_bytes <= ByteBudget.FreeBytes) return;
-        if (_bytes > BytesMax) throw EtcdErrors.Own(StatusCode.ResourceExhausted, $"the answer would exceed {BytesMax >> 20} MiB; read the range in pages, with a limit");
+        if (_bytes > BytesMax)
+            throw EtcdErrors.Own(StatusCode.ResourceExhausted, $"the answer would exceed {BytesMax >> 20} MiB; ask for fewer keys, by a lower limit or a narrower range");
         if (_share is null)
         {
             HttpContext http = context.GetHttpContext();

@@ -100,6 +100,31 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
+    public async Task A_sorted_range_needs_room_for_its_limit_and_not_for_all_its_keys()
+    {
+        GrpcNode small = new() { Configure = options => options.Backpressure.MaxPendingWriteBytes = 2 << 20 };
+        await small.InitializeAsync();
+        try
+        {
+            foreach (int i in Enumerable.Range(0, 20).Append(12)) await small.PutAsync($"long/{i:00}", new string('v', 1 << 20));
+            RangeRequest range = Prefix("long/");
+            (range.SortTarget, range.SortOrder, range.Limit) = (RangeRequest.Types.SortTarget.Version, RangeRequest.Types.SortOrder.Descend, 5);
+
+            // An answer that is alone may exceed the budget.
+            using HttpClient stalled = new(new SocketsHttpHandler { UseProxy = false });
+            using HttpResponseMessage unread = await StallAsync(stalled, small, "long/00");
+            RangeResponse answer = await small.Keys.RangeAsync(range);
+
+            Assert.Equal(["12", "00", "01", "02", "03"], answer.Kvs.Select(entry => entry.Key.ToStringUtf8()[^2..]));
+            Assert.Equal((true, 20L), (answer.More, answer.Count));
+        }
+        finally
+        {
+            await small.DisposeAsync();
+        }
+    }
+
+    [Fact]
     public async Task A_caller_without_a_login_reads_nothing_once_authentication_is_on()
     {
         GrpcNode guarded = new();

@@ -36,14 +36,7 @@ internal sealed class WholeRange(StoreCalls store, AnswerMemory memory, Cancella
     public async Task<(IReadOnlyList<KeyValueEntry> Entries, bool More)> ReadAsync(RangeQuery query, IReadOnlyList<KeyValueEntry> first, long limit)
     {
         RangeOptions options = query.Options with { WithCount = false };
-        if (options.OrderBy == RangeOrder.Key) return await ReadOnAsync(query with { Options = options }, [.. first], limit).ConfigureAwait(false);
-
-        // Only the order of keys can be continued, so any other is made here.
-        RangeOptions byKey = options with { OrderBy = RangeOrder.Key, Descending = false, KeysOnly = options.KeysOnly && options.OrderBy != RangeOrder.Value };
-        (List<KeyValueEntry> all, _) = await ReadOnAsync(query with { Options = byKey }, [], long.MaxValue).ConfigureAwait(false);
-        Comparer<KeyValueEntry> order = OrderOf(options.OrderBy);
-        IEnumerable<KeyValueEntry> kept = (options.Descending ? all.OrderDescending(order) : all.Order(order)).Take((int)Math.Min(limit, all.Count));
-        return ([.. options.KeysOnly ? kept.Select(static entry => entry with { Value = default }) : kept], all.Count > limit);
+        return await (options.OrderBy == RangeOrder.Key ? ReadOnAsync(query with { Options = options }, [.. first], limit) : SortAsync(query, limit)).ConfigureAwait(false);
     }
 
     private static Comparer<KeyValueEntry> OrderOf(RangeOrder order) => order switch
@@ -53,6 +46,49 @@ internal sealed class WholeRange(StoreCalls store, AnswerMemory memory, Cancella
         RangeOrder.Revision => Comparer<KeyValueEntry>.Create(static (left, right) => left.Revision.CompareTo(right.Revision)),
         _ => ByValue,
     };
+
+    /// <summary>Only the order of keys can be continued, so any other is made here. It holds the best entries so far, and no more than the limit.</summary>
+    private async Task<(List<KeyValueEntry>, bool)> SortAsync(RangeQuery query, long limit)
+    {
+        RangeOptions options = query.Options;
+        (Comparer<KeyValueEntry> order, int sign) = (OrderOf(options.OrderBy), options.Descending ? -1 : 1);
+
+        // Of equal entries the lower key comes first, in both directions.
+        PriorityQueue<KeyValueEntry, KeyValueEntry> worstFirst = new(Comparer<KeyValueEntry>.Create((left, right) =>
+            order.Compare(right, left) is not 0 and var byOrder ? sign * byOrder : right.Key.Span.SequenceCompareTo(left.Key.Span)));
+        RangeQuery next = query with
+        {
+            Options = options with
+            {
+                OrderBy = RangeOrder.Key,
+                Descending = false,
+                WithCount = false,
+                KeysOnly = options.KeysOnly && options.OrderBy != RangeOrder.Value,
+                Limit = StoreLimits.PageEntriesMax,
+            },
+        };
+        long seen = 0;
+        while (true)
+        {
+            RangeResult page = await store.ReadPageAsync(next, cancellationToken).ConfigureAwait(false);
+            long growth = 0;
+            foreach (KeyValueEntry entry in page.Entries)
+            {
+                growth += AnswerMemory.BytesOf(entry);
+                if (++seen <= limit) worstFirst.Enqueue(entry, entry);
+                else growth -= AnswerMemory.BytesOf(worstFirst.EnqueueDequeue(entry, entry));
+            }
+
+            memory.Add(growth);
+            if (!page.More) break;
+            next = next with { Keys = query.Keys.Behind(page.Entries[^1].Key, descending: false) };
+        }
+
+        List<KeyValueEntry> kept = new(worstFirst.Count);
+        while (worstFirst.TryDequeue(out KeyValueEntry worst, out _)) kept.Add(options.KeysOnly ? worst with { Value = default } : worst);
+        kept.Reverse();
+        return (kept, seen > limit);
+    }
 
     private async Task<(List<KeyValueEntry>, bool)> ReadOnAsync(RangeQuery query, List<KeyValueEntry> entries, long limit)
     {
