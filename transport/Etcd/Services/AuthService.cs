@@ -147,7 +147,15 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
     private async Task<ResponseHeader> ChangeAsync(ServerCallContext context, Func<StoreAuth, CancellationToken, Task> change)
     {
         EtcdCall call = node.Enter(context);
-        await change(call.Client.Auth, context.CancellationToken).ConfigureAwait(false);
-        return call.Header();
+        try
+        {
+            await change(call.Client.Auth, context.CancellationToken).ConfigureAwait(false);
+            return call.Header();
+        }
+        catch (InvalidRequestException refusal) when (refusal.Code == ErrorCodes.TooLarge)
+        {
+            // Users and roles have no room. etcd's text would blame the request's bytes.
+            throw EtcdErrors.Own(StatusCode.InvalidArgument, refusal.Message);
+        }
     }
 }

@@ -122,6 +122,11 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         {
             throw EtcdErrors.Of(mistake);
         }
+        catch (InvalidRequestException refusal) when (refusal.Code == ErrorCodes.TooLarge && request.CalculateSize() <= call.Store.Rules.TransactionBytesMax)
+        {
+            // Its work is too large. etcd's text would blame the request's bytes.
+            throw EtcdErrors.Own(StatusCode.InvalidArgument, refusal.Message);
+        }
 
         // From here on a write is done. Where its answer cannot be made, only an unknown outcome does not deny that.
         if (result.AreValuesUnavailable) throw EtcdErrors.TimedOut();
