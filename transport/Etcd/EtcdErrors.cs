@@ -1,6 +1,5 @@
 using System.Text;
 using DEngine.Protocol.KeyValue;
-using Google.Protobuf;
 using DEngine.Server.Http;
 using Grpc.Core;
 
@@ -31,6 +30,8 @@ internal static partial class EtcdErrors
 
     public static RpcException TooLarge() => Invalid("request is too large");
 
+    public static RpcException TooManyOperations() => Invalid("too many operations in txn request");
+
     public static RpcException TooManyRequests() => Of(StatusCode.ResourceExhausted, "too many requests");
 
     public static RpcException Compacted() => new(new Status(StatusCode.OutOfRange, CompactedText));
@@ -49,7 +50,7 @@ internal static partial class EtcdErrors
     {
         MistakeKind.EmptyKey => Invalid("key is not provided"),
         MistakeKind.TooLarge => TooLarge(),
-        MistakeKind.TooManyOperations => Invalid("too many operations in txn request"),
+        MistakeKind.TooManyOperations => TooManyOperations(),
         MistakeKind.DuplicateKey => Invalid("duplicate key given in txn request"),
         MistakeKind.TimeToLive => Of(StatusCode.OutOfRange, "too large lease TTL"),
         _ => Own(StatusCode.InvalidArgument, mistake.Message),
@@ -64,8 +65,6 @@ internal static partial class EtcdErrors
                 return known;
             case DEngineException refusal:
                 return new RpcException(Translate(refusal, node, context).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(refusal.Message) } });
-            case InvalidProtocolBufferException:
-                return Own(StatusCode.InvalidArgument, "a message of the stream is malformed");
             case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
                 return Stopped();
             case OperationCanceledException or IOException:

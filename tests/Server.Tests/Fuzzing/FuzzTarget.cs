@@ -20,6 +20,7 @@ internal sealed record FuzzTarget(string Name, Func<IEnumerable<byte[]>> Samples
         new("http-body", RequestTargets.BodySamples, RequestTargets.ParseBody),
         new("http-txn", RequestTargets.TxnSamples, RequestTargets.ParseTxn),
         new("etcd-json", RequestTargets.EtcdSamples, RequestTargets.ParseEtcd),
+        new("etcd-grpc", RequestTargets.GrpcSamples, RequestTargets.ParseGrpc),
         new("store-commands", StateTargets.StoreSamples, StateTargets.ApplyStoreCommand) { HasOwnPropertyTest = true },
         new("access-commands", StateTargets.AccessSamples, StateTargets.ApplyAccessCommand),
         new("machine-commands", StateTargets.MachineSamples, StateTargets.ParseMachineCommand),

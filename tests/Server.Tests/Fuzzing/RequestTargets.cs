@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Etcd.Gateway;
+using DEngine.Etcd.Serving;
 using DEngine.Network.Access;
 using DEngine.Network.Limits;
 using DEngine.Server.Http;
@@ -55,6 +56,17 @@ internal static class RequestTargets
 
     /// <summary>Each message ignores the fields of the other.</summary>
     public static bool ParseEtcd(byte[] input) => ParseAll(input, new DEngine.Etcd.Rpc.TxnRequest()) & ParseAll(input, new DEngine.Etcd.Rpc.WatchRequest());
+
+    public static IEnumerable<byte[]> GrpcSamples() => EtcdSamples().Take(2).Select(static json =>
+    {
+        (DEngine.Etcd.Rpc.TxnRequest request, ReadOnlySequence<byte> bytes) = (new(), new(json));
+        Assert.True(ProtoJsonReader.TryRead(ref bytes, isLast: true, request));
+        return request.ToByteArray();
+    });
+
+    public static bool ParseGrpc(byte[] input) =>
+        FuzzTarget.Passes<RpcException>(() => ProtoReader.Read<DEngine.Etcd.Rpc.TxnRequest>(new(input)))
+        & FuzzTarget.Passes<RpcException>(() => Assert.All(ProtoReader.Read<DEngine.Etcd.Rpc.Rust.ClientReadRequest>(new(input)).KeysInChunks(2), Assert.NotEmpty));
 
     private static bool ParseAll(byte[] input, IMessage message) => FuzzTarget.Passes<RpcException>(() =>
     {

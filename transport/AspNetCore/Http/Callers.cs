@@ -20,7 +20,15 @@ internal static class Callers
     /// <summary>A connection's certificate is parsed once.</summary>
     private static readonly ConditionalWeakTable<X509Certificate2, Subject> Subjects = [];
 
-    public static Caller Of(HttpContext context) => Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context));
+    public static Caller Of(HttpContext context) => context.Features.Get<Caller>() ?? Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context));
+
+    /// <summary>For a request that is checked several times: its token is then verified once.</summary>
+    public static Caller Remember(HttpContext context)
+    {
+        Caller caller = Of(context);
+        context.Features.Set(caller);
+        return caller;
+    }
 
     public static string OriginOf(HttpContext context) =>
         context.Connection.RemoteIpAddress is { } address ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString() : "";

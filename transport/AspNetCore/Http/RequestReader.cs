@@ -11,6 +11,9 @@ namespace DEngine.Server.Http;
 /// </summary>
 internal static class RequestReader
 {
+    /// <summary>Bounds what a list costs to read. The engine has the exact limit of each order.</summary>
+    private const int NodeNumbersMax = 1024;
+
     private static readonly (RequestFields Field, string Name)[] Names =
     [
         (RequestFields.Key, "key"),
@@ -206,7 +209,12 @@ internal static class RequestReader
         if (reader.TokenType != JsonTokenType.StartArray)
             throw Invalid($"{NameOf(field)} must be a list of node numbers");
         List<uint> nodes = [];
-        while (reader.Read() && reader.TokenType != JsonTokenType.EndArray) nodes.Add(NodeNumber(ref reader, field));
+        while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+        {
+            if (nodes.Count == NodeNumbersMax)
+                throw Invalid($"{NameOf(field)} has more than {NodeNumbersMax} node numbers");
+            nodes.Add(NodeNumber(ref reader, field));
+        }
         return nodes;
     }
 

@@ -75,7 +75,7 @@ internal sealed class JsonGateway
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
             Handlers.Add(method.FullName, async context =>
             {
-                TRequest request = await ReadAsync<TRequest>(context).ConfigureAwait(false);
+                TRequest request = await ReadAsync<TRequest>(context, method).ConfigureAwait(false);
                 using HeldConnections.Place? place = TakePlace(context, method);
                 TResponse response = await handler!(request, new GatewayCallContext(context, method, context.RequestAborted)).ConfigureAwait(false);
                 await GatewayAnswers.WriteAsync(context, (IMessage)response).ConfigureAwait(false);
@@ -83,24 +83,28 @@ internal sealed class JsonGateway
 
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
             Handlers.Add(method.FullName, context => StreamAsync(context, method, async call =>
-                await handler!(await ReadAsync<TRequest>(context).ConfigureAwait(false), new ResponseLines<TResponse>(call), call).ConfigureAwait(false)));
+                await handler!(await ReadAsync<TRequest>(context, method).ConfigureAwait(false), new ResponseLines<TResponse>(call), call).ConfigureAwait(false)));
 
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
             Handlers.Add(method.FullName, context => StreamAsync(context, method, async call =>
             {
+                await AccessBinder.DemandLoginAsync(node, method, context).ConfigureAwait(false);
                 await using RequestValues<TRequest> requests = new(context, node.Limits, call.CancellationToken);
                 await handler!(requests, new ResponseLines<TResponse>(call), call).ConfigureAwait(false);
             }));
 
         /// <summary>An empty body is an empty request.</summary>
         [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]
-        private ValueTask<TRequest> ReadAsync<TRequest>(HttpContext context) =>
-            RequestReader.ReadAsync(context, node.Limits, node.Limits.TxnBodyBytesMax, 0, static (json, _, _) =>
+        private async ValueTask<TRequest> ReadAsync<TRequest>(HttpContext context, IMethod method)
+        {
+            await AccessBinder.DemandLoginAsync(node, method, context).ConfigureAwait(false);
+            return await RequestReader.ReadAsync(context, node.Limits, node.Limits.TxnBodyBytesMax, 0, static (json, _, _) =>
             {
                 TRequest request = Activator.CreateInstance<TRequest>();
                 ProtoJsonReader.TryRead(ref json, isLast: true, (IMessage)request!);
                 return request;
-            });
+            }).ConfigureAwait(false);
+        }
 
         private async Task StreamAsync(HttpContext context, IMethod method, Func<ServerCallContext, Task> run)
         {

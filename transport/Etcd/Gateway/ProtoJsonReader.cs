@@ -3,6 +3,8 @@ using System.Collections;
 using System.Globalization;
 using System.Numerics;
 using System.Text.Json;
+using DEngine.Etcd.Serving;
+using DEngine.Protocol.KeyValue;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -18,6 +20,9 @@ internal static class ProtoJsonReader
     /// <summary>A nested transaction takes three levels, and the store refuses those that are too deep by its own rule.</summary>
     private const int DepthMax = 128;
 
+    /// <summary>No condition or operation has 64 tokens, even with every field.</summary>
+    private const int TokensMax = 64 * StoreLimits.PartsMax;
+
     /// <summary>Reads the next value of a body into an empty message.</summary>
     /// <param name="bytes">What has come; afterwards what follows the value.</param>
     /// <param name="isLast">The body ends with these bytes.</param>
@@ -32,9 +37,11 @@ internal static class ProtoJsonReader
         if (bytes.IsEmpty) return false;
         try
         {
-            Utf8JsonReader reader = new(bytes, isLast, new JsonReaderState(new JsonReaderOptions { MaxDepth = DepthMax }));
+            Utf8JsonReader reader = new(bytes, isLast, new JsonReaderState(new JsonReaderOptions { MaxDepth = DepthMax + 1 }));
+            RequestShape shape = new(message.Descriptor);
+            Measure(reader, shape);
             if (!JsonDocument.TryParseValue(ref reader, out JsonDocument? document)) return false;
-            using (document) _ = Fill(message, document.RootElement);
+            using (document) _ = Fill(message, document.RootElement, ref shape);
             bytes = bytes.Slice(reader.BytesConsumed);
             return true;
         }
@@ -44,33 +51,55 @@ internal static class ProtoJsonReader
         }
     }
 
-    private static IMessage Fill(IMessage message, JsonElement json)
+    /// <summary>Bounds the recursion, and the memory of the document, which has 12 bytes for each token of the next value.</summary>
+    private static void Measure(Utf8JsonReader reader, in RequestShape shape)
+    {
+        for (int tokens = 1; reader.Read(); tokens++)
+        {
+            if (reader.CurrentDepth >= DepthMax) throw RequestShape.TooDeep();
+            if (tokens > TokensMax) throw shape.TooLong();
+            if (reader is { CurrentDepth: 0, TokenType: not (JsonTokenType.StartObject or JsonTokenType.StartArray) }) return;
+        }
+    }
+
+    private static IMessage Fill(IMessage message, JsonElement json, ref RequestShape shape)
     {
         if (json.ValueKind == JsonValueKind.Null) return message;
         if (json.ValueKind != JsonValueKind.Object) throw Invalid($"a {message.Descriptor.Name} must be a JSON object");
+        int count = 0;
         foreach (JsonProperty property in json.EnumerateObject())
         {
             if (property.Value.ValueKind == JsonValueKind.Null || Find(message.Descriptor, property) is not { } field) continue;
             if (!field.IsRepeated)
             {
-                field.Accessor.SetValue(message, ValueOf(field, property.Value));
+                shape.OnField(++count);
+                field.Accessor.SetValue(message, ValueOf(field, property.Value, ref shape));
                 continue;
             }
 
             if (property.Value.ValueKind != JsonValueKind.Array) throw Invalid($"{field.Name} must be an array");
+            shape.OnItems(property.Value.GetArrayLength());
             IList items = (IList)field.Accessor.GetValue(message);
-            foreach (JsonElement item in property.Value.EnumerateArray()) _ = items.Add(ValueOf(field, item));
+            foreach (JsonElement item in property.Value.EnumerateArray()) _ = items.Add(ValueOf(field, item, ref shape));
         }
 
         return message;
     }
 
-    private static FieldDescriptor? Find(MessageDescriptor message, JsonProperty property) =>
-        message.Fields.InDeclarationOrder().FirstOrDefault(field => property.NameEquals(field.Name) || property.NameEquals(field.JsonName));
-
-    private static object ValueOf(FieldDescriptor field, JsonElement json) => field.FieldType switch
+    private static FieldDescriptor? Find(MessageDescriptor message, JsonProperty property)
     {
-        FieldType.Message => Fill(field.MessageType.Parser.ParseFrom(ByteString.Empty), json),
+        IList<FieldDescriptor> fields = message.Fields.InDeclarationOrder();
+        for (int i = 0; i < fields.Count; i++)
+        {
+            if (property.NameEquals(fields[i].Name) || property.NameEquals(fields[i].JsonName)) return fields[i];
+        }
+
+        return null;
+    }
+
+    private static object ValueOf(FieldDescriptor field, JsonElement json, ref RequestShape shape) => field.FieldType switch
+    {
+        FieldType.Message => Fill(field.MessageType.Parser.ParseFrom(ByteString.Empty), json, ref shape),
         FieldType.Bytes => json.ValueKind == JsonValueKind.String && json.TryGetBytesFromBase64(out byte[]? bytes)
             ? UnsafeByteOperations.UnsafeWrap(bytes)
             : throw Invalid($"{field.Name} must be a string in base64"),

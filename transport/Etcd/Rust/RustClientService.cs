@@ -157,9 +157,9 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         ReadConsistency? consistency = ConsistencyOf(request);
         ClientResponse response = new() { ReadData = new() };
         RangeOptions options = new();
-        foreach (ByteString[] keys in request.Keys.Chunk(StoreLimits.OperationsMax))
+        foreach (List<ReadOnlyMemory<byte>> keys in request.KeysInChunks(StoreLimits.OperationsMax))
         {
-            Txn reads = Txn.Do(keys.Select(key => Txn.Get(key.Memory, options)));
+            Txn reads = Txn.Do(keys.Select(key => Txn.Get(key, options)));
             TxnResult result = await client.CommitAsync(reads, consistency, context.CancellationToken).ConfigureAwait(false);
             if (result.AreValuesUnavailable) throw EtcdErrors.Own(StatusCode.ResourceExhausted, "the values are too long for one answer; ask for fewer keys");
             foreach (KeyValueEntry entry in result.Responses.SelectMany(read => read.Entries)) response.ReadData.Results.Add(ToPair(entry, memory));

@@ -7,6 +7,25 @@ namespace DEngine.Etcd.Serving;
 /// <summary>Puts the check of its caller before each method, for gRPC and the gateway. A method that is not named here needs the root role.</summary>
 internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : ServiceBinderBase
 {
+    /// <summary>
+    /// Refuses a caller without a login before its request is read. A stream of watches is let in: etcd's clients log in again only if the refusal is the
+    /// answer to one watch.
+    /// </summary>
+    /// <exception cref="RpcException">The call is refused.</exception>
+    public static async Task DemandLoginAsync(EtcdNode node, IMethod method, HttpContext context)
+    {
+        if (node.Handle.Engine is not { Access.IsEnabled: true } || IsOpen(method) || method.ServiceName == "etcdserverpb.Watch") return;
+        try
+        {
+            Caller caller = Callers.Remember(context);
+            await node.Enter(context).Engine.Access.DemandLoginAsync(caller, method.FullName, context.RequestAborted).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is not RpcException)
+        {
+            throw EtcdErrors.From(error, node, context);
+        }
+    }
+
     public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
         inner.AddMethod(method, NeedsNoCheck(method) ? handler : async (request, context) =>
         {

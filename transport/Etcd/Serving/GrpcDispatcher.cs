@@ -40,8 +40,8 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         HttpContext http = context.Http;
         if (Interlocked.Increment(ref _calls) > CallsMax) return RefuseAsync(http, EtcdErrors.TooManyRequests().Status);
         if (methods.Find(http.Request.Path.Value) is not { } method) return RefuseUnknownAsync(http);
-        http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http.Request.BodyReader, context.RequestMemory));
-        return EngineActivities.HasListeners ? ServeTracedAsync(method, http) : ServeAsync(method, http);
+        http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http, context.RequestMemory, method.Admit));
+        return EngineActivities.HasListeners ? ServeTracedAsync(method.Serve, http) : ServeAsync(method.Serve, http);
     }
 
     public void DisposeContext(Slot context, Exception? exception)

@@ -17,7 +17,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
     private readonly EtcdNode _node;
     private readonly EtcdServices _services;
     private readonly ServiceProvider _provider;
-    private readonly FrozenDictionary<string, RequestDelegate> _handlers;
+    private readonly FrozenDictionary<string, Handler> _handlers;
 
     public GrpcMethods(EtcdNode node, EtcdServices services)
     {
@@ -35,14 +35,14 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
         _provider = parts.BuildServiceProvider();
         this.MapGrpcService<EtcdServices>();
         _handlers = DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>()
-            .ToFrozenDictionary(endpoint => endpoint.RoutePattern.RawText!, endpoint => endpoint.RequestDelegate!, StringComparer.Ordinal);
+            .ToFrozenDictionary(endpoint => endpoint.RoutePattern.RawText!, HandlerOf, StringComparer.Ordinal);
     }
 
     public IServiceProvider ServiceProvider => _provider;
 
     public ICollection<EndpointDataSource> DataSources { get; } = [];
 
-    public RequestDelegate? Find(string? path) => _handlers.GetValueOrDefault(path ?? "");
+    public Handler? Find(string? path) => _handlers.GetValueOrDefault(path ?? "");
 
     public IApplicationBuilder CreateApplicationBuilder() => new ApplicationBuilder(_provider);
 
@@ -61,11 +61,22 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
 
     public void Dispose() => _provider.Dispose();
 
+    private Handler HandlerOf(RouteEndpoint endpoint)
+    {
+        IMethod method = endpoint.Metadata.GetRequiredMetadata<GrpcMethodMetadata>().Method;
+        return new Handler(endpoint.RequestDelegate!, context => AccessBinder.DemandLoginAsync(_node, method, context));
+    }
+
+    /// <summary>One method.</summary>
+    /// <param name="Serve">Reads the request, and answers it.</param>
+    /// <param name="Admit">Comes before the request is read.</param>
+    internal sealed record Handler(RequestDelegate Serve, Func<HttpContext, Task> Admit);
+
     /// <summary>Adds methods whose exceptions become etcd's errors.</summary>
     private sealed class Binder(ServiceMethodProviderContext<EtcdServices> methods, EtcdNode node) : ServiceBinderBase
     {
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, Grpc.Core.UnaryServerMethod<TRequest, TResponse>? handler) =>
-            methods.AddUnaryMethod(method, [], async (_, request, context) =>
+            methods.AddUnaryMethod(ProtoReader.Guard(method), [], async (_, request, context) =>
             {
                 try
                 {
@@ -79,11 +90,13 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
 
         public override void AddMethod<TRequest, TResponse>(
             Method<TRequest, TResponse> method, Grpc.Core.ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
-            methods.AddServerStreamingMethod(method, [], (_, request, responses, context) => StreamAsync(() => handler!(request, responses, context), context));
+            methods.AddServerStreamingMethod(
+                ProtoReader.Guard(method), [], (_, request, responses, context) => StreamAsync(() => handler!(request, responses, context), context));
 
         public override void AddMethod<TRequest, TResponse>(
             Method<TRequest, TResponse> method, Grpc.Core.DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
-            methods.AddDuplexStreamingMethod(method, [], (_, requests, responses, context) => StreamAsync(() => handler!(requests, responses, context), context));
+            methods.AddDuplexStreamingMethod(
+                ProtoReader.Guard(method), [], (_, requests, responses, context) => StreamAsync(() => handler!(requests, responses, context), context));
 
         private async Task StreamAsync(Func<Task> call, ServerCallContext context)
         {

@@ -6,19 +6,39 @@ using Microsoft.AspNetCore.Http.Features;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>The body of a gRPC request. A message is gathered whole before it is parsed, so a long one takes its room as it arrives.</summary>
-internal sealed class MeteredBody(PipeReader body, MemoryShare memory) : PipeReader, IRequestBodyPipeFeature
+/// <param name="context">The call.</param>
+/// <param name="memory">Its room.</param>
+/// <param name="admit">Runs when the first bytes have come, so that a refusal answers a request. What it throws ends the call as a handler's error does.</param>
+internal sealed class MeteredBody(HttpContext context, MemoryShare memory, Func<HttpContext, Task> admit) : PipeReader, IRequestBodyPipeFeature
 {
+    private readonly PipeReader _body = context.Request.BodyReader;
     private ReadOnlySequence<byte> _buffer;
+    private bool _isAdmitted;
 
     public PipeReader Reader => this;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
-        Meter(await body.ReadAsync(cancellationToken).ConfigureAwait(false));
+    public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        ReadResult read = await _body.ReadAsync(cancellationToken).ConfigureAwait(false);
+        if (_isAdmitted) return Meter(read);
+        try
+        {
+            await admit(context).ConfigureAwait(false);
+            _isAdmitted = true;
+        }
+        finally
+        {
+            if (!_isAdmitted) _body.AdvanceTo(read.Buffer.End);
+        }
+
+        return Meter(read);
+    }
 
     public override bool TryRead(out ReadResult result)
     {
-        if (!body.TryRead(out result)) return false;
+        result = default;
+        if (!_isAdmitted || !_body.TryRead(out result)) return false;
         Meter(result);
         return true;
     }
@@ -28,18 +48,18 @@ internal sealed class MeteredBody(PipeReader body, MemoryShare memory) : PipeRea
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
         memory.TryHold(_buffer.Slice(consumed).Length);
-        body.AdvanceTo(consumed, examined);
+        _body.AdvanceTo(consumed, examined);
     }
 
-    public override void CancelPendingRead() => body.CancelPendingRead();
+    public override void CancelPendingRead() => _body.CancelPendingRead();
 
-    public override void Complete(Exception? exception = null) => body.Complete(exception);
+    public override void Complete(Exception? exception = null) => _body.Complete(exception);
 
     private ReadResult Meter(ReadResult read)
     {
         _buffer = read.Buffer;
         if (memory.TryHold(read.Buffer.Length)) return read;
-        body.AdvanceTo(read.Buffer.End);
+        _body.AdvanceTo(read.Buffer.End);
         throw EtcdErrors.TooManyRequests();
     }
 }

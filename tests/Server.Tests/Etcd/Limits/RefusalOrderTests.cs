@@ -1,0 +1,66 @@
+using System.Net;
+using DEngine.Server.Tests.Access;
+using DEngine.Server.Tests.Processes;
+using Grpc.Core;
+using static DEngine.Server.Tests.Etcd.Limits.RequestCostTests;
+
+namespace DEngine.Server.Tests.Etcd.Limits;
+
+/// <summary>A node asks for the login, then applies its limits, and only then parses.</summary>
+public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredNode>
+{
+    private const string NoLogin = "etcdserver: user name is empty";
+
+    private static readonly Marshaller<byte[]> Raw = Marshallers.Create<byte[]>(static bytes => bytes, static bytes => bytes);
+
+    [Fact]
+    public async Task No_request_of_gRPC_is_parsed_for_a_caller_that_needs_a_login_and_has_none()
+    {
+        string token = await node.TokenOfAsync("root");
+        foreach ((string method, (Need need, _)) in Operations.Grpc)
+        {
+            const string Malformed = "dengine: the request is no well-formed protobuf message";
+            bool isOpen = need == Need.Nothing || method == "/etcdserverpb.Watch/Watch";
+            Assert.Equal((method, isOpen ? Malformed : NoLogin), (method, (await RefusalAsync(method, [0xFF], token: null)).Detail));
+            Assert.Equal((method, Malformed), (method, (await RefusalAsync(method, [0xFF], token)).Detail));
+        }
+    }
+
+    [Theory]
+    [InlineData("/v3/kv/txn")]
+    [InlineData("/v3/cluster/member/add")]
+    [InlineData("/v3/election/observe")]
+    [InlineData("/v3/lease/keepalive")]
+    public async Task No_body_of_the_gateway_is_parsed_for_a_caller_without_a_login(string path) =>
+        Assert.Contains(NoLogin, (await node.SendAsync(path, "{]", token: null)).Line, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_user_is_told_what_is_too_much_of_a_request()
+    {
+        string token = await node.TokenOfAsync("root");
+        Assert.Equal("etcdserver: too many operations in txn request", (await RefusalAsync("/etcdserverpb.KV/Txn", Times(900_000, Field(1)), token)).Detail);
+        Assert.Contains("may be nested 16 deep", (await RefusalAsync("/etcdserverpb.KV/Txn", Nested(5000), token)).Detail, StringComparison.Ordinal);
+        Assert.Contains("may be nested 16 deep", (await node.SendAsync("/v3/kv/txn", NestedJson(5000), token)).Line, StringComparison.Ordinal);
+        (int status, string line) = await node.SendAsync("/promote", $"{{'node_ids':[{string.Join(',', Enumerable.Range(1, 100_000))}]}}", token);
+        Assert.Equal(((int)HttpStatusCode.BadRequest, true), (status, line.Contains("more than 1024 node numbers", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_compressed_request_has_the_limit_of_any_other()
+    {
+        Status refusal = await RefusalAsync("/etcdserverpb.Auth/Authenticate", Field(2, new byte[32 << 20]), token: null, encoding: "gzip");
+        Assert.Equal(StatusCode.ResourceExhausted, refusal.StatusCode);
+    }
+
+    /// <summary>On the wire every call is a stream in both directions.</summary>
+    private async Task<Status> RefusalAsync(string path, byte[] request, string? token, string? encoding = null)
+    {
+        Metadata headers = [];
+        if (token is not null) headers.Add("token", token);
+        if (encoding is not null) headers.Add("grpc-internal-encoding-request", encoding);
+        Method<byte[], byte[]> method = new(MethodType.ServerStreaming, path.Split('/')[1], path.Split('/')[2], Raw, Raw);
+        using AsyncServerStreamingCall<byte[]> call =
+            node.Channel.CreateCallInvoker().AsyncServerStreamingCall(method, null, new(headers, DateTime.UtcNow + RealCluster.Patience), request);
+        return (await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext())).Status;
+    }
+}

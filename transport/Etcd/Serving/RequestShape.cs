@@ -1,0 +1,50 @@
+using DEngine.Protocol.KeyValue;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+
+namespace DEngine.Etcd.Serving;
+
+/// <summary>
+/// Counts the parts of one request while it is read, from gRPC or from JSON. An empty part has two bytes and becomes objects of over a hundred, so a limit on
+/// bytes alone bounds too little. Every request that the store accepts is within these limits, and <see cref="TxnRules"/> has the exact ones.
+/// </summary>
+/// <param name="request">Its type.</param>
+internal struct RequestShape(MessageDescriptor request)
+{
+    /// <summary>Of one message, without the items of its lists. The widest has 13, and a newer client may send some that are unknown here.</summary>
+    private const int MessageFieldsMax = 32;
+
+    private const int FieldsMax = 16 * StoreLimits.PartsMax;
+
+    /// <summary>Messages within each other: two for each transaction. Protobuf's parser gives up at 100.</summary>
+    private const int DepthMax = 99;
+
+    private long _items;
+    private int _fields;
+
+    public static RpcException TooDeep() =>
+        EtcdErrors.Own(StatusCode.InvalidArgument, $"the request is nested too deeply; transactions may be nested {StoreLimits.DepthMax} deep");
+
+    public static void OnMessage(int depth)
+    {
+        if (depth > DepthMax) throw TooDeep();
+    }
+
+    /// <summary>So many more items of a list.</summary>
+    public void OnItems(long count)
+    {
+        if ((_items += count) > StoreLimits.PartsMax) throw TooLong();
+    }
+
+    /// <summary>A field that is no item of a list, known or not.</summary>
+    /// <param name="ofMessage">How many its message has had, with this one.</param>
+    public void OnField(int ofMessage)
+    {
+        if (ofMessage > MessageFieldsMax || ++_fields > FieldsMax)
+            throw EtcdErrors.Own(StatusCode.InvalidArgument, "the request has too many fields that are unknown or given again");
+    }
+
+    public readonly RpcException TooLong() => request.ClrType == typeof(Rpc.TxnRequest)
+        ? EtcdErrors.TooManyOperations()
+        : EtcdErrors.Own(StatusCode.InvalidArgument, $"the request has too many parts; its lists may have {StoreLimits.PartsMax} items together");
+}
