@@ -74,9 +74,6 @@ public sealed class AccessCommandTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task A_lock_is_taken_with_a_login() => Assert.Equal(0, (await RunAsync("lock own/l true --user app:secret:app")).ExitCode);
-
-    [Fact]
     public async Task A_long_command_logs_in_again_when_its_token_has_ended()
     {
         Assert.True(NodeAddress.TryParse(node.Address, out NodeAddress address));

@@ -1,36 +1,333 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+using DEngine.Server.Tests.Access;
 using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.CommandLine;
 
-public sealed class LockCommandTests
+/// <summary><c>dengine lock</c> at a node that requires logins. It runs as a real process, for it adopts and reaps the children of the one that it is in.</summary>
+public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNode>, IDisposable
 {
-    [Fact]
-    public async Task A_command_runs_only_while_it_has_the_lock()
+    /// <summary>A script that runs until the test lets it end or is over, and takes its traps at once.</summary>
+    private const string UntilTold = "echo began; while [ ! -e end ] && [ -e $PWD ]; do sleep 0.05 & wait $!; done";
+
+    /// <summary>A shell whose work is in a second process.</summary>
+    private const string TwoProcesses = "sh -c 'echo $$ >worker; echo began; exec sleep 600'; echo too late";
+
+    private readonly string _name = $"own/{Guid.NewGuid():N}";
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-lock-");
+    private readonly Dictionary<Process, Task> _started = [];
+    private readonly StringBuilder _said = new();
+
+    private string Said
     {
-        using RealCluster cluster = await RealCluster.StartAsync(1);
-        await using var store = DEngineClient.Connect(cluster.Endpoints, "requestTimeout=60s");
+        get
+        {
+            lock (_said) return _said.ToString();
+        }
+    }
 
-        using RealNode holder = Lock("echo \"holds $DENGINE_LOCK_KEY at $DENGINE_LOCK_FENCING_NUMBER.\"; sleep 600; echo too late");
-        await holder.UntilSaidAsync("holds");
-        KeyValueEntry first = (await store.GetElectionLeaderAsync("job"))!.Value;
-        await holder.UntilSaidAsync($"holds {first.KeyText} at {first.CreateRevision}.");
-        Session impatient = await Session.Run("lock", "job", "false", "--endpoints", cluster.Endpoints, "--timeout", "2");
-        Assert.Contains("The command was not run", impatient.Error, StringComparison.Ordinal);
+    private IKeyValueClient Store => node.Engine.Client;
 
-        // The key is deleted: the holder's command is killed, and the waiter's begins.
-        using RealNode waiter = Lock("trap 'exit 7' TERM; echo began; while :; do sleep 0.1; done");
-        await store.DeleteAsync(first.Key);
-        Assert.Equal(3, await holder.WaitForExitAsync());
-        Assert.Contains("was lost", holder.Said, StringComparison.Ordinal);
-        Assert.DoesNotContain("too late", holder.Said, StringComparison.Ordinal);
-        await waiter.UntilSaidAsync("began");
+    [Fact]
+    public async Task A_command_waits_for_the_lock_and_is_killed_with_all_its_processes_when_the_lock_is_lost()
+    {
+        Process holder = Shell($"(sleep 600 & echo $! >detached); echo \"holds $DENGINE_LOCK_KEY at $DENGINE_LOCK_FENCING_NUMBER.\"; {TwoProcesses}");
+        await UntilSaidAsync("began");
+        KeyValueEntry first = (await Store.GetElectionLeaderAsync(_name))!.Value;
+        Assert.Contains($"holds {first.KeyText} at {first.CreateRevision}.", Said, StringComparison.Ordinal);
+        Process waiter = Shell("echo second; exit 7");
+        await RealCluster.UntilAsync(async () => await QueuedAsync() == 2);
+        Assert.DoesNotContain("second", Said, StringComparison.Ordinal);
 
-        // SIGTERM reaches the command, whose exit code is passed on, and the lock is free at once.
-        Assert.Equal(7, await waiter.TerminateAsync());
-        Assert.Null(await store.GetElectionLeaderAsync("job"));
-        Assert.Equal(127, (await cluster.Run("lock", "job", "no-such-program-here")).ExitCode);
+        await Store.DeleteAsync(first.Key);
 
-        RealNode Lock(string script) =>
-            RealNode.Run(RealNode.Executable, "lock", "job", "--ttl", "600", "--endpoints", cluster.Endpoints, "--timeout", "60", "--", "sh", "-c", script);
+        Assert.Equal((3, 7), (await ExitCodeAsync(holder), await ExitCodeAsync(waiter)));
+        Assert.Equal((null, null, 0), (StateOf("worker"), StateOf("detached"), await QueuedAsync()));
+        Assert.Contains("was lost", Said, StringComparison.Ordinal);
+        Assert.DoesNotContain("too late", Said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_timeout_or_a_signal_ends_the_wait_and_leaves_the_queue()
+    {
+        await using KeyLock held = await Store.LockAsync(_name, new KeyLockOptions { TimeToLive = TimeSpan.FromHours(1) });
+        Process waiter = Shell("echo too early");
+        await RealCluster.UntilAsync(async () => await QueuedAsync() == 2);
+
+        await SignalAsync("USR1", waiter.Id);
+
+        Assert.Equal(3, await ExitCodeAsync(waiter));
+        Assert.Equal(1, await QueuedAsync());
+
+        // On a busy machine the time may be over before the login, which is another exit code.
+        await RealCluster.UntilAsync(async () => await ExitCodeAsync(Start([RealNode.Executable, "lock", _name, "--timeout", "2", "echo", "too early"])) == 1);
+        Assert.Contains("was not free within --timeout. The command was not run", Said, StringComparison.Ordinal);
+        Assert.DoesNotContain("too early", Said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Each_signal_reaches_the_command_and_the_lock_is_held_until_the_command_ends()
+    {
+        string[] signals = ["QUIT", "USR1", "USR2", "ALRM", "VTALRM", "XCPU", "PWR", "40", "HUP", "INT", "TERM"];
+        Process holder = Shell($"for s in {string.Join(' ', signals)}; do trap \"echo got $s.\" $s; done; {UntilTold}; exit 7");
+        await UntilSaidAsync("began");
+
+        foreach (string signal in signals)
+        {
+            await SignalAsync(signal, holder.Id);
+            await UntilSaidAsync($"got {signal}.");
+            Assert.Equal(1, await QueuedAsync());
+        }
+
+        Write("end", "");
+        Assert.Equal((7, 0), (await ExitCodeAsync(holder), await QueuedAsync()));
+    }
+
+    [Theory]
+    [InlineData("TERM", 143)]
+    [InlineData("USR1", 138)]
+    public async Task What_a_signalled_shell_leaves_behind_ends_under_the_lock(string signal, int exitCode)
+    {
+        Write("worker.sh", $"trap 'echo cleans up' TERM; echo $$ >worker; {UntilTold}");
+        Process holder = Shell("echo $$ >shell; sh worker.sh; echo too late");
+        await UntilSaidAsync("began");
+
+        await SignalAsync(signal, holder.Id);
+
+        await UntilSaidAsync("cleans up");
+        await RealCluster.UntilAsync(() => Task.FromResult(StateOf("shell") is null));
+        Assert.True(await QueuedAsync() == 1 || StateOf("worker") is null);
+        Write("end", "");
+        Assert.Equal((exitCode, null), (await ExitCodeAsync(holder), StateOf("worker")));
+    }
+
+    [Fact]
+    public async Task A_command_that_ends_by_itself_may_leave_a_process_running()
+    {
+        Assert.Equal(0, await ExitCodeAsync(Shell("sh -c 'while [ ! -e end ] && [ -e worker ]; do sleep 0.05; done; touch lived' >worker 2>&1 </dev/null &")));
+
+        Write("end", "");
+
+        await RealCluster.UntilAsync(() => Task.FromResult(File.Exists(PathOf("lived"))));
+    }
+
+    [Fact]
+    public async Task The_command_does_not_outlive_a_kill_of_dengine()
+    {
+        Process holder = Shell($"trap '' TERM HUP; {TwoProcesses}");
+        await UntilSaidAsync("began");
+
+        holder.Kill();
+
+        await RealCluster.UntilAsync(() => Task.FromResult(StateOf("worker") is null));
+        await ExitCodeAsync(holder);
+        Assert.DoesNotContain("too late", Said, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(143, "sh", "-c", "kill $$")]
+    [InlineData(141, "sh", "-c", "kill -s PIPE $$")]
+    [InlineData(127, "no-such-program-here")]
+    [InlineData(126, "./true")]
+    [InlineData(126, "/")]
+    [InlineData(0, "true")]
+    [InlineData(5, "./script", "5")]
+    public async Task The_command_is_found_and_its_end_is_reported_as_by_a_shell(int exitCode, params string[] command)
+    {
+        Write("true", "a file that is not to take the place of the program");
+        Write("script", "exit $1");
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(PathOf("script"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+
+        Assert.Equal((exitCode, 0), (await ExitCodeAsync(Start([.. Lock(), .. command])), await QueuedAsync()));
+    }
+
+    [Fact]
+    public async Task The_command_gets_standard_input_and_ignores_only_the_signals_that_its_caller_ignores()
+    {
+        Process holder = Start(["nohup", .. Lock(), "grep", "-h", "-e", "^typed", "-e", "^Sig[IB]", "-", "/proc/self/status"]);
+
+        await holder.StandardInput.WriteLineAsync("typed");
+        holder.StandardInput.Close();
+
+        Assert.Equal(0, await ExitCodeAsync(holder));
+
+        // The C library has two signals of its own, 32 and 33.
+        Assert.Matches("^typed\nSigBlk:\t0+\nSigIgn:\t0000000[01][08]0000001\n$", Said);
+    }
+
+    [Theory]
+    [InlineData("DENGINE_USER=app")]
+    [InlineData("DENGINE_USER=app:secret:app")]
+    public async Task The_command_gets_the_password_only_when_that_is_asked_for(string user)
+    {
+        string[] script = ["sh", "-c", "env | grep -c secret:; \"$0\" put own/inner v --timeout 60", RealNode.Executable];
+
+        Assert.Equal(2, await ExitCodeAsync(Start([user, .. Lock(), .. script])));
+        Assert.Matches("(?m)^0$", Said);
+        Assert.Contains("--keep-password", Said, StringComparison.Ordinal);
+        Assert.Equal(0, await ExitCodeAsync(Start([user, .. Lock("--keep-password"), .. script])));
+    }
+
+    [Fact]
+    public async Task At_a_terminal_the_command_reads_the_keyboard_and_gets_Ctrl_C_once()
+    {
+        Write("job.sh", $"echo asks; read -r line </dev/tty; echo \"read $line.\"; trap 'echo >>interrupts' INT; trap 'echo got USR1' USR1; echo $PPID >holder; {UntilTold}");
+        Process terminal = await TypeAtTerminalAsync($"DENGINE_PASSWORD= {string.Join(' ', Lock())} sh job.sh");
+        await UntilSaidAsync("Password of");
+        await TypeAsync(terminal, "secret:app\n", until: "asks");
+
+        // The prompt has turned the echo off.
+        await TypeAsync(terminal, "echoed\n", until: "began");
+        Assert.Matches("echoed\r?\nread echoed.", Said);
+        await TypeAsync(terminal, "\u0003", until: "^C");
+        await SignalAsync("USR1", IdOf("holder"));
+        await UntilSaidAsync("got USR1");
+        Assert.Single(File.ReadAllLines(PathOf("interrupts")));
+
+        // This one has not come from the keyboard.
+        await SignalAsync("INT", IdOf("holder"));
+        await RealCluster.UntilAsync(() => Task.FromResult(File.ReadAllLines(PathOf("interrupts")).Length == 2));
+        Write("end", "");
+        await TypeAsync(terminal, "echo code $?.\n", until: "code 0.");
+    }
+
+    [Fact]
+    public async Task Ctrl_C_ends_the_script_around_the_command_too()
+    {
+        Write("loop.sh", $"{string.Join(' ', Lock())} sh -c 'echo began; exec sleep 600'; echo too late");
+        Process terminal = await TypeAtTerminalAsync("bash loop.sh");
+        await UntilSaidAsync("began");
+
+        await TypeAsync(terminal, "\u0003", until: "^C");
+
+        await TypeAsync(terminal, "echo code $?.\n", until: "code 130.");
+        Assert.Equal(0, await QueuedAsync());
+        Assert.DoesNotContain("too late", Said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Ctrl_Z_suspends_also_a_command_that_ignores_it_and_fg_continues_it()
+    {
+        Write("job.sh", $"trap '' TSTP; echo $$ >worker; {UntilTold}; echo done.");
+        Process terminal = await TypeAtTerminalAsync($"{string.Join(' ', Lock())} sh job.sh");
+        await UntilSaidAsync("began");
+
+        await TypeAsync(terminal, "\u001a", until: "Stopped");
+
+        await RealCluster.UntilAsync(() => Task.FromResult(StateOf("worker") is 'T' or 'D'));
+        Write("end", "");
+        await TypeAsync(terminal, "fg; echo code $?.\n", until: "code 0.");
+        Assert.Contains("done.", Said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_command_that_is_suspended_for_longer_than_its_lock_lasts_is_killed_before_it_can_go_on()
+    {
+        Write("job.sh", $"trap '' TSTP; {TwoProcesses}");
+        Process terminal = await TypeAtTerminalAsync($"{RealNode.Executable} lock {_name} --ttl 5 -- sh job.sh");
+        await UntilSaidAsync("began");
+
+        await TypeAsync(terminal, "\u001a", until: "Stopped");
+
+        await RealCluster.UntilAsync(async () => StateOf("worker") is null && await QueuedAsync() == 0);
+        await TypeAsync(terminal, "fg; echo code $?.\n", until: "code 3.");
+        Assert.DoesNotContain("too late", Said, StringComparison.Ordinal);
+    }
+
+    public void Dispose()
+    {
+        foreach (Process process in _started.Keys)
+        {
+            process.Kill(entireProcessTree: true);
+            process.Dispose();
+        }
+
+        _directory.Delete(recursive: true);
+    }
+
+    private static async Task SignalAsync(string signal, int process)
+    {
+        using Process kill = Process.Start("kill", [$"-{signal}", $"{process}"]);
+        await kill.WaitForExitAsync();
+        Assert.Equal(0, kill.ExitCode);
+    }
+
+    /// <summary>It waits for the end of the output too, which every process of the job holds open.</summary>
+    private async Task<int> ExitCodeAsync(Process process)
+    {
+        await Task.WhenAll(process.WaitForExitAsync(), _started[process]).WaitAsync(RealCluster.Patience);
+        return process.ExitCode;
+    }
+
+    private string[] Lock(params string[] options) => [RealNode.Executable, "lock", _name, "--ttl", "600", "--timeout", "60", .. options, "--"];
+
+    private Process Shell(string script) => Start([.. Lock(), "sh", "-c", script]);
+
+    /// <summary>A test host ignores SIGPIPE, and in the background SIGINT and SIGQUIT.</summary>
+    private Process Start(string[] command)
+    {
+        Process process = Process.Start(new ProcessStartInfo("env", ["--default-signal", .. command])
+        {
+            WorkingDirectory = _directory.FullName,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment = { ["DENGINE_ENDPOINTS"] = node.Address, ["DENGINE_USER"] = "app", ["DENGINE_PASSWORD"] = SecuredNode.PasswordOf("app"), ["LC_ALL"] = "C" },
+        })!;
+        _started[process] = Task.WhenAll(HearAsync(process.StandardOutput), HearAsync(process.StandardError));
+        return process;
+    }
+
+    private async Task HearAsync(StreamReader output)
+    {
+        char[] piece = new char[4096];
+        while (await output.ReadAsync(piece) is > 0 and int length)
+        {
+            lock (_said) _said.Append(piece, 0, length);
+        }
+    }
+
+    /// <summary>Types a line into a shell with job control, on a terminal of its own.</summary>
+    private async Task<Process> TypeAtTerminalAsync(string line)
+    {
+        Process terminal = Start(["TERM=dumb", "HISTFILE=", "SHELL=/bin/sh", "script", "-qc", "exec bash --norc --noediting -i", "/dev/null"]);
+        await terminal.StandardInput.WriteLineAsync(line);
+        return terminal;
+    }
+
+    private async Task TypeAsync(Process terminal, string keys, string until)
+    {
+        await terminal.StandardInput.WriteAsync(keys);
+        await UntilSaidAsync(until);
+    }
+
+    private async Task UntilSaidAsync(string text)
+    {
+        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; !Said.Contains(text, StringComparison.Ordinal); await Task.Delay(20))
+            Assert.True(DateTime.UtcNow < deadline, $"no process says \"{text}\": {Said}");
+    }
+
+    private async Task<int> QueuedAsync() => (await Store.ScanAsync($"{_name}/")).Entries.Count;
+
+    private string PathOf(string file) => Path.Combine(_directory.FullName, file);
+
+    private void Write(string file, string text) => File.WriteAllText(PathOf(file), text);
+
+    private int IdOf(string file) => int.Parse(File.ReadAllText(PathOf(file)), CultureInfo.InvariantCulture);
+
+    /// <summary>Of the process whose id is in the file, as ps shows it; null: it has ended.</summary>
+    private char? StateOf(string file)
+    {
+        int id = IdOf(file);
+        try
+        {
+            return File.ReadAllText($"/proc/{id}/stat").Split(") ")[1][0] is not 'Z' and var state ? state : null;
+        }
+        catch (IOException)
+        {
+            return null;
+        }
     }
 }

@@ -11,7 +11,7 @@ internal sealed class StopSignal : IDisposable
     /// <summary>SIGXFSZ would end the process without a word. Ignored, it leaves a write that fails.</summary>
     private const PosixSignal FileTooLarge = (PosixSignal)25;
 
-    private readonly TaskCompletionSource<PosixSignal> _arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PosixSignalRegistration[] _registrations;
 
     public StopSignal() => _registrations =
@@ -20,7 +20,7 @@ internal sealed class StopSignal : IDisposable
         .. OperatingSystem.IsWindows() ? [] : new[] { PosixSignalRegistration.Create(FileTooLarge, context => context.Cancel = true) },
     ];
 
-    public Task<PosixSignal> Arrived => _arrived.Task;
+    public Task Arrived => _arrived.Task;
 
     public void Dispose()
     {
@@ -31,6 +31,6 @@ internal sealed class StopSignal : IDisposable
     private void OnSignal(PosixSignalContext context)
     {
         context.Cancel = true;
-        _ = _arrived.TrySetResult(context.Signal);
+        _ = _arrived.TrySetResult();
     }
 }

@@ -15,6 +15,15 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
         HelpName = "NAME[:PASSWORD]",
     };
 
+    private string HintUnderLock => Variable("LOCK_KEY") is null ? "" : ". 'dengine lock' leaves that to its command only with --keep-password";
+
+    /// <summary>Takes this program's password out of the environment of another.</summary>
+    public static void RemovePassword(IDictionary<string, string?> environment)
+    {
+        _ = environment.Remove("DENGINE_PASSWORD");
+        if (environment.TryGetValue("DENGINE_USER", out string? user)) environment["DENGINE_USER"] = user?.Split(':')[0];
+    }
+
     /// <summary>Null: no user is named.</summary>
     /// <exception cref="CommandFailedException">The name or the password is missing.</exception>
     public Login? Read(ParseResult parsed)
@@ -24,7 +33,7 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
         if (parts[0].Length == 0) throw new CommandFailedException(ExitCode.WrongUse, "--user: the name is empty; give NAME or NAME:PASSWORD");
         string? password = parts is [_, var given] ? given : Variable("PASSWORD") ?? terminal.AskSecret?.Invoke($"Password of {ScreenText.Quote(parts[0])}: ");
         return string.IsNullOrEmpty(password)
-            ? throw new CommandFailedException(ExitCode.WrongUse, $"--user: the password is missing; give it as NAME:PASSWORD, or in {prefix}_PASSWORD")
+            ? throw new CommandFailedException(ExitCode.WrongUse, $"--user: the password is missing; give it as NAME:PASSWORD, or in {prefix}_PASSWORD{HintUnderLock}")
             : new Login(parts[0], password);
     }
 

@@ -1,12 +1,9 @@
 using System.CommandLine;
 using System.ComponentModel;
-using System.Diagnostics;
-using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Shared;
-using DEngine.Server.Running;
 
 namespace DEngine.Server.CommandLine.Locks;
 
@@ -21,6 +18,7 @@ internal sealed class LockCommand(Terminal terminal)
     private const string Description = """
         Run a command while holding a lock
         The command gets DENGINE_LOCK_KEY and DENGINE_LOCK_FENCING_NUMBER, and its exit code is passed on. If the lock is lost, it is killed (exit code 3).
+        Signals are passed on to it, and the lock is held until it has ended.
         The wait for the lock has no limit unless --timeout is given (exit code 1).
         """;
 
@@ -41,15 +39,36 @@ internal sealed class LockCommand(Terminal terminal)
         CustomParser = ClientOptions.ParseSeconds,
     };
 
+    private readonly Option<bool> _keepPassword = new("--keep-password")
+    {
+        Description = "Leave DENGINE_PASSWORD, and a password in DENGINE_USER, to the command: for one that calls dengine itself",
+    };
+
+    /// <summary>Ctrl+C has ended the command.</summary>
+    private bool _wasInterrupted;
+
     public Command Build()
     {
-        Command command = new("lock", Description) { _name, _command, _timeToLive };
+        Command command = new("lock", Description) { _name, _command, _timeToLive, _keepPassword };
         _options.AddTo(command);
         command.SetAction((parsed, _) => RunAsync(parsed));
         return command;
     }
 
     private async Task<int> RunAsync(ParseResult parsed)
+    {
+        int exitCode = await ConnectAndRunAsync(parsed).ConfigureAwait(false);
+        if (_wasInterrupted && !OperatingSystem.IsWindows())
+        {
+            // A shell goes on with its script unless SIGINT itself has ended this process. The runtime restores the terminal first, on another thread.
+            Signals.Send([Environment.ProcessId], Signals.Interrupt);
+            await Task.Delay(TimeSpan.FromSeconds(1)).ConfigureAwait(false);
+        }
+
+        return exitCode;
+    }
+
+    private async Task<int> ConnectAndRunAsync(ParseResult parsed)
     {
         string name = parsed.GetRequiredValue(_name);
         if (parsed.GetRequiredValue(_command)[0].Length == 0)
@@ -65,12 +84,15 @@ internal sealed class LockCommand(Terminal terminal)
             return Fail(parsed, e.ExitCode, "failed", e.Message);
         }
 
-        using StopSignal stop = new();
+        using SignalQueue signals = new();
+        signals.Catch(Signals.Ending);
         await using (client.ConfigureAwait(false))
         {
             using CancellationTokenSource giveUp = new();
-            Task<int> running = LockAndRunAsync(client, name, parsed, stop.Arrived, giveUp.Token);
-            if (await Task.WhenAny(running, stop.Arrived).ConfigureAwait(false) != running)
+            Task<int> running = LockAndRunAsync(client, name, parsed, signals, giveUp.Token);
+
+            // Once the command runs, the token has no effect.
+            if (await Task.WhenAny(running, signals.Arrived.WaitToReadAsync().AsTask()).ConfigureAwait(false) != running)
                 await giveUp.CancelAsync().ConfigureAwait(false);
             try
             {
@@ -91,7 +113,7 @@ internal sealed class LockCommand(Terminal terminal)
         }
     }
 
-    private async Task<int> LockAndRunAsync(DEngineClient client, string name, ParseResult parsed, Task<PosixSignal> signal, CancellationToken cancellationToken)
+    private async Task<int> LockAndRunAsync(DEngineClient client, string name, ParseResult parsed, SignalQueue signals, CancellationToken cancellationToken)
     {
         // The lease comes first, so that a cluster that does not answer is not reported as a lock that is taken.
         KeyLease lease = await client.LeaseAsync(TimeSpan.FromSeconds(parsed.GetValue(_timeToLive)), cancellationToken).ConfigureAwait(false);
@@ -103,19 +125,17 @@ internal sealed class LockCommand(Terminal terminal)
             // The lease's revocation releases it.
             KeyLock held = await client.LockAsync(name, new KeyLockOptions { Lease = lease }, waiting.Token).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
-            return await RunCommandAsync(held, parsed, signal).ConfigureAwait(false);
+            return await RunCommandAsync(client, lease, held, parsed, signals).ConfigureAwait(false);
         }
     }
 
-    private async Task<int> RunCommandAsync(KeyLock held, ParseResult parsed, Task<PosixSignal> signal)
+    private async Task<int> RunCommandAsync(DEngineClient client, KeyLease lease, KeyLock held, ParseResult parsed, SignalQueue signals)
     {
         string[] words = parsed.GetRequiredValue(_command);
-        using Process command = new() { StartInfo = new ProcessStartInfo(words[0], words[1..]) };
-        command.StartInfo.Environment["DENGINE_LOCK_KEY"] = held.Key;
-        command.StartInfo.Environment["DENGINE_LOCK_FENCING_NUMBER"] = held.FencingNumber.ToString(CultureInfo.InvariantCulture);
+        Job job;
         try
         {
-            _ = command.Start();
+            job = new Job(() => JobStart.Start(words, held, parsed.GetValue(_keepPassword)), client, lease, held, signals);
         }
         catch (Win32Exception e)
         {
@@ -123,15 +143,18 @@ internal sealed class LockCommand(Terminal terminal)
             return Fail(parsed, e.NativeErrorCode == NoSuchFile ? NotFound : CannotRun, "failed", $"{ScreenText.Quote(words[0])} cannot be run: {reason}");
         }
 
-        Task exited = command.WaitForExitAsync(held.Lost);
-        if (await Task.WhenAny(exited, signal).ConfigureAwait(false) == signal)
-            await ProcessTree.StopAsync(command, await signal.ConfigureAwait(false), held.Lost).ConfigureAwait(false);
-        else if (!exited.IsCompletedSuccessfully)
-            ProcessTree.Kill(command);
-        await command.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
-        return !held.Lost.IsCancellationRequested ? command.ExitCode : Fail(parsed, ExitCode.Unreachable, ErrorCodes.LockLost,
+        using (job)
+        {
+            if (await job.WaitAsync().ConfigureAwait(false) is { } exitCode)
+            {
+                _wasInterrupted = job.WasInterrupted;
+                return exitCode;
+            }
+        }
+
+        return Fail(parsed, ExitCode.Unreachable, ErrorCodes.LockLost,
             $"the lock {ScreenText.Quote(parsed.GetRequiredValue(_name))} was lost, and the command has been ended: the key was deleted, "
-            + "or the cluster did not answer within --ttl. Check how far the command came before you run it again.");
+            + "the cluster did not answer within --ttl, or this process was suspended for too long. Check how far the command came before you run it again.");
     }
 
     private int Fail(ParseResult parsed, int exitCode, string code, string message)

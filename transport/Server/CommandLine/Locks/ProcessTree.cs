@@ -5,34 +5,61 @@ using System.Runtime.InteropServices;
 
 namespace DEngine.Server.CommandLine.Locks;
 
-/// <summary>Ends a child process with all that it has started. A shell that ends alone leaves its running command behind, without the lock.</summary>
-internal static class ProcessTree
+/// <summary>
+/// A child process with all that it has started. On Linux this process adopts those whose parent ends, for a shell that ends alone leaves its running command
+/// behind. Where the system has no /proc, only the child itself is known.
+/// </summary>
+internal sealed class ProcessTree : IDisposable
 {
-    private const int Terminate = 15;
+    private const int SetChildSubreaper = 36, NoHang = 1;
 
-    /// <summary>Ctrl+C has reached the child from the terminal already, and many programs skip their cleanup at a second signal.</summary>
-    private static readonly TimeSpan InterruptTime = TimeSpan.FromSeconds(2);
+    /// <summary>Children from before, such as the guard, or those of a shell that has replaced itself with this program.</summary>
+    private readonly int[] _strangers = ChildrenOf(Environment.ProcessId);
 
-    private static readonly TimeSpan GraceTime = TimeSpan.FromSeconds(10);
-
-    /// <summary>Sends SIGTERM, and kills what is left after a grace time, or as soon as the token is cancelled.</summary>
-    public static async Task StopAsync(Process child, PosixSignal cause, CancellationToken cancellationToken)
+    public ProcessTree(Func<Process> start)
     {
-        List<Process> tree = [child, .. DescendantsOf(child.Id)];
-        if (cause == PosixSignal.SIGINT)
-            await WaitAsync(tree, InterruptTime, cancellationToken).ConfigureAwait(false);
-        foreach (Process process in tree.Where(process => !OperatingSystem.IsWindows() && !process.HasExited))
-            _ = Signal(process.Id, Terminate);
-        await WaitAsync(tree, GraceTime, cancellationToken).ConfigureAwait(false);
-        tree.ForEach(Kill);
-        tree[1..].ForEach(process => process.Dispose());
-    }
-
-    public static void Kill(Process process)
-    {
+        Adopt(true);
         try
         {
-            process.Kill(entireProcessTree: true);
+            Child = start();
+        }
+        catch
+        {
+            Adopt(false);
+            throw;
+        }
+    }
+
+    public Process Child { get; }
+
+    /// <summary>Whether it has made a process group of its own, as timeout does.</summary>
+    public bool HasChildLeftGroup => GroupOf(Child.Id) is > 0 and var group && group != GroupOf(0);
+
+    /// <summary>The child and the adopted processes, as far as they run. It reaps those that have ended.</summary>
+    public int[] Roots()
+    {
+        while (true)
+        {
+            // A process hands its children over before it can be reaped, so a list behind which none has ended is whole.
+            int[] child = Child.HasExited ? [] : [Child.Id];
+            int[] adopted = [.. ChildrenOf(Environment.ProcessId).Except([.. _strangers, .. child])];
+            int[] ended = Array.FindAll(adopted, process => Reap(process, 0, NoHang) != 0);
+            if (ended.Length == 0) return [.. child, .. adopted];
+        }
+    }
+
+    /// <summary>Parents get it before their children, so that none goes on to its next step.</summary>
+    public void Send(int signal) => Signals.Send([.. Roots().SelectMany(WithDescendants)], signal);
+
+    /// <summary>Stops each process before it lists its children, so that none starts another unseen.</summary>
+    public void Freeze() => Array.ForEach(Roots(), Freeze);
+
+    public void Kill()
+    {
+        Send(Signals.Kill);
+        try
+        {
+            Child.Kill(entireProcessTree: true);
         }
         catch (Exception e) when (e is AggregateException or Win32Exception)
         {
@@ -40,36 +67,37 @@ internal static class ProcessTree
         }
     }
 
-    private static async Task WaitAsync(List<Process> tree, TimeSpan time, CancellationToken cancellationToken) =>
-        await Task.WhenAll(tree.Select(process => process.WaitForExitAsync(CancellationToken.None))).WaitAsync(time, cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-    /// <summary>None where the system has no /proc.</summary>
-    private static List<Process> DescendantsOf(int parent)
+    public void Dispose()
     {
-        List<Process> found = [];
-        foreach (int id in ChildrenOf(parent))
-        {
-            try
-            {
-                found.Add(Process.GetProcessById(id));
-                found.AddRange(DescendantsOf(id));
-            }
-            catch (ArgumentException)
-            {
-                // It has just ended.
-            }
-        }
-        return found;
+        Adopt(false);
+        Child.Dispose();
     }
 
-    private static int[] ChildrenOf(int parent)
+    private static void Adopt(bool adopts)
+    {
+        if (OperatingSystem.IsLinux()) _ = Control(SetChildSubreaper, adopts ? 1 : 0, 0, 0, 0);
+    }
+
+    private static void Freeze(int process)
+    {
+        Signals.Send([process], Signals.Stop);
+        Array.ForEach(ChildrenOf(process), Freeze);
+    }
+
+    private static IEnumerable<int> WithDescendants(int process) => ChildrenOf(process).SelectMany(WithDescendants).Prepend(process);
+
+    private static int[] ChildrenOf(int parent) =>
+    [
+        .. from thread in UnlessGone(() => Directory.GetDirectories($"/proc/{parent}/task"))
+           from id in UnlessGone(() => File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))
+           select int.Parse(id, CultureInfo.InvariantCulture),
+    ];
+
+    private static string[] UnlessGone(Func<string[]> read)
     {
         try
         {
-            return [.. Directory.GetDirectories($"/proc/{parent}/task")
-                .SelectMany(thread => File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))
-                .Select(id => int.Parse(id, CultureInfo.InvariantCulture))];
+            return OperatingSystem.IsLinux() ? read() : [];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -77,6 +105,12 @@ internal static class ProcessTree
         }
     }
 
-    [DllImport("libc", EntryPoint = "kill")]
-    private static extern int Signal(int processId, int signal);
+    [DllImport("libc", EntryPoint = "prctl")]
+    private static extern int Control(int option, nint value, nint third, nint fourth, nint fifth);
+
+    [DllImport("libc", EntryPoint = "waitpid")]
+    private static extern int Reap(int process, nint status, int options);
+
+    [DllImport("libc", EntryPoint = "getpgid")]
+    private static extern int GroupOf(int process);
 }

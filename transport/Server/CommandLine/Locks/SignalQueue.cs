@@ -1,0 +1,20 @@
+using System.Runtime.InteropServices;
+using System.Threading.Channels;
+
+namespace DEngine.Server.CommandLine.Locks;
+
+/// <summary>Catches signals, and keeps them for one reader.</summary>
+internal sealed class SignalQueue : IDisposable
+{
+    /// <summary>Further ones are dropped, as the system drops a signal that is pending already.</summary>
+    private const int QueuedMax = 256;
+
+    private readonly Channel<int> _arrived = Channel.CreateBounded<int>(QueuedMax);
+    private readonly List<PosixSignalRegistration> _registrations = [];
+
+    public ChannelReader<int> Arrived => _arrived.Reader;
+
+    public void Catch(IEnumerable<int> signals) => _registrations.AddRange(signals.Select(signal => Signals.Catch(signal, arrived => _arrived.Writer.TryWrite(arrived))));
+
+    public void Dispose() => _registrations.ForEach(registration => registration.Dispose());
+}
