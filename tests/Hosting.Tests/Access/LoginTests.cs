@@ -9,37 +9,18 @@ namespace DEngine.Hosting.Tests.Access;
 public sealed class LoginTests
 {
     [Fact]
-    public async Task A_login_serves_at_every_node_until_its_right_or_password_goes()
+    public async Task A_token_serves_at_every_node_until_its_password_goes()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(3);
-        StoreAuth auth = cluster.Any.Client.Auth;
         string token = await cluster.Any.TokenOfAsync("app");
-        foreach (EmbeddedEngine engine in cluster.Running)
-        {
-            await using DEngineClient native = cluster.Connect("app", (int)engine.NodeId);
-            foreach (IKeyValueClient client in new[] { native, engine.ClientWith(token) })
-            {
-                await auth.GrantRoleAsync("app", "narrow");
-                await using Watcher watcher = await Watcher.BeginAsync(client, "own/k");
-                await client.PutAsync("own/k", "before");
-                await watcher.ExpectAsync("Put own/k=before");
+        foreach (EmbeddedEngine engine in cluster.Running) await engine.ClientWith(token).PutAsync("own/k", "v");
+        await using DEngineClient native = cluster.Connect("app", node: 2);
+        await using Watcher idle = await Watcher.BeginAsync(native, "own/idle");
 
-                await auth.RevokeRoleAsync("app", "narrow");
-                await Assert.ThrowsAsync<PermissionDeniedException>(() => client.PutAsync("own/k", "after").AsTask());
-                await cluster.Any.Client.PutAsync("own/k", "hidden");
-                await Assert.ThrowsAsync<PermissionDeniedException>(() => client.GetAsync("own/k").AsTask());
-                await Assert.ThrowsAsync<PermissionDeniedException>(watcher.NextChangeAsync);
-            }
-        }
+        await cluster.Any.Client.Auth.ChangePasswordAsync("app", "another");
 
-        await auth.GrantRoleAsync("app", "narrow");
-        await using DEngineClient last = cluster.Connect("app", node: 2);
-        await using Watcher idle = await Watcher.BeginAsync(last, "own/k");
-        await auth.ChangePasswordAsync("app", "another");
         Assert.Contains("password is wrong", (await Assert.ThrowsAsync<UnauthenticatedException>(idle.NextChangeAsync)).Message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<UnauthenticatedException>(() => last.PutAsync("own/k", "after").AsTask());
         foreach (EmbeddedEngine engine in cluster.Running) await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(token).GetAsync("own/k").AsTask());
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]

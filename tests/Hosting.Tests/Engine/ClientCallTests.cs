@@ -25,18 +25,6 @@ public sealed class ClientCallTests(ClientCallTests.OneNode node) : IClassFixtur
         Assert.True((await node.Remote.CompareAndSwapAsync(key, Mine, Mine)).Succeeded);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Put_if_absent_leaves_an_existing_key_alone(bool isRemote)
-    {
-        IKeyValueClient store = node.Store(isRemote);
-        string key = $"lock/{isRemote}";
-        Assert.True((await store.PutIfAbsentAsync(key, "")).Succeeded);
-        Assert.False((await store.PutIfAbsentAsync(key, "second")).Succeeded);
-        Assert.Equal("", (await store.GetAsync(key, Consistency.Lease))?.ValueText);
-    }
-
     [Fact]
     public async Task Half_of_a_surrogate_pair_is_refused_wherever_text_is_taken()
     {

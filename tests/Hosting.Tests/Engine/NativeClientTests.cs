@@ -1,45 +1,7 @@
-using DEngine.Protocol.Messages;
-
 namespace DEngine.Hosting.Tests.Engine;
 
 public sealed class NativeClientTests
 {
-    [Fact]
-    public async Task The_native_client_does_what_the_embedded_one_does_on_any_node()
-    {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
-        for (int node = 1; node <= 3; node++)
-        {
-            await using DEngineClient client = DEngineClient.Connect(cluster.EndpointOf(node));
-            string key = $"key{node}";
-            Assert.Null(await client.GetAsync(key));
-            long revision = await client.PutAsync(key, "1");
-            foreach (ReadConsistency consistency in Enum.GetValues<ReadConsistency>())
-            {
-                if (consistency == ReadConsistency.Eventual) await client.GetAsync(key, ReadConsistency.Linearizable);
-                KeyValueEntry entry = (await client.GetAsync(key, consistency))!.Value;
-                Assert.Equal((key, "1", revision), (entry.KeyText, entry.ValueText, entry.Revision));
-            }
-
-            Assert.True((await client.CompareAndSwapAsync(key, "1", "2")).Succeeded);
-            Assert.False((await client.CompareAndSwapAsync(key, "1", "3")).Succeeded);
-            Assert.False((await client.DeleteAsync("nothing")).Succeeded);
-            byte[] large = new byte[1 << 20];
-            Random.Shared.NextBytes(large);
-            await client.PutAsync("large"u8.ToArray(), large);
-            Assert.True((await client.GetAsync("large"u8.ToArray()))!.Value.Value.Span.SequenceEqual(large));
-            Assert.Equal((uint)node, client.ConnectedNode);
-        }
-
-        await using DEngineClient scanner = DEngineClient.Connect(cluster.EndpointOf(2));
-        ScanPage page = await scanner.ScanAsync("key", limit: 2);
-        Assert.True(page.More);
-        ScanPage rest = await scanner.ScanAsync("key", page.Entries[^1].KeyText);
-        Assert.Equal(["key1", "key2", "key3"], page.Entries.Concat(rest.Entries).Select(entry => entry.KeyText));
-        Assert.False(rest.More);
-        Assert.Empty(cluster.Fatal);
-    }
-
     [Fact]
     public async Task A_result_does_not_show_the_buffer_of_its_caller()
     {

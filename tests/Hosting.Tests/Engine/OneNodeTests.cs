@@ -6,49 +6,23 @@ namespace DEngine.Hosting.Tests.Engine;
 public sealed class OneNodeTests
 {
     [Fact]
-    public async Task A_node_alone_does_everything_and_finds_it_again_after_a_restart()
+    public async Task A_node_alone_finds_its_keys_again_after_a_restart()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient client = cluster.Any.Client;
-        long first = await client.PutAsync("a", "1");
-        Assert.True(await client.PutAsync("b", "") > first);
-        Assert.True((await client.CompareAndSwapAsync("a", "1", "2")).Succeeded);
-        Assert.False((await client.CompareAndSwapAsync("a", "1", "3")).Succeeded);
-        Assert.False((await client.CompareAndSwapAsync("a", null, "3")).Succeeded);
-        Assert.True((await client.CompareAndSwapAsync("c", null, "3")).Succeeded);
-        Assert.True((await client.DeleteAsync("b")).Succeeded);
-        Assert.False((await client.DeleteAsync("b")).Succeeded);
-        Assert.Null(await client.GetAsync("b"));
+        await client.PutAsync("a", "1");
+        await client.PutAsync("b", "");
+        await client.CompareAndSwapAsync("a", "1", "2");
+        await client.CompareAndSwapAsync("c", null, "3");
+        await client.DeleteAsync("b");
 
         await cluster.StopNodeAsync(1);
-        await Assert.ThrowsAsync<NotReadyException>(async () => await client.PutAsync("a", "late"));
-        await Assert.ThrowsAsync<NotReadyException>(async () => await client.GetAsync("a"));
         EmbeddedEngine again = await cluster.StartNodeAsync(1);
         await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
         ScanPage page = await again.Client.ScanAsync("");
         Assert.Equal(["a=2", "c=3"], page.Entries.Select(entry => $"{entry.KeyText}={entry.ValueText}"));
         Assert.Contains(cluster.Loggers.LinesOf("DEngine.Engine"), line => line.StartsWith("[Node 1] Recovered: term ", StringComparison.Ordinal));
         Assert.Empty(cluster.Fatal);
-    }
-
-    [Fact]
-    public async Task A_scan_goes_on_where_the_page_before_ended()
-    {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
-        IKeyValueClient client = cluster.Any.Client;
-        await Task.WhenAll(Enumerable.Range(0, 25).Select(i => client.PutAsync($"k{i:00}", $"{i}").AsTask()));
-        await client.PutAsync("other", "x");
-        var found = new List<string>();
-        ScanPage page;
-        string? after = null;
-        do
-        {
-            page = await client.ScanAsync("k", after, limit: 10);
-            found.AddRange(page.Entries.Select(entry => entry.KeyText));
-            after = found[^1];
-        }
-        while (page.More);
-        Assert.Equal(Enumerable.Range(0, 25).Select(i => $"k{i:00}"), found);
     }
 
     [Fact]
@@ -100,13 +74,6 @@ public sealed class OneNodeTests
         await RefusedAsTooLargeAsync(async () => await client.PutAsync(new byte[1], new byte[(1 << 20) + 1]));
         await RefusedAsTooLargeAsync(async () => await client.CompareAndSwapAsync(new byte[1], new byte[(1 << 20) + 1], new byte[1]));
         Assert.Equal(before, (await cluster.Any.GetStatusAsync()).LastIndex);
-
-        byte[] largestKey = [.. Enumerable.Repeat((byte)7, 4096)];
-        byte[] largestValue = new byte[1 << 20];
-        Random.Shared.NextBytes(largestValue);
-        await client.PutAsync(largestKey, largestValue);
-        Assert.True((await client.CompareAndSwapAsync(largestKey, largestValue, largestValue)).Succeeded);
-        Assert.True((await client.GetAsync(largestKey))!.Value.Value.Span.SequenceEqual(largestValue));
     }
 
     [Fact]
@@ -132,16 +99,6 @@ public sealed class OneNodeTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await lonely.Client.GetAsync("a", cancellationToken: cancelled));
         Assert.Null(await lonely.Client.GetAsync("a", ReadConsistency.Eventual));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => lonely.WaitReadyAsync(cancelled));
-    }
-
-    [Fact]
-    public async Task Without_a_majority_requests_end_with_no_leader()
-    {
-        await using var cluster = new EngineCluster(3);
-        DEngineOptions options = cluster.OptionsOf(1);
-        await using EmbeddedEngine lonely = await EmbeddedEngine.StartAsync(options, new EngineServices { RequestTimeout = TimeSpan.FromMilliseconds(300) });
-        Assert.Equal(ErrorCodes.NoLeader, (await Assert.ThrowsAsync<NoLeaderException>(async () => await lonely.Client.PutAsync("a", "1"))).Code);
-        await Assert.ThrowsAsync<NoLeaderException>(async () => await lonely.Client.GetAsync("a"));
     }
 
     private static async Task RefusedAsTooLargeAsync(Func<Task> request) =>

@@ -1,32 +1,8 @@
-using static DEngine.Server.Tests.Access.JsonCalls;
-
 namespace DEngine.Server.Tests.Access;
 
 public sealed class EtcdAccessTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
-    private const string Denied = "etcdserver: permission denied";
-
     private IKeyValueClient Store => node.Engine.Client;
-
-    /// <summary>Releases of etcd have let each of these through.</summary>
-    [Theory]
-    [InlineData("KV/Txn", "{'success':[{'request_txn':{'failure':[{'request_range':{'key':'$OTHER'}}]}}]}")]
-    [InlineData("KV/Txn", "{'success':[{'request_txn':{'success':[{'request_put':{'key':'$OTHER'}}]}}]}")]
-    [InlineData("KV/Txn", "{'success':[{'request_put':{'key':'$WRITE','prev_kv':true}}]}")]
-    [InlineData("KV/Txn", "{'success':[{'request_put':{'key':'$OWN','lease':'$LEASE'}}]}")]
-    [InlineData("Watch/Watch", "{'create_request':{'key':'$OWN','range_end':'AA=='}}")]
-    [InlineData("Lease/LeaseTimeToLive", "{'ID':'$LEASE','keys':true}")]
-    public async Task No_side_way_leads_to_keys_outside_a_role(string method, string template)
-    {
-        long lease = (await Store.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
-        await Store.CommitAsync(Txn.Do(Txn.Put("private", "secret", new PutOptions { Lease = lease }), Txn.Put("write/1", "secret")));
-        string request = new System.Text.StringBuilder(template)
-            .Replace("$OTHER", Base64("private")).Replace("$WRITE", Base64("write/1")).Replace("$OWN", Base64("own/1")).Replace("$LEASE", $"{lease}").ToString();
-
-        Assert.Contains(Denied, (await node.CallAsync($"/etcdserverpb.{method}", request, await node.TokenOfAsync("app"))).Text, StringComparison.Ordinal);
-        (int code, string answer) = await node.CallAsync($"/etcdserverpb.{method}", request, await node.TokenOfAsync("root"));
-        Assert.True(code == 0 && !answer.Contains(Denied, StringComparison.Ordinal), answer);
-    }
 
     [Theory]
     [InlineData("Authenticate", "{'name':'root','password':'guess'}", 3, "authentication failed, invalid user ID or password")]
@@ -55,26 +31,6 @@ public sealed class EtcdAccessTests(SecuredNode node) : IClassFixture<SecuredNod
         Assert.Equal(200, (await node.SendAsync("/scan", null, token)).Status);
         Assert.Contains(All.Replace('\'', '"'), (await node.SendAsync("/v3/auth/role/get", "{'role':'all'}", token)).Line, StringComparison.Ordinal);
         await Store.Auth.RevokePermissionAsync("all", KeyRange.All);
-    }
-
-    [Fact]
-    public async Task Open_watches_end_when_their_permission_is_withdrawn()
-    {
-        await SecuredNode.AddUserAsync(Store.Auth, "watcher", new KeyPermission("seen", KeyAccess.Read));
-        string token = await node.TokenOfAsync("watcher");
-        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = node.Http.BaseAddress };
-        http.DefaultRequestHeaders.Authorization = new("Bearer", token);
-        using Tests.Store.EventSource events = await Tests.Store.EventSource.OpenAsync(http, "key=seen");
-        using var stream = await node.OpenAsync("/etcdserverpb.Watch/Watch", $"{{'create_request':{{'key':'{Base64("seen")}'}}}}", token);
-        Assert.DoesNotContain("canceled", (await stream.NextAsync()).Text, StringComparison.Ordinal);
-
-        await Store.Auth.RevokeRoleAsync("watcher", "watcher");
-        await Store.PutAsync("seen", "too late");
-
-        Assert.Contains(Denied, (await stream.NextAsync()).Text, StringComparison.Ordinal);
-        System.Net.ServerSentEvents.SseItem<string> last = await events.NextChangeAsync();
-        Assert.Equal("error", last.EventType);
-        Assert.Contains(ErrorCodes.PermissionDenied, last.Data, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using DEngine.Protocol.Messages;
 using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Faces;
@@ -42,7 +43,7 @@ internal static class Cases
     public static async Task<string> ShowAsync(this IKeyValueClient store, string prefix) => (await store.GetRangeAsync(KeyRange.Prefix(prefix))).Entries.Show(prefix);
 
     /// <summary>The four kinds of read, which need not share a path through the node.</summary>
-    public static (string Name, Func<Task<string?>> ReadAsync)[] ReadsOf(this IKeyValueClient store, string key, Protocol.Messages.ReadConsistency? consistency) =>
+    public static (string Name, Func<Task<string?>> ReadAsync)[] ReadsOf(this IKeyValueClient store, string key, ReadConsistency? consistency) =>
     [
         ("get", async () => (await store.GetAsync(key, consistency))?.ValueText),
         ("scan", async () => ValueOf((await store.ScanAsync(key, consistency: consistency)).Entries)),

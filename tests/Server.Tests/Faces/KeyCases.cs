@@ -21,10 +21,12 @@ public sealed class KeyCases(ThreeNodes cluster)
         long replaced = await store.PutAsync(key, "zwölf\n");
 
         Assert.True(replaced > created);
-        foreach (Face other in AllFaces)
+        foreach (IKeyValueClient other in AllFaces.Select(other => cluster.Connect(other)))
         {
-            KeyValueEntry entry = Assert.NotNull(await cluster.Connect(other).GetAsync(key));
-            Assert.Equal((key, "zwölf\n", replaced, created, 2, 0), (entry.KeyText, entry.ValueText, entry.Revision, entry.CreateRevision, entry.Version, entry.Lease));
+            KeyValueEntry?[] entries =
+                [await other.GetAsync(key), await other.GetAtAsync(key, replaced), (await other.ScanAsync(_at)).Entries.Single(), (await other.CommitAsync(Do(Get(key)))).Responses[0].Entry];
+            Assert.All(entries.Select(entry => Assert.NotNull(entry)), entry => Assert.Equal(
+                (key, "zwölf\n", replaced, created, 2, 0), (entry.KeyText, entry.ValueText, entry.Revision, entry.CreateRevision, entry.Version, entry.Lease)));
         }
 
         Assert.True(await store.DeleteAsync(key) is { Succeeded: true } deleted && deleted.Revision > replaced);

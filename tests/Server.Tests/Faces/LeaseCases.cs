@@ -24,6 +24,7 @@ public sealed class LeaseCases(ThreeNodes cluster)
         LeaseInfo shown = (await store.GetLeaseAsync(lease.Id, withKeys: true))!;
         Assert.Equal([$"{_at}a", $"{_at}b"], shown.Keys.Select(key => Encoding.UTF8.GetString(key.Span)));
         Assert.Equal((Hour, Hour, lease.Id), (lease.TimeToLive, shown.TimeToLive, (await store.GetAsync($"{_at}b"))?.Lease));
+        if (!face.IsEtcd()) Assert.Equal((2, 2), (shown.KeyCount, (await store.ListLeasesAsync().SingleAsync(listed => listed.Id == lease.Id)).KeyCount));
         Assert.InRange(shown.Remaining, Hour / 2, Hour);
         Assert.Contains(lease.Id, await store.ListLeasesAsync().Select(listed => listed.Id).ToListAsync());
         Assert.Equal(Hour, (await store.RenewLeaseAsync(lease.Id))?.Remaining);
@@ -41,11 +42,13 @@ public sealed class LeaseCases(ThreeNodes cluster)
     public async Task A_chosen_id_keeps_all_its_digits_and_is_granted_once(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
-        long id = long.MaxValue - 1 - (int)face;
+        long id = long.MaxValue - 1 - (int)face, negative = -id;
 
         Assert.Equal(id, (await store.GrantLeaseAsync(Hour, id)).Id);
         Assert.Equal(ErrorCodes.LeaseExists, await store.GrantLeaseAsync(2 * Hour, id).OutcomeAsync());
         Assert.Equal(Hour, (await store.GetLeaseAsync(id))?.TimeToLive);
+        await store.PutAsync(_at, "v", new PutOptions { Lease = (await store.GrantLeaseAsync(Hour, negative)).Id });
+        Assert.Equal(negative, (await store.GetAsync(_at))?.Lease);
     }
 
     [Fact]

@@ -31,6 +31,7 @@ public sealed class LimitCases(ThreeNodes cluster)
         Assert.All(await Task.WhenAll(writes.Select(Cases.OutcomeAsync)), outcome => Assert.Contains(outcome, (string[])[ErrorCodes.TooLarge, refusedWrite]));
         Assert.Equal(ErrorCodes.TooLarge, await store.GetRangeAsync(longKey).OutcomeAsync());
         Assert.Equal(ErrorCodes.TooLarge, await store.CommitAsync(If(Exists(longKey))).OutcomeAsync());
+        if (!face.IsEtcd()) Assert.Equal(ErrorCodes.TooLarge, await Watching.TryAsync(store, longKey).OutcomeAsync());
         Assert.Contains(await store.GetAsync(longKey).OutcomeAsync(), (string[])[ErrorCodes.TooLarge, refusedWrite]);
         Assert.Equal(ErrorCodes.InvalidRequest, await store.PutAsync("", "v").OutcomeAsync());
         Assert.Equal(ErrorCodes.InvalidRequest, await store.GetAsync("").OutcomeAsync());
@@ -68,6 +69,17 @@ public sealed class LimitCases(ThreeNodes cluster)
         Assert.Equal(longest, (await store.GrantLeaseAsync(longest)).TimeToLive);
         Assert.Equal(ErrorCodes.InvalidRequest, await store.GrantLeaseAsync(longest + TimeSpan.FromSeconds(1)).OutcomeAsync());
     }
+
+    [Fact]
+    public Task The_limits_are_those_of_the_node() => FaceCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 16, async small =>
+    {
+        foreach (IKeyValueClient store in AllFaces.Select(face => small.Connect(face)))
+        {
+            await store.PutAsync(new string('k', 16), "v");
+            Assert.Equal(ErrorCodes.TooLarge, await store.GetRangeAsync(new string('k', 17)).OutcomeAsync());
+            Assert.Contains(await store.PutAsync(new string('k', 17), "v").OutcomeAsync(), (string[])[ErrorCodes.TooLarge, ErrorCodes.InvalidRequest]);
+        }
+    });
 
     [Fact]
     public Task Beyond_the_quota_only_deletions_pass() => FaceCluster.RunAsync(2, options => options.Store.MaxBytes = 1000, async small =>

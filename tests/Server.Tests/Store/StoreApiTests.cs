@@ -8,46 +8,16 @@ namespace DEngine.Server.Tests.Store;
 public sealed class StoreApiTests(ServedNode node)
 {
     [Fact]
-    public async Task A_key_is_read_at_a_revision_until_that_is_compacted()
+    public async Task A_scan_goes_on_behind_a_key_in_both_directions_and_a_delete_takes_a_prefix()
     {
-        long first = await node.Put("past/a", "1");
-        long second = await node.Put("past/a", "2");
-        await node.Put("past/b", "1");
-
-        Assert.Equal($"{{'key':'past/a','value':'2','revision':{second},'create_revision':{first},'version':2}}", (await node.Get("/get?key=past/a")).Text());
-        Assert.Equal("1", (await node.Get($"/get?key=past/a&revision={first}")).Field("value").GetString());
-        Assert.Equal((404, "key_not_found"), (await node.Get($"/get?key=past/b&revision={second}")).Error());
-        Assert.Equal((400, "future_revision"), (await node.Get("/get?key=past/a&revision=9000000000")).Error());
-
-        Assert.Equal(200, (await node.Send("/compact", $"{{'revision':{second}}}")).Code);
-        Assert.Equal("past/a", (await node.Get($"/scan?prefix=past/&revision={second}")).Keys());
-        foreach (string path in new[] { "/get?key=past/a&revision=", "/scan?revision=", "/watch?key=past/a&from_revision=" })
-        {
-            Answer gone = await node.Get($"{path}{first}");
-            Assert.Equal(((410, "compacted"), second), (gone.Error(), gone.Field("compact_revision").GetInt64()));
-        }
-    }
-
-    [Fact]
-    public async Task A_scan_takes_bounds_order_filters_and_a_count()
-    {
-        await node.Put("r/c", "1");
-        long b = await node.Put("r/b", "3");
-        await node.Put("r/a", "2");
-        await node.Put("s", "outside");
+        foreach (string key in new[] { "r/a", "r/b", "r/c", "s" }) await node.Put(key, "v");
         (string Query, string Keys)[] cases =
         [
-            ("start=r/b&end=s", "r/b r/c"), ("start=r/c&end=r/a", ""), ("prefix=r/&descending=true", "r/c r/b r/a"),
             ("prefix=r/&descending=true&after=r/c", "r/b r/a"), ("prefix=r/&descending=true&after=z", "r/c r/b r/a"), ("prefix=r/&descending=true&after=a", ""),
-            ("start=r/&end=s&after=r/a", "r/b r/c"), ("start=r/&end=s&after=a", "r/a r/b r/c"), ("prefix=r/&order=value", "r/c r/a r/b"),
-            ("prefix=r/&order=create_revision&descending=true&limit=2", "r/a r/b"), ($"prefix=r/&min_revision={b}", "r/a r/b"), ($"prefix=r/&max_create_revision={b}", "r/b r/c"),
+            ("start=r/&end=s&after=r/a", "r/b r/c"), ("start=r/&end=s&after=a", "r/a r/b r/c"),
         ];
         foreach ((string query, string keys) in cases) Assert.Equal((query, keys), (query, (await node.Get($"/scan?{query}")).Keys()));
-
-        Answer counted = await node.Get("/scan?prefix=r/&count=true&keys_only=true&limit=1");
-        Assert.Equal(("r/a", 3, true), (counted.Keys(), counted.Field("count").GetInt32(), counted.Field("more").GetBoolean()));
-        Assert.False(counted.Field("entries")[0].TryGetProperty("value", out _));
-        Assert.Equal("", (await node.Get("/scan?prefix=r/&count_only=true")).Keys());
+        Assert.False((await node.Get("/scan?prefix=r/&keys_only=true")).Field("entries")[0].TryGetProperty("value", out _));
 
         Answer deleted = await node.Send("/delete", "{'prefix':'r/'}");
         Assert.Equal((true, 3), (deleted.Field("succeeded").GetBoolean(), deleted.Field("deleted").GetInt32()));
@@ -109,7 +79,7 @@ public sealed class StoreApiTests(ServedNode node)
     }
 
     [Fact]
-    public async Task A_lease_is_granted_shown_renewed_and_revoked_with_its_keys()
+    public async Task The_id_of_a_lease_is_a_string_in_answers_and_may_be_a_number_in_requests()
     {
         Answer granted = await node.Send("/lease/grant", "{'ttl_secs':600}");
         string id = granted.Field("id").GetString()!;
@@ -119,25 +89,15 @@ public sealed class StoreApiTests(ServedNode node)
 
         Assert.Equal(id, (await node.Get("/get?key=held/1")).Field("lease").GetString());
         Answer shown = await node.Get($"/lease?id={id}&keys=true");
-        Assert.InRange(shown.Field("ttl_secs").GetDouble(), 1, 600);
         Assert.EndsWith("'granted_ttl_secs':600,'key_count':2,'keys':[{'key':'held/1'},{'key':'held/2'}]}", shown.Text(), StringComparison.Ordinal);
-        Assert.Contains((await node.Get("/leases")).Field("leases").EnumerateArray(), lease => lease.GetProperty("id").GetString() == id);
         Assert.Equal(granted.Body, (await node.Send("/lease/keepalive", $"{{'id':{id}}}")).Body);
 
         Assert.Equal($"{{'id':'{id}','ttl_secs':0}}", (await node.Send("/lease/revoke", $"{{'id':'{id}'}}")).Text());
-        Assert.Equal("", (await node.Get("/scan?prefix=held/")).Keys());
-        Answer[] late =
-        [
-            await node.Get($"/lease?id={id}"), await node.Send("/lease/keepalive", $"{{'id':'{id}'}}"), await node.Send("/lease/revoke", $"{{'id':'{id}'}}"),
-            await node.Send("/put", $"{{'key':'held/3','value':'v','lease':'{id}'}}"),
-        ];
-        Assert.All(late, answer => Assert.Equal((404, "lease_not_found"), answer.Error()));
     }
 
     [Theory]
     [InlineData("0.1", 0.1)]
     [InlineData("1.5", 1.5)]
-    [InlineData("9000000000", 9e9)]
     public async Task A_time_to_live_within_the_limits_is_kept_as_it_is(string text, double seconds) =>
         Assert.Equal(seconds, (await node.Send("/lease/grant", $"{{'ttl_secs':{text}}}")).Field("ttl_secs").GetDouble());
 
@@ -192,13 +152,12 @@ public sealed class StoreApiTests(ServedNode node)
     public async Task A_wrong_query_is_refused_with_the_parameter(string query, string reason) => AssertRefused(await node.Get(query), reason);
 
     [Fact]
-    public async Task A_transaction_is_taken_up_to_its_limits_and_refused_beyond_them()
+    public async Task A_transaction_beyond_its_limits_is_refused_with_the_limit_however_far_beyond()
     {
         static string Nested(int depth) => string.Concat(Enumerable.Repeat("{'success':[{'txn':", depth - 1))
             + "{'success':[{'put':{'key':'deep','value':'v'}}]}" + string.Concat(Enumerable.Repeat("}]}", depth - 1));
         static string Gets(int count) => JsonSerializer.Serialize(new { success = Enumerable.Repeat(new { get = new { key = "k" } }, count) });
 
-        Assert.Equal((200, 200), ((await node.Send("/txn", Nested(16))).Code, (await node.Send("/txn", Gets(128))).Code));
         foreach (int depth in new[] { 17, 50_000 }) await AssertRefused("/txn", Nested(depth), "nested 16 deep");
         foreach (int count in new[] { 129, 50_000 }) await AssertRefused("/txn", Gets(count), "128");
     }

@@ -40,15 +40,6 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
         Assert.Equal([$"'ID':'{id}','TTL':'30'}}}}", "'ID':'5'}}"], lines.Select(line => line[line.IndexOf("'ID'", StringComparison.Ordinal)..]));
     }
 
-    [Fact]
-    public async Task A_comparison_with_revision_zero_creates_a_key_once()
-    {
-        const string create = "{'compare':[{'key':'b25jZQ==','target':'CREATE','create_revision':'0'}],'success':[{'request_put':{'key':'b25jZQ=='}}]}";
-
-        Assert.True((await Gateway.CallAsync("kv/txn", create)).GetProperty("succeeded").GetBoolean());
-        Assert.False((await Gateway.CallAsync("kv/txn", create)).TryGetProperty("succeeded", out _));
-    }
-
     [Theory]
     [InlineData("kv/put", "", 400, 3, "etcdserver: key is not provided")]
     [InlineData("kv/put", "{'key':'YQ==','lease':'9'}", 404, 5, "etcdserver: requested lease not found")]

@@ -57,28 +57,6 @@ public sealed class KeyValueServiceTests(GrpcNode node) : IClassFixture<GrpcNode
     }
 
     [Fact]
-    public async Task Mistakes_have_the_texts_that_clients_compare()
-    {
-        RequestOp put = new() { RequestPut = new() { Key = Utf8("twice") } };
-        await RefusedAsync(StatusCode.InvalidArgument, "etcdserver: key is not provided", () => node.PutAsync("", "1"));
-        await RefusedAsync(StatusCode.InvalidArgument, "etcdserver: request is too large", () => node.PutAsync("large", new string('v', 1_700_000)));
-        await RefusedAsync(StatusCode.NotFound, "etcdserver: requested lease not found", () => node.PutAsync("leased", "1", lease: -7));
-        await RefusedAsync(
-            StatusCode.InvalidArgument, "etcdserver: duplicate key given in txn request", () => node.Keys.TxnAsync(new TxnRequest { Failure = { put, put } }).ResponseAsync);
-    }
-
-    [Fact]
-    public async Task A_put_without_a_lease_takes_the_key_from_its_lease()
-    {
-        long lease = await node.GrantAsync();
-        await node.PutAsync("stays", "1", lease);
-        await node.PutAsync("goes", "1", lease);
-        await node.PutAsync("stays", "2");
-        await node.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = lease });
-        Assert.Equal((1L, 0L), ((await node.Keys.RangeAsync(Prefix("stays"))).Count, (await node.Keys.RangeAsync(Prefix("goes"))).Count));
-    }
-
-    [Fact]
     public async Task Renewals_on_one_stream_are_answered_in_order_and_the_stream_ends_with_them()
     {
         long lease = await node.GrantAsync();

@@ -197,6 +197,7 @@ internal sealed class HttpFace(HttpWire wire, string? user, string? password) : 
     private static LeaseInfo LeaseOf(JsonNode lease) =>
         new(IdOf(lease["id"]), TimeSpan.FromSeconds((double)(lease["granted_ttl_secs"] ?? lease["ttl_secs"])!), TimeSpan.FromSeconds((double)lease["ttl_secs"]!))
         {
+            KeyCount = (int?)lease["key_count"],
             Keys = [.. EntriesOf(lease["keys"]).Select(entry => entry.Key)],
         };
 
