@@ -24,7 +24,9 @@ public sealed partial class ClientRouter
     private readonly UnansweredAttempts _unanswered = new();
     private long _connection;
     private int _payloadBytesMax;
+    private TimeSpan _connectedAt;
     private TimeSpan _lastHeard;
+    private TimeSpan _lastServed;
     private TimeSpan? _leaderlessSince;
     private TimeSpan? _probeAt;
     private bool _awaitsLeader;
@@ -105,6 +107,7 @@ public sealed partial class ClientRouter
         _payloadBytesMax = payloadBytesMax;
         _directory = NodeIdentity.None;
         Node = node;
+        _connectedAt = now;
         _lastHeard = now;
         _leaderlessSince = null;
         _session.OnLeaderKnown(now);
@@ -150,6 +153,16 @@ public sealed partial class ClientRouter
     internal void OnUnfit(long connection, TimeSpan now)
     {
         if (connection == _connection && _endpoints > 1) Leave(now);
+    }
+
+    /// <summary>
+    /// A request that cannot wait for <see cref="ClientRouterOptions.SilenceTimeout"/> has had no answer for so long. The node is left if it has had all of that
+    /// time, and no leader has answered through it in the second half. A wait that is not much longer than a redial is no reason.
+    /// </summary>
+    internal void LeaveIfSilent(TimeSpan unanswered, TimeSpan now)
+    {
+        if (_connection == 0 || _endpoints == 1 || unanswered < 4 * _options.RedialMin) return;
+        if (_connectedAt <= now - unanswered && _lastServed < now - (unanswered / 2)) Leave(now);
     }
 
     /// <summary>Whether the client works over this connection.</summary>
@@ -218,6 +231,7 @@ public sealed partial class ClientRouter
         _lastHeard = now;
         _dialer.OnHeard();
         if (foundLeader == true) _home.OnServed();
+        if (foundLeader == true) _lastServed = now;
         if (foundLeader == true) _leaderlessSince = null;
         else if (foundLeader == false) _leaderlessSince ??= now;
     }

@@ -11,4 +11,15 @@ public sealed record LeaseInfo(long Id, TimeSpan TimeToLive, TimeSpan Remaining)
 
     /// <summary>Its keys in ascending order, if they were asked for.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; init; } = [];
+
+    /// <summary>Of a grant: the client that has made it, which an application's decorator would hide from the lease's keeper.</summary>
+    internal LeaseOrigin Origin { get; init; }
+
+    /// <summary>No part of a lease's value.</summary>
+    internal readonly record struct LeaseOrigin(object? Channel)
+    {
+        public bool Equals(LeaseOrigin other) => true;
+
+        public override int GetHashCode() => 0;
+    }
 }

@@ -1,0 +1,83 @@
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+
+namespace DEngine.Core.Tests.Client;
+
+/// <summary>A lease of 300 s that was asked for at 0 s, and granted at 1 s.</summary>
+public sealed class LeaseKeeperTests
+{
+    private static readonly HistoryId Home = new(Backup: 0, Root: 1, Branch: 1);
+
+    private readonly LeaseKeeper _keeper = new(At(300), At(0), Home, At(1));
+
+    [Fact]
+    public void A_lease_counts_from_when_its_last_renewal_was_sent_even_while_the_next_ones_hang()
+    {
+        RunUntil(At(250));
+
+        _keeper.OnRenewed(sentAt: At(100), At(250));
+
+        Assert.Equal(At(370), RunUntil(At(1000)).Single(step => step.Steps.HasFlag(LeaseSteps.Lose)).At);
+    }
+
+    [Fact]
+    public void An_answer_that_comes_after_the_loss_brings_nothing_back()
+    {
+        RunUntil(At(270));
+
+        _keeper.OnRenewed(sentAt: At(250), At(271));
+
+        Assert.True(_keeper.IsLost);
+        Assert.Empty(RunUntil(At(1000)));
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(60, false)]
+    public void A_late_renewal_goes_to_another_node_unless_answers_have_been_slow_before(int grantSeconds, bool leaves)
+    {
+        var keeper = new LeaseKeeper(At(300), At(0), Home, At(grantSeconds));
+        Assert.Equal(LeaseSteps.Renew, keeper.Tick(At(100)));
+
+        Assert.Equal(leaves, keeper.Tick(At(150)).HasFlag(LeaseSteps.LeaveNode));
+    }
+
+    [Theory]
+    [InlineData(0, 1, 1, false)]
+    [InlineData(0, 0, 0, false)]
+    [InlineData(0, 1, 2, true)]
+    [InlineData(7, 0, 0, true)]
+    [InlineData(7, 2, 2, true)]
+    public void A_lease_is_lost_after_an_accepted_loss_or_a_restore(ulong backup, ulong root, ulong branch, bool isLost)
+    {
+        _keeper.OnHistory(new HistoryId(backup, root, branch));
+        _keeper.Tick(At(2));
+
+        Assert.Equal(isLost, _keeper.IsLost);
+    }
+
+    [Fact]
+    public void A_revocation_is_owed_for_longer_than_the_lease_lives_but_not_for_ever()
+    {
+        TimeSpan last = At(2);
+        _keeper.Release(last);
+        Assert.Equal(LeaseSteps.Lose | LeaseSteps.Revoke, _keeper.Tick(last));
+
+        for (_keeper.OnRevocationFailed(last); _keeper.NextDeadline is { } next && next < At(86_400); _keeper.OnRevocationFailed(last = next))
+        {
+            Assert.InRange(next - last, At(0.1), At(5));
+            Assert.Equal(LeaseSteps.Revoke, _keeper.Tick(next));
+        }
+
+        Assert.InRange(last, At(302), At(3600));
+    }
+
+    private static TimeSpan At(double seconds) => TimeSpan.FromSeconds(seconds);
+
+    private List<(TimeSpan At, LeaseSteps Steps)> RunUntil(TimeSpan end)
+    {
+        List<(TimeSpan, LeaseSteps)> steps = [];
+        while (_keeper.NextDeadline is { } next && next <= end) steps.Add((next, _keeper.Tick(next)));
+        return steps;
+    }
+}
