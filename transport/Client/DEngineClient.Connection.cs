@@ -1,12 +1,15 @@
 using DEngine.Connection;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
+using DEngine.Threads;
 using DEngine.Tracing;
 
 namespace DEngine;
@@ -21,143 +24,178 @@ public sealed partial class DEngineClient
     /// <summary>What came of the last connection to each address, for people.</summary>
     private readonly Dictionary<string, string> _lastWords = [];
 
-    private Task[] OpenWires()
+    /// <summary>When a node last said that it finds no leader.</summary>
+    private TimeSpan? _leaderlessAt;
+
+    /// <summary>Of the node that the client works with, or has last worked with.</summary>
+    private HistoryId _history;
+
+    private bool _isTickDue;
+
+    /// <summary>Takes the gate for a step of the router. What the step decides is delivered when the gate has been left.</summary>
+    private Step Enter()
     {
-        lock (_gate) return [.. _wires.Values.Select(wire => wire.Running)];
+        bool isNested = _gate.IsHeldByCurrentThread;
+        _gate.Enter();
+        return new Step(this, isNested);
     }
 
-    private void Wake()
+    /// <summary>Ticks go on while the router has a deadline.</summary>
+    private void Leave(bool isNested)
+    {
+        IDueAnswer? due = isNested ? null : _due.Take();
+        if (!_isTickDue && _failure is null && (_router.Count > 0 || _router.NextDeadline is not null)) _isTickDue = _ticker.Change(TickInterval, Timeout.InfiniteTimeSpan);
+        _gate.Exit();
+        DueAnswers.Deliver(due);
+    }
+
+    private void Tick()
     {
         try
         {
-            if (_work.CurrentCount == 0) _work.Release();
-        }
-        catch (Exception error) when (error is SemaphoreFullException or ObjectDisposedException)
-        {
-            // Awake already, or over.
-        }
-    }
-
-    /// <summary>Runs while anything is due; sleeps otherwise.</summary>
-    private async Task TickAsync()
-    {
-        try
-        {
-            while (true)
+            using (Enter())
             {
-                bool isIdle;
-                lock (_gate)
-                {
-                    _router.Tick(_clock.Now);
-                    isIdle = _router.NextDeadline is null;
-                }
-
-                if (isIdle) await _work.WaitAsync(_disposing.Token).ConfigureAwait(false);
-                else await Task.Delay(TickInterval, _disposing.Token).ConfigureAwait(false);
+                if (_failure is null) _router.Tick(_clock.Now);
+                _isTickDue = false;
             }
         }
-        catch (OperationCanceledException)
+        catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // Disposed of.
+            Fail(failure);
         }
     }
 
     /// <summary>Deadlines are not watched any more. So every request that waits is answered now, and no further one is taken.</summary>
     internal void Fail(Exception failure)
     {
-        lock (_gate)
+        using (Enter())
         {
             _failure = failure;
             foreach (IRemoteWrite write in _writes.Values)
-                write.Fail(new UnknownOutcomeException("The client has failed: the write may have happened, or may still.", failure));
-            foreach (RemoteRead read in _reads.Values) read.Result.TrySetException(Failed(failure));
+                write.End(default, new UnknownOutcomeException("The client has failed: the write may have happened, or may still.", failure));
+            FailReads(() => Failed(failure));
             _writes.Clear();
             FailStreams(() => Failed(failure));
         }
     }
 
     /// <summary>One connection from the dial to its end, whichever way that comes: the router is told once.</summary>
-    private async Task RunWireAsync(Wire wire, MemberEndpoint endpoint)
+    private async Call<bool> RunWireAsync(Wire wire, MemberEndpoint endpoint)
     {
         try
         {
             NodeAddress address = Parse(endpoint.Address);
-            NativeConnection connection = await NativeConnection
-                .ConnectAsync(address.Host, address.Port, _options.ClusterId ?? "", wire, _transport, _disposing.Token).ConfigureAwait(false);
-            await using (connection.ConfigureAwait(false))
+            NativeConnection connection = await NativeConnection.ConnectAsync(address.Host, address.Port, _options.ClusterId ?? "", wire, _transport, _disposing.Token);
+            try
             {
                 if (!endpoint.Directory.IsNone && endpoint.Directory != connection.Directory) throw new IOException("another node answers there");
-                lock (_gate)
-                {
-                    wire.Connection = connection;
-                    OnDialSucceeded();
-
-                    // Under the gate and before any request, so that the list comes after the greeting is judged, and before the answer to a read.
-                    connection.WatchMembers();
-                    if (_options.User is not null) wire.Login();
-                    bool isOwn = _router.OnGreeted(
-                        wire.Id, connection.Node, connection.Directory, connection.History, _clock.Now, FrameFormat.PayloadBytesMax(connection.FrameBytesMax));
-                    _lastWords[endpoint.Address] = isOwn
-                        ? $"node {connection.Node.Value} took the connection"
-                        : $"node {connection.Node.Value} is not of the cluster that this client has worked with, and may have lost its data directory";
-                    if (_router.Uses(wire.Id)) SendStreams(connection);
-                }
-
-                await wire.Closed.ConfigureAwait(false);
-                if (_isDisposed) await connection.FinishAsync().ConfigureAwait(false);
+                using (Enter()) OnGreeted(wire, connection, endpoint.Address);
+                await wire.Closed.Call;
+            }
+            finally
+            {
+                await connection.CloseAsync(isOrderly: _isDisposed);
             }
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
             // There is no answer, or what answers is no node or does not want this client: as good as closed.
-            lock (_gate)
+            using (Enter())
             {
                 _lastWords[endpoint.Address] = TcpSockets.ReasonOf(error);
                 OnDialFailed(endpoint.Address, error);
             }
         }
 
-        lock (_gate)
+        using (Enter())
         {
             _wires.Remove(wire.Id);
             _router.OnClosed(wire.Id, _clock.Now);
             EndStreams(wire.Connection);
         }
 
-        Wake();
+        wire.Ended.Complete(true);
+        return true;
+    }
+
+    /// <summary>Under the gate.</summary>
+    private void OnGreeted(Wire wire, NativeConnection connection, string address)
+    {
+        wire.Connection = connection;
+        OnDialSucceeded();
+
+        // Before any request, so that the list comes after the greeting is judged, and before the answer to a read.
+        connection.WatchMembers();
+        if (_options.User is not null) wire.Login();
+        bool isOwn = _router.OnGreeted(wire.Id, connection.Node, connection.Directory, connection.History, _clock.Now, FrameFormat.PayloadBytesMax(connection.FrameBytesMax));
+        _lastWords[address] = isOwn
+            ? $"node {connection.Node.Value} took the connection"
+            : $"node {connection.Node.Value} is not of the cluster that this client has worked with, and may have lost its data directory";
+        if (!_router.Uses(wire.Id)) return;
+        _history = connection.History;
+        SendStreams(connection);
     }
 
     private void OnReadAnswer(long connection, ulong id, ReadStatus status, Func<RemoteRead, ScanPage> page)
     {
         lock (_gate)
         {
+            if (status is ReadStatus.NoLeader or ReadStatus.Stopping) _leaderlessAt = _clock.Now;
             bool isTaken = _router.OnReadResult(connection, id, status, _clock.Now);
-            if (isTaken && _reads.TryGetValue(id, out RemoteRead? read)) read.Result.TrySetResult(page(read));
+            if (isTaken && _reads.TryGetValue(id, out ReadTry? read)) read.End(error: null, page(read.Read));
         }
+    }
+
+    private readonly ref struct Step(DEngineClient client, bool isNested)
+    {
+        public void Dispose() => client.Leave(isNested);
+    }
+
+    /// <summary>What the router wants done, and cannot be told of in the middle of its step.</summary>
+    private sealed class Afterwards(Action action) : IDueAnswer
+    {
+        public IDueAnswer? Next { get; set; }
+
+        public void Deliver() => action();
     }
 
     /// <summary>A connection, or what may become one, under its number.</summary>
     private sealed partial class Wire(DEngineClient client, long id, string address) : INativeReceiver
     {
-        private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
         public long Id { get; } = id;
 
-        public Task Running { get; set; } = Task.CompletedTask;
+        /// <summary>Also of one that is still being dialled: it closes as soon as it is there.</summary>
+        public CallSource<bool> Closed { get; } = new();
 
-        public Task Closed => _closed.Task;
+        /// <summary>Its socket is closed, and the router has been told.</summary>
+        public CallSource<bool> Ended { get; } = new();
 
         public NativeConnection? Connection { get; set; }
 
-        /// <summary>Also of one that is still being dialled: it closes as soon as it is there.</summary>
-        public void HangUp() => _closed.TrySetResult();
+        public void OnReceived() => client.Enter().Dispose();
 
         public void OnResult(in ClientResult result, ReadOnlySpan<byte> reply)
         {
             lock (client._gate)
             {
+                if (result.Status is CommandStatus.NoLeader or CommandStatus.Unknown) client._leaderlessAt = client._clock.Now;
                 if (result.Id == LoginId) OnLoginResult(reply);
                 else client._router.OnResult(Id, result.Id, result.Status, result.Leader, reply, client._clock.Now);
+            }
+        }
+
+        /// <summary>Without a watch's id it is of the node.</summary>
+        void IStoreResponseHandler.OnWatchHistory(in ClientWatchHistory message)
+        {
+            if (message.Id != 0)
+            {
+                OnWatchHistory(message);
+                return;
+            }
+
+            lock (client._gate)
+            {
+                if (client._router.Uses(Id)) client._history = message.History;
             }
         }
 
@@ -188,7 +226,7 @@ public sealed partial class DEngineClient
             }
         }
 
-        public void OnClosed(NativeConnection connection, string reason) => _closed.TrySetResult();
+        public void OnClosed(NativeConnection connection, string reason) => Closed.Complete(true);
     }
 
     /// <summary>How the router reaches nodes and callers. Under the gate.</summary>
@@ -199,12 +237,12 @@ public sealed partial class DEngineClient
             MemberEndpoint target = client._endpoints[endpoint];
             var wire = new Wire(client, connection, target.Address);
             client._wires.Add(connection, wire);
-            wire.Running = Task.Run(() => client.RunWireAsync(wire, target));
+            client._due.Add(new Afterwards(() => _ = client.RunWireAsync(wire, target)));
         }
 
         public void HangUp(long connection)
         {
-            if (client._wires.TryGetValue(connection, out Wire? wire)) wire.HangUp();
+            if (client._wires.TryGetValue(connection, out Wire? wire)) client._due.Add(new Afterwards(() => wire.Closed.Complete(true)));
         }
 
         public bool TrySend(long connection, ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload)
@@ -216,9 +254,10 @@ public sealed partial class DEngineClient
 
         public bool TrySendRead(long connection, ulong read)
         {
-            if (ConnectionOf(connection) is not { } open || !client._reads.TryGetValue(read, out RemoteRead? asked)) return false;
+            if (ConnectionOf(connection) is not { } open || !client._reads.TryGetValue(read, out ReadTry? attempt)) return false;
+            RemoteRead asked = attempt.Read;
             if (asked.Span is { } span) open.Announce(span.ToMessage(), asked.Query.Length + asked.Key.Length + asked.After.Length);
-            if (!asked.Query.IsEmpty) return TrySendQuery(open, asked);
+            if (!asked.Query.IsEmpty) return TrySendQuery(open, attempt);
             return asked.Limit > 0
                 ? open.TrySendScan(new ClientScan(read, asked.Consistency, asked.Limit), asked.Key.Span, asked.After.Span)
                 : open.TrySendGet(read, asked.Consistency, asked.Key.Span);
@@ -230,20 +269,20 @@ public sealed partial class DEngineClient
             EngineActivities.End(write.Span, outcome, OperationOutcome.Applied);
             write.Span?.SetReply(reply);
             bool isOther = !KeyValueReply.TryRead(reply, out KeyValueReply read) && outcome == OperationOutcome.Applied;
-            write.Complete(new WriteResult(outcome, read) { OtherReply = isOther ? reply.ToArray() : null });
+            write.End(new WriteResult(outcome, read) { OtherReply = isOther ? reply.ToArray() : null });
         }
 
         public void FailRead(ulong read, ReadStatus status)
         {
-            if (!client._reads.TryGetValue(read, out RemoteRead? failed)) return;
-            EngineActivities.End(failed.Span, status, ReadStatus.Ready);
-            failed.Result.TrySetException(status switch
+            if (!client._reads.TryGetValue(read, out ReadTry? failed)) return;
+            EngineActivities.End(failed.Read.Span, status, ReadStatus.Ready);
+            failed.End(status switch
             {
                 ReadStatus.Overloaded => new OverloadedException("Too many reads are waiting, on the node or in this client."),
                 ReadStatus.Stopping => client._isDisposed ? Disposed() : client.NotServed(),
                 ReadStatus.NoLeader => client.NotServed(),
-                ReadStatus.Unauthenticated => client.ErrorOf(AccessVerdict.Unauthenticated, failed.Summary),
-                ReadStatus.PermissionDenied => client.ErrorOf(AccessVerdict.Denied, failed.Summary),
+                ReadStatus.Unauthenticated => client.ErrorOf(AccessVerdict.Unauthenticated, failed.Read.Summary),
+                ReadStatus.PermissionDenied => client.ErrorOf(AccessVerdict.Denied, failed.Read.Summary),
                 ReadStatus.TooLarge => BeyondLimits(),
                 ReadStatus.Unreadable => new NotReadyException("The node cannot read this value from its disk; its log says why. Ask another node."),
                 ReadStatus.NoStore => new InvalidRequestException("The node has no key-value store: storage.state_machine is \"none\"."),
@@ -251,10 +290,11 @@ public sealed partial class DEngineClient
             });
         }
 
-        private static bool TrySendQuery(NativeConnection connection, RemoteRead read)
+        private static bool TrySendQuery(NativeConnection connection, ReadTry attempt)
         {
-            if (connection.RefusalOf(read.Query.Length) is not { } refusal) return connection.TrySend(new ClientQuery(read.Id, read.Consistency), read.Query.Span);
-            read.Result.TrySetException(refusal);
+            RemoteRead read = attempt.Read;
+            if (connection.RefusalOf(read.Query.Length) is not { } refusal) return connection.TrySend(new ClientQuery(attempt.Id, read.Consistency), read.Query.Span);
+            attempt.End(refusal);
             return false;
         }
 

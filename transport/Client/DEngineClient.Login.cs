@@ -4,8 +4,8 @@ using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
+using DEngine.Threads;
 using DEngine.Tls;
-using DEngine.Tracing;
 
 namespace DEngine;
 
@@ -30,31 +30,24 @@ public sealed partial class DEngineClient
         if (mistake is not null) throw new ArgumentException(mistake, nameof(options));
     }
 
-    private async Task<WriteResult> SubmitAgainAsync(WriteResult refused, CommandBuffer command, Activity? span, CancellationToken cancellationToken)
+    private async Call<WriteResult> SubmitAgainAsync(WriteResult refused, CommandBuffer command, Activity? span, CancellationToken cancellationToken)
     {
         // A refusal by the log may only mean that the node had not heard of authentication, and has left out the name of the client's certificate.
         if (refused.Refusal == AccessVerdict.Unauthenticated && (_options.User is not null || refused.Reply.Revision > 0) && TryLoginAgain())
-            refused = await SubmitOnceAsync(CommandBuffer.Copy(command.Span), span, cancellationToken).ConfigureAwait(false);
+            refused = await SubmitOnceAsync(CommandBuffer.Copy(command.Span), span, cancellationToken);
         return refused.Refusal == AccessVerdict.Allowed ? refused : throw ErrorOf(refused.Refusal, RequestSummary.Of(command.Span));
     }
 
-    private ValueTask<ScanPage> ReadAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken) =>
-        EngineActivities.HasListeners ? ReadTracedAsync(read, timeout, cancellationToken) : ReadUntracedAsync(read, timeout, cancellationToken);
-
-    private ValueTask<ScanPage> ReadUntracedAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken) =>
-        _options.User is null ? ReadOnceAsync(read, timeout, cancellationToken) : ReadAsUserAsync(read, timeout, cancellationToken);
-
-    private async ValueTask<ScanPage> ReadAsUserAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Call<ScanPage> ReadAsUserAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
-            return await ReadOnceAsync(read, timeout, cancellationToken).ConfigureAwait(false);
+            return await ReadOnceAsync(read, timeout, cancellationToken);
         }
         catch (UnauthenticatedException)
         {
             if (!TryLoginAgain()) throw;
-            read.Result = new TaskCompletionSource<ScanPage>(TaskCreationOptions.RunContinuationsAsynchronously);
-            return await ReadOnceAsync(read, timeout, cancellationToken).ConfigureAwait(false);
+            return await ReadOnceAsync(read, timeout, cancellationToken);
         }
     }
 

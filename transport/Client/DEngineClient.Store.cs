@@ -1,4 +1,5 @@
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire.Bodies;
@@ -50,16 +51,28 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
     /// <inheritdoc/>
     public IAsyncEnumerable<LeaseInfo> ListLeasesAsync(CancellationToken cancellationToken = default) => _calls.ListLeasesAsync(cancellationToken);
 
-    async Call<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
+    HistoryId IStoreChannel.History
     {
-        WriteResult written = await SubmitAsync(command, static (_, result) => result, cancellationToken).ConfigureAwait(false);
-        return written.Outcome is OperationOutcome.Applied or OperationOutcome.Malformed ? written.OtherReply : throw ErrorOf(written.Outcome);
+        get
+        {
+            lock (_gate) return _history;
+        }
+    }
+
+    Call<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken) => SubmitAsync(
+        command,
+        static (client, written) => written.Outcome is OperationOutcome.Applied or OperationOutcome.Malformed ? written.OtherReply : throw client.ErrorOf(written.Outcome),
+        cancellationToken);
+
+    void IStoreChannel.LeaveSilentNode(TimeSpan unanswered)
+    {
+        using (Enter()) _router.LeaveIfSilent(unanswered, _clock.Now);
     }
 
     async Call<StoreAnswer> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         var read = new RemoteRead { Query = StoreCodec.Encode(query), Consistency = consistency ?? _options.DefaultConsistency };
-        await ReadAsync(read, _options.RequestTimeout, cancellationToken).ConfigureAwait(false);
+        await ReadAsync(read, cancellationToken);
         return read.Answer!;
     }
 

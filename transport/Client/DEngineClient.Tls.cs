@@ -25,7 +25,7 @@ public sealed partial class DEngineClient
 
         // The router knows whether a write may have happened over an earlier connection.
         foreach (ulong write in _writes.Keys) _router.Cancel(write);
-        foreach (RemoteRead read in _reads.Values) read.Result.TrySetException(NotServed());
+        FailReads(NotServed);
         FailStreams(NotServed);
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
+using DEngine.Threads;
 using DEngine.Tracing;
 
 namespace DEngine;
@@ -11,18 +12,38 @@ public sealed partial class DEngineClient
     private static Activity? StartSpan(RequestSummary request) => EngineActivities.Start($"dengine.{request.Operation}", ActivityKind.Client)
         ?.SetTag("db.system.name", "dengine").SetTag(EngineActivities.OperationTag, request.Operation);
 
-    private async ValueTask<T> SubmitTracedAsync<T>(RemoteWrite<T> write)
+    /// <summary>The listeners are the application's, and an exporter may block.</summary>
+    private static void StopInPool(Activity? span)
     {
-        using Activity? span = write.Span = StartSpan(RequestSummary.Of(write.Command.Span));
-        return await SubmitAsync(write).ConfigureAwait(false);
+        if (span is not null) ThreadPool.UnsafeQueueUserWorkItem(static ended => ended.Dispose(), span.SetEndTime(DateTime.UtcNow), preferLocal: false);
     }
 
-    private async ValueTask<ScanPage> ReadTracedAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Call<T> SubmitTracedAsync<T>(RemoteWrite<T> write)
     {
-        using Activity? span = read.Span = StartSpan(read.Summary);
-        ScanPage page = await ReadUntracedAsync(read, timeout, cancellationToken).ConfigureAwait(false);
-        EngineActivities.End(span, ReadStatus.Ready, ReadStatus.Ready);
-        return page;
+        write.Span = StartSpan(RequestSummary.Of(write.Command.Span));
+        try
+        {
+            return await SubmitAsync(write);
+        }
+        finally
+        {
+            StopInPool(write.Span);
+        }
+    }
+
+    private async Call<ScanPage> ReadTracedAsync(RemoteRead read, CancellationToken cancellationToken)
+    {
+        read.Span = StartSpan(read.Summary);
+        try
+        {
+            ScanPage page = await ReadUntracedAsync(read, _options.RequestTimeout, cancellationToken);
+            EngineActivities.End(read.Span, ReadStatus.Ready, ReadStatus.Ready);
+            return page;
+        }
+        finally
+        {
+            StopInPool(read.Span);
+        }
     }
 
     /// <summary>Under the gate.</summary>

@@ -2,13 +2,13 @@ using System.Diagnostics;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
-using DEngine.Protocol.Primitives;
 using DEngine.Store;
+using DEngine.Threads;
 using DEngine.Tracing;
 
 namespace DEngine;
 
-/// <content>Writes under way. Each is one task and no state machine; it is not pooled, because programs block on what <see cref="PutAsync"/> returns.</content>
+/// <content>Writes under way. Each is one task and no state machine; it is not pooled, because programs block on it.</content>
 public sealed partial class DEngineClient
 {
     private readonly Dictionary<ulong, IRemoteWrite> _writes = [];
@@ -18,32 +18,33 @@ public sealed partial class DEngineClient
     {
         Activity? Span { get; }
 
-        void Complete(in WriteResult written);
-
-        void Fail(Exception error);
+        void End(in WriteResult written, Exception? failure = null);
     }
 
-    private ValueTask<KeyValueReply> WriteAsync(CommandBuffer command, CancellationToken cancellationToken) =>
-        SubmitAsync(command, static (client, written) => client.ReplyOf(written), cancellationToken);
+    private static ConditionalResult ConditionalResultOf(DEngineClient client, WriteResult written)
+    {
+        KeyValueReply reply = client.ReplyOf(written);
+        return new ConditionalResult(reply.Succeeded, reply.Revision);
+    }
 
-    private ValueTask<WriteResult> SubmitOnceAsync(CommandBuffer command, Activity? span, CancellationToken cancellationToken)
+    private Call<WriteResult> SubmitOnceAsync(CommandBuffer command, Activity? span, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         return SubmitAsync(new RemoteWrite<WriteResult>(this, command, static (_, written) => written, cancellationToken) { TakesRefusal = true, Span = span });
     }
 
-    private ValueTask<T> SubmitAsync<T>(CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken)
+    private Call<T> SubmitAsync<T>(CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken)
     {
-        if (cancellationToken.IsCancellationRequested) return ValueTask.FromCanceled<T>(cancellationToken);
+        if (cancellationToken.IsCancellationRequested) return Call.Failed<T>(new OperationCanceledException(cancellationToken));
         var write = new RemoteWrite<T>(this, command, resultOf, cancellationToken);
         return EngineActivities.HasListeners ? SubmitTracedAsync(write) : SubmitAsync(write);
     }
 
-    private ValueTask<T> SubmitAsync<T>(RemoteWrite<T> write)
+    private Call<T> SubmitAsync<T>(RemoteWrite<T> write)
     {
-        lock (_gate)
+        using (Enter())
         {
-            ThrowIfOver();
+            if (WhyOver() is { } over) return Call.Failed<T>(over);
             TimeSpan now = _clock.Now;
             ulong id = ++_nextId;
             _writes.Add(id, write);
@@ -51,8 +52,7 @@ public sealed partial class DEngineClient
             write.OnSubmitted(id);
         }
 
-        Wake();
-        return new ValueTask<T>(write.Task);
+        return write.Call;
     }
 
     private KeyValueReply ReplyOf(in WriteResult written) => written switch
@@ -64,10 +64,14 @@ public sealed partial class DEngineClient
     };
 
     private sealed class RemoteWrite<T>(DEngineClient client, CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken)
-        : TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously), IRemoteWrite
+        : CallSource<T>, IRemoteWrite, IDueAnswer
     {
         private CancellationTokenRegistration _registration;
         private ulong _id;
+        private WriteResult _written;
+        private Exception? _failure;
+
+        public IDueAnswer? Next { get; set; }
 
         public CommandBuffer Command => command;
 
@@ -84,41 +88,46 @@ public sealed partial class DEngineClient
                 _registration = cancellationToken.UnsafeRegister(static state => ((RemoteWrite<T>)state!).Cancel(), this);
         }
 
-        public void Complete(in WriteResult written)
+        public void End(in WriteResult written, Exception? failure = null)
         {
             _registration.Unregister();
-            if (written.Refusal != AccessVerdict.Allowed && !TakesRefusal) _ = RepeatAsync(written);
-            else if (cancellationToken.IsCancellationRequested && written.Outcome == OperationOutcome.NoLeader) SetCanceled(cancellationToken);
-            else if (cancellationToken.IsCancellationRequested && written.Outcome == OperationOutcome.Unknown) SetException(StoppedWaiting());
-            else Finish(written);
+            (_written, _failure) = (written, failure);
+            client._due.Add(this);
         }
 
-        public void Fail(Exception error)
+        public void Deliver()
         {
-            _registration.Unregister();
-            SetException(error);
+            if (_failure is not null) Fail(_failure);
+            else if (_written.Refusal != AccessVerdict.Allowed && !TakesRefusal) _ = RepeatAsync();
+            else if (cancellationToken.IsCancellationRequested && _written.Outcome == OperationOutcome.NoLeader) Fail(new OperationCanceledException(cancellationToken));
+            else if (cancellationToken.IsCancellationRequested && _written.Outcome == OperationOutcome.Unknown) Fail(StoppedWaiting());
+            else Finish(_written);
         }
 
         private void Finish(in WriteResult written)
         {
             try
             {
-                SetResult(resultOf(client, written));
+                Complete(resultOf(client, written));
             }
-            catch (Exception error) when (error is DEngineException or InvariantViolationException)
+            catch (Exception error) when (error is not OutOfMemoryException)
             {
-                SetException(error);
+                Fail(error);
             }
         }
 
-        private async Task RepeatAsync(WriteResult refused)
+        private async Call<bool> RepeatAsync()
         {
-            // The router is in the middle of a call.
-            Task<WriteResult> again = System.Threading.Tasks.Task.Run(() => client.SubmitAgainAsync(refused, command, Span, cancellationToken), CancellationToken.None);
-            await ((Task)again).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (again.IsCanceled) SetCanceled(cancellationToken);
-            else if (again.Exception is { } failure) SetException(failure.InnerExceptions);
-            else Finish(await again.ConfigureAwait(false));
+            try
+            {
+                Finish(await client.SubmitAgainAsync(_written, command, Span, cancellationToken));
+            }
+            catch (Exception error) when (error is not OutOfMemoryException)
+            {
+                Fail(error);
+            }
+
+            return true;
         }
 
         private UnknownOutcomeException StoppedWaiting() =>

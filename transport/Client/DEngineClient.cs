@@ -1,11 +1,8 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using DEngine.Connection;
 using DEngine.Protocol.Client;
-using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
-using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Store;
 using DEngine.Threads;
@@ -16,6 +13,7 @@ namespace DEngine;
 /// A client of a cluster over the native protocol. Keeps one connection, to any node, and goes to another when that one fails or finds no leader; a
 /// write that was under way is repeated there in the client's session, and so applied once. Any thread.
 /// </summary>
+/// <remarks>Its calls need no thread of the pool, so a caller may block on one. Continuations run in the pool.</remarks>
 public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, IDisposable
 {
     private readonly DEngineClientOptions _options;
@@ -25,13 +23,12 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private readonly MonotonicClock _clock = new();
     private readonly Lock _gate = new();
     private readonly ClientRouter _router;
-    private readonly Dictionary<ulong, RemoteRead> _reads = [];
+    private readonly DueAnswers _due = new();
     private readonly CancellationTokenSource _disposing = new();
-    private readonly SemaphoreSlim _work = new(0, 1);
-    private readonly Task _ticking;
+    private readonly ITimer _ticker;
+    private readonly Lazy<Task> _closing;
     private ulong _nextId;
     private bool _isDisposed;
-    private Task? _closing;
     private Exception? _failure;
 
     /// <summary>Starts connecting at once; requests wait for it.</summary>
@@ -61,7 +58,9 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         };
         var random = new DeterministicRandom(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
         _router = new ClientRouter(_endpoints.Count, router, new RouterPort(this), random);
-        _ticking = VitalTask.RunAsync(TickAsync, Fail);
+        _closing = new Lazy<Task>(() => CloseAsync().AsTask());
+        _ticker = TimerThread.Shared.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _ticker.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>A client of the nodes at these addresses.</summary>
@@ -87,25 +86,37 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         {
             return SubmitAsync(_requests.Put(key.Span, value.Span), static (client, written) => client.ReplyOf(written).Revision, cancellationToken);
         }
-        catch (Exception error) when (error is DEngineException or ObjectDisposedException)
+        catch (DEngineException mistake)
         {
-            return ValueTask.FromException<long>(error);
+            return ValueTask.FromException<long>(mistake);
         }
     }
 
     /// <inheritdoc/>
-    public async ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default)
+    public ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default)
     {
-        KeyValueReply reply = await WriteAsync(_requests.Delete(key.Span), cancellationToken).ConfigureAwait(false);
-        return new ConditionalResult(reply.Succeeded, reply.Revision);
+        try
+        {
+            return SubmitAsync(_requests.Delete(key.Span), ConditionalResultOf, cancellationToken);
+        }
+        catch (DEngineException mistake)
+        {
+            return ValueTask.FromException<ConditionalResult>(mistake);
+        }
     }
 
     /// <inheritdoc/>
-    public async ValueTask<ConditionalResult> CompareAndSwapAsync(
+    public ValueTask<ConditionalResult> CompareAndSwapAsync(
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
     {
-        KeyValueReply reply = await WriteAsync(_requests.CompareAndSwap(key.Span, expected, value.Span), cancellationToken).ConfigureAwait(false);
-        return new ConditionalResult(reply.Succeeded, reply.Revision);
+        try
+        {
+            return SubmitAsync(_requests.CompareAndSwap(key.Span, expected, value.Span), ConditionalResultOf, cancellationToken);
+        }
+        catch (DEngineException mistake)
+        {
+            return ValueTask.FromException<ConditionalResult>(mistake);
+        }
     }
 
     /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, byte[], ReadOnlyMemory{byte}, CancellationToken)"/>
@@ -114,58 +125,53 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         CompareAndSwapAsync(key, expected?.AsMemory(), value, cancellationToken);
 
     /// <inheritdoc/>
-    public async ValueTask<KeyValueEntry?> GetAsync(
-        ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
-    {
-        _requests.CheckKey(key.Span);
-        var read = new RemoteRead { Key = key.ToArray(), Consistency = consistency ?? _options.DefaultConsistency };
-        ScanPage page = await ReadAsync(read, _options.RequestTimeout, cancellationToken).ConfigureAwait(false);
-        return page.Entries.Count == 0 ? null : page.Entries[0];
-    }
+    public ValueTask<KeyValueEntry?> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
+        ReadKeyAsync(key, consistency ?? _options.DefaultConsistency, cancellationToken);
 
     /// <inheritdoc/>
-    public async ValueTask<ScanPage> ScanAsync(
+    public ValueTask<ScanPage> ScanAsync(
         ReadOnlyMemory<byte> prefix,
         ReadOnlyMemory<byte>? after = null,
         int limit = 1000,
         ReadConsistency? consistency = null,
-        CancellationToken cancellationToken = default)
-    {
-        _requests.CheckScan(prefix.Span, after.GetValueOrDefault().Span, limit);
-        var read = new RemoteRead
-        {
-            Key = prefix.ToArray(),
-            After = after.GetValueOrDefault().ToArray(),
-            Limit = limit,
-            Consistency = consistency ?? _options.DefaultConsistency,
-        };
-        return await ReadAsync(read, _options.RequestTimeout, cancellationToken).ConfigureAwait(false);
-    }
+        CancellationToken cancellationToken = default) =>
+        ReadPageAsync(prefix, after.GetValueOrDefault(), limit, consistency ?? _options.DefaultConsistency, cancellationToken);
 
     /// <summary>Closes the session and the connection; what waits ends as it stands. Later calls wait for the first.</summary>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => new(_closing.Value);
+
+    /// <summary>The same as <see cref="DisposeAsync"/>, and blocks until it is done.</summary>
+    public void Dispose() => _closing.Value.GetAwaiter().GetResult();
+
+    private async Call<KeyValueEntry?> ReadKeyAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency, CancellationToken cancellationToken)
     {
-        lock (_gate)
+        _requests.CheckKey(key.Span);
+        ScanPage page = await ReadAsync(new RemoteRead { Key = key.ToArray(), Consistency = consistency }, cancellationToken);
+        return page.Entries.Count == 0 ? null : page.Entries[0];
+    }
+
+    private async Call<ScanPage> ReadPageAsync(
+        ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit, ReadConsistency consistency, CancellationToken cancellationToken)
+    {
+        _requests.CheckScan(prefix.Span, after.Span, limit);
+        return await ReadAsync(new RemoteRead { Key = prefix.ToArray(), After = after.ToArray(), Limit = limit, Consistency = consistency }, cancellationToken);
+    }
+
+    private async Call<bool> CloseAsync()
+    {
+        Wire[] open;
+        using (Enter())
         {
             _isDisposed = true;
             FailStreams(Disposed);
             _router.Stop(_clock.Now);
-            _closing ??= Task.Run(CloseAsync);
+            open = [.. _wires.Values];
         }
 
-        await _closing.ConfigureAwait(false);
-    }
-
-    /// <summary>The same as <see cref="DisposeAsync"/>, and blocks until it is done.</summary>
-    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
-
-    private async Task CloseAsync()
-    {
-        await _disposing.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(_ticking, _probing ?? Task.CompletedTask).ConfigureAwait(false);
-        await Task.WhenAll(OpenWires()).ConfigureAwait(false);
-        _disposing.Dispose();
-        _work.Dispose();
+        _ticker.Dispose();
+        _disposing.Cancel();
+        foreach (Wire wire in open) await wire.Ended.Call;
+        return true;
     }
 
     private static NodeAddress Parse(string endpoint) => ConnectionString.ParseEndpoint(endpoint ?? "", out NodeAddress address) is { } mistake
@@ -184,38 +190,13 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         _ => new InvariantViolationException($"unknown outcome {outcome}"),
     };
 
-    private async ValueTask<ScanPage> ReadOnceAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        lock (_gate)
-        {
-            ThrowIfOver();
-            read.Id = ++_nextId;
-            TimeSpan now = _clock.Now;
-            _reads.Add(read.Id, read);
-            _router.Read(read.Id, read.Consistency, now + timeout, now);
-        }
-
-        Wake();
-        try
-        {
-            return await read.Result.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            lock (_gate)
-            {
-                _reads.Remove(read.Id);
-                _router.Forget(read.Id);
-            }
-        }
-    }
+    /// <summary>Under the gate.</summary>
+    private Exception? WhyOver() => _isDisposed ? new ObjectDisposedException(GetType().FullName) : _failure is null ? null : Failed(_failure);
 
     /// <summary>Under the gate.</summary>
     private void ThrowIfOver()
     {
-        ObjectDisposedException.ThrowIf(_isDisposed, this);
-        if (_failure is not null) throw Failed(_failure);
+        if (WhyOver() is { } over) throw over;
     }
 
     private static NotReadyException Failed(Exception failure) =>
@@ -230,38 +211,10 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         lock (_gate)
         {
             string reasons = string.Join("; ", Addresses.Select(address => $"{address}: {_lastWords.GetValueOrDefault(address, "no answer")}"));
-            return _isRefusedByTls
-                ? new UnauthenticatedException($"Nothing was done: TLS lets this client reach no node. Check its authority, certificate and key. {reasons}.")
-                : new NoLeaderException($"No leader was found within {_options.RequestTimeout.TotalSeconds:0.#} s, and nothing was done. {reasons}.");
+            if (_isRefusedByTls) return new UnauthenticatedException($"Nothing was done: TLS lets this client reach no node. Check its authority, certificate and key. {reasons}.");
+            TimeSpan began = _clock.Now - _options.RequestTimeout;
+            string cause = _leaderlessAt > began ? "No leader was found" : _router.Connection == 0 ? "No node could be reached" : "No answer came";
+            return new NoLeaderException($"{cause} within {_options.RequestTimeout.TotalSeconds:0.#} s, and nothing was done. {reasons}.");
         }
-    }
-
-    /// <summary>What a read asks for.</summary>
-    private sealed class RemoteRead
-    {
-        public ulong Id { get; set; }
-
-        /// <summary>The key, or a scan's prefix; a copy, because the caller may use its buffer again.</summary>
-        public ReadOnlyMemory<byte> Key { get; init; }
-
-        public ReadOnlyMemory<byte> After { get; init; }
-
-        /// <summary>Of a scan; 0 for a get.</summary>
-        public int Limit { get; init; }
-
-        /// <summary>An encoded <see cref="StoreQuery"/>; empty for a get or a scan.</summary>
-        public ReadOnlyMemory<byte> Query { get; init; }
-
-        /// <summary>Of a query, once <see cref="Result"/> is there.</summary>
-        public StoreAnswer? Answer { get; set; }
-
-        public ReadConsistency Consistency { get; init; }
-
-        public Activity? Span { get; set; }
-
-        public RequestSummary Summary =>
-            !Query.IsEmpty ? RequestSummary.Of(StoreCodec.TryReadQuery(Query)) : Limit > 0 ? new("scan", KeyRange.Prefix(Key)) : new("get", KeyRange.Key(Key));
-
-        public TaskCompletionSource<ScanPage> Result { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -1,9 +1,11 @@
+using DEngine.Threads;
+
 namespace DEngine;
 
 /// <summary>Leases that renew themselves, locks and elections.</summary>
 /// <remarks>
-/// A lock or an election has all keys under its name and a slash, as in etcd's recipes. Keep other keys out of there, and let no name continue another after a
-/// slash: "jobs" would wait for "jobs/7".
+/// A lock or an election has all keys under its name and a slash, as in etcd's recipes. Any other key there is an error that names it, also that of
+/// another lock: "jobs" and "jobs/7" cannot both be used.
 /// </remarks>
 public static class StoreCoordinationExtensions
 {
@@ -14,11 +16,8 @@ public static class StoreCoordinationExtensions
     /// <param name="timeToLive">100 ms and up. To outlast a failover it needs to be twice as long as one.</param>
     /// <param name="cancellationToken">Stops the waiting for the grant, and has no effect afterwards.</param>
     /// <exception cref="DEngineException">No lease could be granted; asking again is always safe.</exception>
-    public static async ValueTask<KeyLease> LeaseAsync(this IKeyValueClient client, TimeSpan timeToLive, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(client);
-        return await KeyLease.GrantAsync(client, timeToLive, TimeProvider.System, cancellationToken).ConfigureAwait(false);
-    }
+    public static ValueTask<KeyLease> LeaseAsync(this IKeyValueClient client, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
+        KeyLease.GrantAsync(client, timeToLive, TimerThread.Shared, cancellationToken);
 
     /// <summary>
     /// Waits for a lock. Callers get it in the order in which they asked, and a wait that is cancelled or fails leaves the queue. It is not reentrant: a second
@@ -30,8 +29,8 @@ public static class StoreCoordinationExtensions
         client.LockAsync(name, Defaults, cancellationToken);
 
     /// <inheritdoc cref="LockAsync(IKeyValueClient, string, CancellationToken)"/>
-    public static async ValueTask<KeyLock> LockAsync(this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
-        new((await LockContender.AcquireAsync(client, name, default, options, waits: true, cancellationToken).ConfigureAwait(false))!);
+    public static ValueTask<KeyLock> LockAsync(this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
+        Call.Map(LockContender.AcquireAsync(client, name, default, options, waits: true, cancellationToken), static owner => new KeyLock(owner!));
 
     /// <summary>Takes a lock if it is free.</summary>
     /// <returns>Null: another caller holds it or waits for it.</returns>
@@ -40,8 +39,8 @@ public static class StoreCoordinationExtensions
         client.TryLockAsync(name, Defaults, cancellationToken);
 
     /// <inheritdoc cref="TryLockAsync(IKeyValueClient, string, CancellationToken)"/>
-    public static async ValueTask<KeyLock?> TryLockAsync(this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
-        await LockContender.AcquireAsync(client, name, default, options, waits: false, cancellationToken).ConfigureAwait(false) is { } owner ? new KeyLock(owner) : null;
+    public static ValueTask<KeyLock?> TryLockAsync(this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
+        Call.Map(LockContender.AcquireAsync(client, name, default, options, waits: false, cancellationToken), static owner => owner is null ? null : new KeyLock(owner));
 
     /// <summary>Waits to lead an election, with a value for others to read, such as an address. Candidates lead in the order in which they asked.</summary>
     /// <exception cref="KeyLockLostException">The candidate's own lease or key has ended.</exception>
@@ -50,9 +49,9 @@ public static class StoreCoordinationExtensions
         client.CampaignAsync(name, value, Defaults, cancellationToken);
 
     /// <inheritdoc cref="CampaignAsync(IKeyValueClient, string, StoreBytes, CancellationToken)"/>
-    public static async ValueTask<KeyLeadership> CampaignAsync(
+    public static ValueTask<KeyLeadership> CampaignAsync(
         this IKeyValueClient client, string name, StoreBytes value, KeyLockOptions options, CancellationToken cancellationToken = default) =>
-        new((await LockContender.AcquireAsync(client, name, value, options, waits: true, cancellationToken).ConfigureAwait(false))!);
+        Call.Map(LockContender.AcquireAsync(client, name, value, options, waits: true, cancellationToken), static owner => new KeyLeadership(owner!));
 
     /// <summary>The key and value of an election's leader. Its <see cref="KeyValueEntry.CreateRevision"/> is the leader's fencing number.</summary>
     /// <returns>Null: there is no candidate.</returns>

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Threads;
 
 namespace DEngine;
 
@@ -15,34 +16,24 @@ public static class StoreExtensions
 
     /// <summary>Sets the value of a key, with a lease or a time to live.</summary>
     /// <returns>The key's new revision.</returns>
-    public static async ValueTask<long> PutAsync(
-        this IKeyValueClient client, StoreBytes key, StoreBytes value, PutOptions options, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(client);
-        return (await client.CommitAsync(Txn.Do(Txn.Put(key, value, options)), null, cancellationToken).ConfigureAwait(false)).Revision;
-    }
+    public static ValueTask<long> PutAsync(
+        this IKeyValueClient client, StoreBytes key, StoreBytes value, PutOptions options, CancellationToken cancellationToken = default) =>
+        CallAsync(client, () => client.CommitAsync(Txn.Do(Txn.Put(key, value, options)), null, cancellationToken), static result => result.Revision);
 
     /// <summary>Reads a key as it was at a revision.</summary>
     /// <returns>Null: it did not exist then.</returns>
-    public static async ValueTask<KeyValueEntry?> GetAtAsync(this IKeyValueClient client, StoreBytes key, long revision, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(client);
-        RangeResult page = await client.GetRangeAsync(KeyRange.Key(key), new RangeOptions { Revision = revision }, cancellationToken).ConfigureAwait(false);
-        return page.Entries is [var entry] ? entry : null;
-    }
+    public static ValueTask<KeyValueEntry?> GetAtAsync(this IKeyValueClient client, StoreBytes key, long revision, CancellationToken cancellationToken = default) =>
+        CallAsync(
+            client,
+            () => client.GetRangeAsync(KeyRange.Key(key), new RangeOptions { Revision = revision }, cancellationToken),
+            static page => page.Entries is [var entry] ? entry : default(KeyValueEntry?));
 
     /// <summary>Reads up to 128 keys at one revision.</summary>
     /// <returns>One for each key, in their order; null for a key that does not exist.</returns>
-    public static async ValueTask<IReadOnlyList<KeyValueEntry?>> GetManyAsync(
-        this IKeyValueClient client, IEnumerable<StoreBytes> keys, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(client);
-        TxnOperation[] gets = [.. keys.Select(static key => Txn.Get(KeyRange.Key(key)))];
-        if (gets.Length > StoreLimits.OperationsMax)
-            throw new InvalidRequestException($"GetManyAsync reads at most {StoreLimits.OperationsMax} keys, not {gets.Length}. Ask for fewer, or read a range.", ErrorCodes.TooLarge);
-        TxnResult result = await client.CommitAsync(Txn.Do(gets), consistency, cancellationToken).ConfigureAwait(false);
-        return [.. result.Responses.Select(static response => response.Entry)];
-    }
+    public static ValueTask<IReadOnlyList<KeyValueEntry?>> GetManyAsync(
+        this IKeyValueClient client, IEnumerable<StoreBytes> keys, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
+        CallAsync<TxnResult, IReadOnlyList<KeyValueEntry?>>(
+            client, () => client.CommitAsync(GetsOf(keys), consistency, cancellationToken), static result => [.. result.Responses.Select(static response => response.Entry)]);
 
     /// <summary>All entries of a range in order of key, however many, as they were at one revision. It reads them a page at a time.</summary>
     /// <param name="client">The store.</param>
@@ -69,12 +60,8 @@ public static class StoreExtensions
 
     /// <summary>Deletes all keys of a range, up to 200,000, in one revision.</summary>
     /// <returns>How many there were, and the revision.</returns>
-    public static async ValueTask<DeleteResult> DeleteRangeAsync(this IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(client);
-        TxnResult result = await client.CommitAsync(Txn.Do(Txn.Delete(keys)), null, cancellationToken).ConfigureAwait(false);
-        return new DeleteResult(result.Responses[0].Deleted, result.Revision);
-    }
+    public static ValueTask<DeleteResult> DeleteRangeAsync(this IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken = default) => CallAsync(
+        client, () => client.CommitAsync(Txn.Do(Txn.Delete(keys)), null, cancellationToken), static result => new DeleteResult(result.Responses[0].Deleted, result.Revision));
 
     /// <summary>Deletes a key if it has the expected value.</summary>
     public static ValueTask<ConditionalResult> CompareAndDeleteAsync(
@@ -86,10 +73,22 @@ public static class StoreExtensions
         this IKeyValueClient client, StoreBytes key, long revision, CancellationToken cancellationToken = default) =>
         DeleteIfAsync(client, KeyRange.Key(key), Txn.Revision(KeyRange.Key(key)).Is(revision), cancellationToken);
 
-    private static async ValueTask<ConditionalResult> DeleteIfAsync(IKeyValueClient client, KeyRange key, TxnCondition condition, CancellationToken cancellationToken)
+    private static Call<ConditionalResult> DeleteIfAsync(IKeyValueClient client, KeyRange key, TxnCondition condition, CancellationToken cancellationToken) => CallAsync(
+        client,
+        () => client.CommitAsync(Txn.If(condition).Then(Txn.Delete(key)), null, cancellationToken),
+        static result => new ConditionalResult(result is { Succeeded: true, Responses: [{ Deleted: > 0 }] }, result.Revision));
+
+    private static Txn GetsOf(IEnumerable<StoreBytes> keys)
+    {
+        TxnOperation[] gets = [.. keys.Select(static key => Txn.Get(KeyRange.Key(key)))];
+        return gets.Length <= StoreLimits.OperationsMax ? Txn.Do(gets) : throw new InvalidRequestException(
+            $"GetManyAsync reads at most {StoreLimits.OperationsMax} keys, not {gets.Length}. Ask for fewer, or read a range.", ErrorCodes.TooLarge);
+    }
+
+    /// <summary>The result is made without the pool, so that a caller may block on it as on the client's own.</summary>
+    private static async Call<TResult> CallAsync<T, TResult>(IKeyValueClient client, Func<ValueTask<T>> call, Func<T, TResult> resultOf)
     {
         ArgumentNullException.ThrowIfNull(client);
-        TxnResult result = await client.CommitAsync(Txn.If(condition).Then(Txn.Delete(key)), null, cancellationToken).ConfigureAwait(false);
-        return new ConditionalResult(result is { Succeeded: true, Responses: [{ Deleted: > 0 }] }, result.Revision);
+        return resultOf(await Call.Of(call()));
     }
 }

@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Store;
@@ -48,31 +47,6 @@ public sealed class KeyLeaseTests(CoordinationNode node) : IClassFixture<Coordin
     }
 
     [Fact]
-    public async Task A_lease_counts_from_when_its_last_renewal_was_sent_even_while_the_next_ones_hang()
-    {
-        Channel<TaskCompletionSource<LeaseInfo?>> renewals = Channel.CreateUnbounded<TaskCompletionSource<LeaseInfo?>>();
-        _client.Renew = (_, _) =>
-        {
-            var answer = new TaskCompletionSource<LeaseInfo?>();
-            renewals.Writer.TryWrite(answer);
-            return new(answer.Task);
-        };
-        await using KeyLease lease = await GrantAsync();
-        await _time.MoveToTimerAsync(Seconds(100));
-        TaskCompletionSource<LeaseInfo?> slow = await renewals.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.Patience);
-        await EngineCluster.UntilAsync(() => _time.HasTimerAt(Seconds(150)));
-
-        _time.MoveTo(Seconds(250));
-        slow.SetResult(new LeaseInfo(lease.Id, TimeToLive, TimeToLive));
-        await EngineCluster.UntilAsync(() => !_time.HasTimerAt(Seconds(270)));
-
-        _time.MoveTo(Seconds(369));
-        Assert.False(lease.Lost.IsCancellationRequested);
-        _time.MoveTo(Seconds(370));
-        Assert.True(lease.Lost.IsCancellationRequested);
-    }
-
-    [Fact]
     public async Task A_lease_is_lost_as_soon_as_a_renewal_finds_it_revoked()
     {
         await using KeyLease lease = await GrantAsync();
@@ -114,6 +88,36 @@ public sealed class KeyLeaseTests(CoordinationNode node) : IClassFixture<Coordin
     }
 
     [Fact]
+    public async Task A_revocation_that_an_outage_has_failed_goes_on_after_the_disposal()
+    {
+        bool isDown = true;
+        _client.Revoke = (id, token) => Volatile.Read(ref isDown) ? throw new NoLeaderException("The cluster is down.") : node.Store.RevokeLeaseAsync(id, token);
+        KeyLease lease = await GrantAsync();
+        await lease.DisposeAsync();
+        Assert.NotNull(await node.Store.GetLeaseAsync(lease.Id));
+
+        Volatile.Write(ref isDown, false);
+        _time.MoveTo(Seconds(10));
+
+        await EngineCluster.UntilAsync(async () => await node.Store.GetLeaseAsync(lease.Id) is null);
+    }
+
+    [Fact]
+    public async Task A_callback_that_blocks_delays_the_loss_of_no_other_lease()
+    {
+        var mayReturn = new TaskCompletionSource();
+        _client.Renew = (_, _) => MeddlingClient.Hang<LeaseInfo?>();
+        await using KeyLease first = await GrantAsync(), second = await GrantAsync();
+        first.Lost.Register(() => mayReturn.Task.Wait(EngineCluster.Patience * 2));
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(second.Lost);
+
+        await Task.Run(() => _time.MoveTo(Seconds(270))).WaitAsync(EngineCluster.Patience);
+
+        await CoordinationNode.UntilCancelledAsync(linked.Token);
+        mayReturn.SetResult();
+    }
+
+    [Fact]
     public async Task A_client_that_cannot_renew_knows_of_the_loss_before_the_store_deletes_its_keys()
     {
         _client.Renew = (_, _) => MeddlingClient.Hang<LeaseInfo?>();
@@ -129,5 +133,5 @@ public sealed class KeyLeaseTests(CoordinationNode node) : IClassFixture<Coordin
 
     private static TimeSpan Seconds(double count) => TimeSpan.FromSeconds(count);
 
-    private Task<KeyLease> GrantAsync() => KeyLease.GrantAsync(_client, TimeToLive, _time, CancellationToken.None);
+    private Task<KeyLease> GrantAsync() => KeyLease.GrantAsync(_client, TimeToLive, _time, CancellationToken.None).AsTask();
 }

@@ -11,15 +11,22 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
 
     private readonly IKeyValueClient _store = node.Store;
 
-    [Fact]
-    public async Task An_ordinary_key_under_the_name_is_named_and_not_waited_for()
+    [Theory]
+    [InlineData("users", false)]
+    [InlineData("sessions", true)]
+    public async Task An_ordinary_key_under_the_name_is_named_and_not_taken_for_a_holder(string name, bool expires)
     {
-        await _store.PutAsync("users/1", "ada");
+        await _store.PutAsync($"{name}/1", "ada", new PutOptions { TimeToLive = expires ? TimeToLive : null });
 
-        var error = await Assert.ThrowsAsync<InvalidRequestException>(() => LockAsync(_store, "users"));
+        Func<Task>[] uses = [() => LockAsync(_store, name), () => _store.CampaignAsync(name, "me").AsTask(), () => _store.GetElectionLeaderAsync(name).AsTask()];
 
-        Assert.Contains("users/1", error.Message, StringComparison.Ordinal);
-        Assert.Equal(["users/1"], await node.QueueOfAsync("users"));
+        foreach (Func<Task> use in uses)
+        {
+            var error = await Assert.ThrowsAsync<InvalidRequestException>(() => use().WaitAsync(EngineCluster.Patience));
+            Assert.Contains($"{name}/1", error.Message, StringComparison.Ordinal);
+        }
+
+        Assert.Equal([$"{name}/1"], await node.QueueOfAsync(name));
     }
 
     [Fact]

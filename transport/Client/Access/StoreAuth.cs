@@ -103,9 +103,7 @@ public sealed class StoreAuth
     private async Call<bool> SetPasswordAsync(AccessCommand command, string? password, CancellationToken cancellationToken)
     {
         if (password is null) return await SendAsync(command, cancellationToken);
-        int iterations = Iterations;
-        Task<PasswordHash> hashing = Task.Factory.StartNew(() => Hash(password, iterations), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        return await SendAsync(command with { Password = await Call.Of(new ValueTask<PasswordHash>(hashing)) }, cancellationToken);
+        return await SendAsync(command with { Password = await Call.Of(OwnThread.RunAsync(() => Hash(password, Iterations))) }, cancellationToken);
     }
 
     /// <summary>Slow on purpose.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using DEngine.Threads;
 
 namespace DEngine.Connection;
 
@@ -31,7 +32,7 @@ internal sealed class NameResolver(Func<string, IPAddress[]> lookUp)
             if (_lookups.TryGetValue(host, out Task<IPAddress[]>? known)) return known;
 
             // On its own thread: the framework's asynchronous call blocks a thread of the pool, which all sockets need.
-            Task<IPAddress[]> lookup = Task.Factory.StartNew(() => lookUp(host), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            Task<IPAddress[]> lookup = OwnThread.RunAsync(() => lookUp(host));
             _lookups.Add(host, lookup);
             _ = ForgetAsync(host, lookup);
             return lookup;
@@ -44,11 +45,10 @@ internal sealed class NameResolver(Func<string, IPAddress[]> lookUp)
         lock (_gate) return _lookups.GetValueOrDefault(host) is { IsCompleted: false };
     }
 
-    private async Task ForgetAsync(string host, Task lookup)
+    private async Call<bool> ForgetAsync(string host, Task lookup)
     {
         long start = Stopwatch.GetTimestamp();
-        await lookup.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (lookup.IsCompletedSuccessfully && Stopwatch.GetElapsedTime(start) >= SlowTime) await Task.Delay(KeepTime).ConfigureAwait(false);
-        lock (_gate) _lookups.Remove(host);
+        if (await Call.After(lookup) && Stopwatch.GetElapsedTime(start) >= SlowTime) await Call.After(Task.Delay(KeepTime, TimerThread.Shared));
+        lock (_gate) return _lookups.Remove(host);
     }
 }

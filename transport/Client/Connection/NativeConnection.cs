@@ -11,7 +11,7 @@ using DEngine.Threads;
 
 namespace DEngine.Connection;
 
-/// <summary>Gets what comes over a <see cref="NativeConnection"/>. On the connection's receiving task, one call at a time; must not block.</summary>
+/// <summary>Gets what comes over a <see cref="NativeConnection"/>. On the connection's thread, one call at a time; must not block.</summary>
 internal interface INativeReceiver
 {
     /// <summary>An answer to a command; the reply is valid during the call only.</summary>
@@ -28,11 +28,16 @@ internal interface INativeReceiver
     {
     }
 
+    /// <summary>All that has arrived together has been handed over.</summary>
+    void OnReceived()
+    {
+    }
+
     /// <summary>The connection is over: what was not answered will not be. Once.</summary>
     void OnClosed(NativeConnection connection, string reason);
 }
 
-/// <summary>The client's end of a native connection. Requests are gathered and sent together; any thread may send.</summary>
+/// <summary>The client's end of a native connection. Requests are gathered and sent together; any thread may send. It needs no thread of the pool.</summary>
 internal sealed class NativeConnection : IAsyncDisposable
 {
     private const int PendingBytesMax = 64 << 20;
@@ -43,18 +48,12 @@ internal sealed class NativeConnection : IAsyncDisposable
     private readonly INativeReceiver _receiver;
     private readonly IStoreResponseHandler? _store;
     private readonly ConnectionOptions _options;
-    private readonly Lock _gate = new();
-    private readonly AsyncSignal<RealThreads> _work = new();
-    private FrameBuffer _pending;
-    private FrameBuffer _sending;
+    private readonly RequestSender _sender;
+    private readonly TaskCompletionSource _ended = new();
     private int _requestsSinceAnswer;
     private volatile bool _hasManyCallers;
-    private volatile bool _isClosed;
-    private volatile bool _isFinishing;
-    private Task _receiving = Task.CompletedTask;
-    private Task _writing = Task.CompletedTask;
 
-    private NativeConnection(Stream stream, ServerHello answer, INativeReceiver receiver, ConnectionOptions options)
+    private NativeConnection(DirectStream wire, Stream stream, ServerHello answer, INativeReceiver receiver, ConnectionOptions options)
     {
         _stream = stream;
         _receiver = receiver;
@@ -64,8 +63,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         Directory = answer.Directory.Directory;
         History = answer.Directory.History;
         FrameBytesMax = Math.Min(answer.FrameBytesMax, options.ClientFrameBytesMax);
-        _pending = new FrameBuffer(FrameBytesMax);
-        _sending = new FrameBuffer(FrameBytesMax);
+        _sender = new RequestSender(wire, stream, FrameBytesMax);
     }
 
     /// <summary>The node at the other end.</summary>
@@ -89,7 +87,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     /// <param name="cancellationToken">Ends the attempt.</param>
     /// <exception cref="System.Net.Sockets.SocketException">There is no answer.</exception>
     /// <exception cref="IOException">What answers is no node, or does not want this client; the message says why.</exception>
-    public static async Task<NativeConnection> ConnectAsync(
+    public static async Call<NativeConnection> ConnectAsync(
         string host, int port, string clusterId, INativeReceiver receiver, ConnectionOptions options, CancellationToken cancellationToken)
     {
         var hello = new ClientHello
@@ -102,18 +100,16 @@ internal sealed class NativeConnection : IAsyncDisposable
             Target = NodeId.None,
             FrameBytesMax = options.ClientFrameBytesMax,
         };
-        GreetedConnection greeted = await TcpSockets.ConnectAsync(host, port, hello, options, cancellationToken).ConfigureAwait(false);
-        ServerHello answer = greeted.Answer;
+        (DirectStream wire, Stream stream, ServerHello answer) = await DirectDialer.ConnectAsync(host, port, hello, options, cancellationToken);
         if (answer.Status != HandshakeStatus.Ok)
         {
-            await greeted.Stream.DisposeAsync().ConfigureAwait(false);
+            stream.Dispose();
             string reason = answer.Status == HandshakeStatus.Full ? "it has as many connections as it may" : $"{answer.Status}";
             throw new IOException($"node {answer.Node.Value} of cluster \"{answer.ClusterId}\" refuses: {reason}");
         }
 
-        var connection = new NativeConnection(greeted.Stream, answer, receiver, options);
-        connection._receiving = connection.ReceiveAsync();
-        connection._writing = connection.WriteAsync();
+        var connection = new NativeConnection(wire, stream, answer, receiver, options);
+        OwnThread.Start("dengine-client", connection.Receive);
         return connection;
     }
 
@@ -127,27 +123,26 @@ internal sealed class NativeConnection : IAsyncDisposable
     public bool TrySend<TMessage>(in TMessage message, ReadOnlySpan<byte> attached)
         where TMessage : struct, IMessage<TMessage>
     {
-        lock (_gate)
+        lock (_sender.Gate)
         {
             if (!MaySend(attached.Length)) return false;
-            MessageEncoder.Write(_pending, message, new(attached));
-            _requestsSinceAnswer++;
+            MessageEncoder.Write(_sender.Pending, message, new(attached));
         }
 
-        _work.SetAndRun();
+        Flush();
         return true;
     }
 
     /// <inheritdoc cref="TrySendCommand"/>
     public bool TrySendScan(in ClientScan scan, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after)
     {
-        lock (_gate)
+        lock (_sender.Gate)
         {
             if (!MaySend(prefix.Length + after.Length)) return false;
-            MessageEncoder.Write(_pending, scan, prefix, !after.IsEmpty, after);
+            MessageEncoder.Write(_sender.Pending, scan, prefix, !after.IsEmpty, after);
         }
 
-        _work.Set();
+        Flush();
         return true;
     }
 
@@ -160,10 +155,10 @@ internal sealed class NativeConnection : IAsyncDisposable
     /// <summary>Names the span of the request of so many bytes that the caller sends next, and leaves with that. A node of release 0.1 is told nothing.</summary>
     public void Announce(in ClientTrace span, int payloadBytes)
     {
-        lock (_gate)
+        lock (_sender.Gate)
         {
-            if (_store is null || !MaySend(payloadBytes) || _pending.Length > PendingBytesMax / 2) return;
-            MessageEncoder.Write(_pending, span);
+            if (_store is null || !MaySend(payloadBytes) || _sender.Pending.Length > PendingBytesMax / 2) return;
+            MessageEncoder.Write(_sender.Pending, span);
         }
     }
 
@@ -173,79 +168,46 @@ internal sealed class NativeConnection : IAsyncDisposable
     public void Send<TMessage>(in TMessage message)
         where TMessage : struct, IMessage<TMessage>
     {
-        if (_isClosed) return;
-        lock (_gate) MessageEncoder.Write(_pending, message);
-        _work.Set();
-    }
-
-    /// <summary>Gives the node a moment to take what waits, and to hang up.</summary>
-    public async Task FinishAsync()
-    {
-        _isFinishing = true;
-        _work.Set();
-        await _receiving.WaitAsync(LastFramesTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_sender.IsClosed) return;
+        lock (_sender.Gate) MessageEncoder.Write(_sender.Pending, message);
+        _sender.Flush(isAlone: false);
     }
 
     /// <summary>Closes the connection; the receiver is told.</summary>
-    public async ValueTask DisposeAsync()
+    /// <param name="isOrderly">Gives the node a moment to take what waits, and to hang up.</param>
+    public async Call<bool> CloseAsync(bool isOrderly = false)
     {
-        Close();
-        await _receiving.ConfigureAwait(false);
-        await _writing.ConfigureAwait(false);
+        if (isOrderly)
+        {
+            _sender.End();
+            await Call.After(_ended.Task.WaitAsync(LastFramesTime, TimerThread.Shared));
+        }
+
+        _sender.Close();
+        return await Call.After(_ended.Task);
     }
+
+    /// <inheritdoc cref="CloseAsync" path="/summary"/>
+    public ValueTask DisposeAsync() => new(CloseAsync().AsTask());
 
     private bool MaySend(int payloadBytes) =>
-        !_isClosed && payloadBytes <= FrameFormat.PayloadBytesMax(FrameBytesMax) && _pending.Length <= PendingBytesMax;
+        !_sender.IsClosed && payloadBytes <= FrameFormat.PayloadBytesMax(FrameBytesMax) && _sender.Pending.Length <= PendingBytesMax;
 
-    private void Close()
+    /// <summary>After a request. Its caller is alone if no other has asked since the last answer, and that came alone.</summary>
+    private void Flush() => _sender.Flush(isAlone: Interlocked.Increment(ref _requestsSinceAnswer) == 1 && !_hasManyCallers);
+
+    private void Receive()
     {
-        _isClosed = true;
-        _stream.Dispose();
-        _work.Set();
-    }
-
-    private async Task WriteAsync()
-    {
-        try
-        {
-            while (!_isClosed)
-            {
-                await _work.WaitAsync().ConfigureAwait(false);
-
-                // A lone caller sends on its own thread. Else the pool's common queue lets the others add their requests first.
-                if (_hasManyCallers || Volatile.Read(ref _requestsSinceAnswer) > 1) await default(CommonQueue);
-                bool isLast = _isFinishing;
-                while (TakePending() && !_isClosed) await _stream.WriteAsync(_sending.WrittenMemory).ConfigureAwait(false);
-                if (isLast) await TcpSockets.EndSendingAsync(_stream).ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            Close();
-        }
-    }
-
-    private bool TakePending()
-    {
-        lock (_gate)
-        {
-            _sending.Reset();
-            (_pending, _sending) = (_sending, _pending);
-            return _sending.Length > 0;
-        }
-    }
-
-    private async Task ReceiveAsync()
-    {
-        // Off the caller's stack: answers may be handled inside.
-        await Task.Yield();
         string reason = "closed by the other side";
         try
         {
+            // The stream blocks, so the task has ended when it is returned.
             using var reader = new FrameReader(_stream, _options.ClientFrameBytesMax, default);
-            while (await reader.ReceiveAsync().ConfigureAwait(false))
+            while (!_sender.IsClosed && reader.ReceiveAsync().AsTask().GetAwaiter().GetResult())
             {
-                if (Handle(reader) is not { } fault) continue;
+                string? fault = Handle(reader);
+                _receiver.OnReceived();
+                if (fault is null) continue;
                 reason = fault;
                 break;
             }
@@ -257,8 +219,10 @@ internal sealed class NativeConnection : IAsyncDisposable
             reason = TcpSockets.ReasonOf(error);
         }
 
-        Close();
+        _sender.Close();
+        _stream.Dispose();
         _receiver.OnClosed(this, reason);
+        _ended.SetResult();
     }
 
     private string? Handle(FrameReader reader)

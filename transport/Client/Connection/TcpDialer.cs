@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using DEngine.Threads;
 using DEngine.Tls;
 
 namespace DEngine.Connection;
@@ -37,7 +38,7 @@ internal static class TcpDialer
         async Task<T> OpenAndGreetAsync(Socket socket, CancellationToken lost)
         {
             Stream stream = options.Tls is { } tls
-                ? await WithinTimeoutAsync(options, deadline => tls.SecureAsync(socket, host, deadline), lost).ConfigureAwait(false)
+                ? await WithinTimeoutAsync(options, TimeProvider.System, deadline => tls.SecureAsync(new MovableStream(socket), host, deadline), lost).ConfigureAwait(false)
                 : new NetworkStream(socket, ownsSocket: true);
             try
             {
@@ -55,9 +56,16 @@ internal static class TcpDialer
     /// <exception cref="SocketException">The name cannot be resolved, or no address takes the connection.</exception>
     /// <exception cref="IOException">The look-up or the other side is too slow, or the greeting has failed.</exception>
     public static async Task<(Socket Socket, T Answer)> DialAsync<T>(
-        string host, int port, ConnectionOptions options, Func<Socket, CancellationToken, Task<T>> greet, CancellationToken cancellationToken)
+        string host, int port, ConnectionOptions options, Func<Socket, CancellationToken, Task<T>> greet, CancellationToken cancellationToken) =>
+        await RaceAsync(host, port, options, TimeProvider.System, (target, lost) => AttemptAsync(target, options, greet, lost), cancellationToken);
+
+    /// <summary>The first <paramref name="attempt"/> that succeeds. It needs the pool only if that or <paramref name="time"/> does.</summary>
+    /// <inheritdoc cref="DialAsync" path="/exception"/>
+    public static async Call<(Socket Socket, T Answer)> RaceAsync<T>(
+        string host, int port, ConnectionOptions options, TimeProvider time, Func<IPEndPoint, CancellationToken, Task<(Socket Socket, T Answer)>> attempt,
+        CancellationToken cancellationToken)
     {
-        var untried = new Queue<IPAddress>(await FindTargetsAsync(host, options, cancellationToken).ConfigureAwait(false));
+        var untried = new Queue<IPAddress>(await FindTargetsAsync(host, options, time, cancellationToken));
         using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         List<Task<(Socket Socket, T Answer)>> running = [];
         Exception? failure = null;
@@ -65,11 +73,9 @@ internal static class TcpDialer
         {
             while (untried.Count + running.Count > 0)
             {
-                if (untried.TryDequeue(out IPAddress? address)) running.Add(AttemptAsync(new IPEndPoint(address, port), options, greet, race.Token));
-                Task any = Task.WhenAny(running);
-                await any.WaitAsync(untried.Count > 0 ? Stagger : Timeout.InfiniteTimeSpan, CancellationToken.None)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (running.Find(attempt => attempt.IsCompleted) is not { } ended) continue;
+                if (untried.TryDequeue(out IPAddress? address)) running.Add(attempt(new IPEndPoint(address, port), race.Token));
+                await Call.After(Task.WhenAny(running).WaitAsync(untried.Count > 0 ? Stagger : Timeout.InfiniteTimeSpan, time, CancellationToken.None));
+                if (running.Find(static one => one.IsCompleted) is not { } ended) continue;
                 running.Remove(ended);
                 try
                 {
@@ -85,21 +91,34 @@ internal static class TcpDialer
         }
         finally
         {
-            await race.CancelAsync().ConfigureAwait(false);
+            race.Cancel();
             foreach (Task<(Socket Socket, T Answer)> loser in running)
             {
-                await ((Task)loser).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (loser.IsCompletedSuccessfully) (await loser.ConfigureAwait(false)).Socket.Dispose();
+                if (await Call.After(loser)) loser.Result.Socket.Dispose();
             }
         }
     }
 
+    /// <exception cref="SocketException">This machine has no addresses of the target's family.</exception>
+    public static Socket SocketFor(IPEndPoint target) => target.AddressFamily == AddressFamily.InterNetworkV6 && !Socket.OSSupportsIPv6
+        ? throw new SocketException((int)SocketError.AddressFamilyNotSupported)
+        : new Socket(SocketType.Stream, ProtocolType.Tcp);
+
+    public static void OnConnected(Socket socket, ConnectionOptions options)
+    {
+        TcpSockets.Prepare(socket, options);
+
+        // If no process listens on a port of the machine's own dynamic range, a socket that dials it can be connected to itself.
+        if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint)) throw new IOException("no process listens there");
+    }
+
     /// <summary>Runs a step of an attempt within the connect timeout.</summary>
     /// <exception cref="IOException">The time is over.</exception>
-    public static async Task<T> WithinTimeoutAsync<T>(ConnectionOptions options, Func<CancellationToken, Task<T>> step, CancellationToken cancellationToken)
+    public static async Task<T> WithinTimeoutAsync<T>(
+        ConnectionOptions options, TimeProvider time, Func<CancellationToken, Task<T>> step, CancellationToken cancellationToken)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(options.ConnectTimeout);
+        using var timeout = new CancellationTokenSource(options.ConnectTimeout, time);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         try
         {
             return await step(deadline.Token).ConfigureAwait(false);
@@ -117,11 +136,11 @@ internal static class TcpDialer
     };
 
     /// <summary>A wildcard address means this machine, as it does for curl.</summary>
-    private static async Task<IPAddress[]> FindTargetsAsync(string host, ConnectionOptions options, CancellationToken cancellationToken)
+    private static async Call<IPAddress[]> FindTargetsAsync(string host, ConnectionOptions options, TimeProvider time, CancellationToken cancellationToken)
     {
         try
         {
-            IPAddress[] found = await options.Names.ResolveAsync(host).WaitAsync(options.ConnectTimeout, cancellationToken).ConfigureAwait(false);
+            IPAddress[] found = await Call.Of(options.Names.ResolveAsync(host).WaitAsync(options.ConnectTimeout, time, cancellationToken));
             return found is [var only] && only.Equals(IPAddress.Any) ? [IPAddress.Loopback]
                 : found is [var any] && any.Equals(IPAddress.IPv6Any) ? [IPAddress.IPv6Loopback, IPAddress.Loopback]
                 : found;
@@ -135,15 +154,11 @@ internal static class TcpDialer
     private static async Task<(Socket Socket, T Answer)> AttemptAsync<T>(
         IPEndPoint target, ConnectionOptions options, Func<Socket, CancellationToken, Task<T>> greet, CancellationToken cancellationToken)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        Socket socket = SocketFor(target);
         try
         {
-            if (target.AddressFamily == AddressFamily.InterNetworkV6 && !Socket.OSSupportsIPv6) throw new SocketException((int)SocketError.AddressFamilyNotSupported);
-            await WithinTimeoutAsync(options, ConnectAsync, cancellationToken).ConfigureAwait(false);
-            TcpSockets.Prepare(socket, options);
-
-            // If no process listens on a port of the machine's own dynamic range, a socket that dials it can be connected to itself.
-            if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint)) throw new IOException("no process listens there");
+            await WithinTimeoutAsync(options, TimeProvider.System, ConnectAsync, cancellationToken).ConfigureAwait(false);
+            OnConnected(socket, options);
             return (socket, await greet(socket, cancellationToken).ConfigureAwait(false));
         }
         catch

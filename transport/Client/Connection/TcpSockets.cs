@@ -92,7 +92,8 @@ internal static class TcpSockets
             await turn.WaitAsync(lost).ConfigureAwait(false);
             try
             {
-                return (opened, await TcpDialer.WithinTimeoutAsync(options, deadline => GreetAsync(opened, hello, deadline), lost).ConfigureAwait(false));
+                return (opened, await TcpDialer.WithinTimeoutAsync(options, TimeProvider.System, deadline => GreetAsync(opened, hello, deadline), lost)
+                    .ConfigureAwait(false));
             }
             catch
             {
@@ -102,8 +103,8 @@ internal static class TcpSockets
         }
     }
 
-    /// <summary>Reads nothing beyond the answer: what follows it belongs to the connection. TLS cannot peek, and is read byte by byte from its own buffer.</summary>
-    private static async Task<ServerHello> GreetAsync(Stream stream, ClientHello hello, CancellationToken cancellationToken)
+    /// <summary>Reads nothing beyond the answer: what follows it belongs to the connection. A stream that cannot peek is read byte by byte.</summary>
+    public static async Task<ServerHello> GreetAsync(Stream stream, ClientHello hello, CancellationToken cancellationToken)
     {
         Socket? plain = (stream as NetworkStream)?.Socket;
         byte[] buffer = new byte[Handshake.HelloBytesMax];

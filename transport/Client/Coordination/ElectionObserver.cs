@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using DEngine.Protocol.Messages;
+using DEngine.Threads;
 
 namespace DEngine;
 
@@ -8,7 +9,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
 
-    public async ValueTask<KeyValueEntry?> GetLeaderAsync(CancellationToken cancellationToken) => (await ReadAsync(0, cancellationToken).ConfigureAwait(false)).Leader;
+    public async Call<KeyValueEntry?> GetLeaderAsync(CancellationToken cancellationToken) => (await ReadAsync(0, cancellationToken)).Leader;
 
     public async IAsyncEnumerable<KeyValueEntry?> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -66,10 +67,11 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
     }
 
     /// <summary>Every node that has reached a revision gives the same answer for it. Revision 0 is the present.</summary>
-    private async Task<Sighting> ReadAsync(long revision, CancellationToken cancellationToken)
+    private async Call<Sighting> ReadAsync(long revision, CancellationToken cancellationToken)
     {
         RangeOptions options = LockQueue.Owner with { Revision = revision, Consistency = revision == 0 ? ReadConsistency.Linearizable : ReadConsistency.Eventual };
-        RangeResult page = await client.GetRangeAsync(queue.Keys, options, cancellationToken).ConfigureAwait(false);
+        RangeResult page = await Call.Of(client.GetRangeAsync(queue.Keys, options, cancellationToken));
+        if (page.Entries is [var owner]) queue.ThrowUnlessContender(owner);
         return new Sighting(page.Entries is [var leader] ? leader : null, page.Revision);
     }
 

@@ -17,7 +17,7 @@ public sealed class KeyLeadership : IAsyncDisposable
     public long LeaseId => _owner.LeaseId;
 
     /// <summary>Cancelled when the lease is lost, the key is deleted, or the leader resigns.</summary>
-    public CancellationToken Lost => _owner.Lost;
+    public CancellationToken Lost => _owner.Loss.Token;
 
     /// <summary>For <see cref="Txn.If"/>: holds only while this leadership lasts.</summary>
     public TxnCondition IsHeld => _owner.HasKey;
@@ -25,9 +25,9 @@ public sealed class KeyLeadership : IAsyncDisposable
     /// <summary>Changes the leader's value without an election.</summary>
     /// <exception cref="KeyLockLostException">The leadership has ended; nothing was written.</exception>
     /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
-    public ValueTask ProclaimAsync(StoreBytes value, CancellationToken cancellationToken = default) => _owner.SetValueAsync(value, cancellationToken);
+    public ValueTask ProclaimAsync(StoreBytes value, CancellationToken cancellationToken = default) => new(_owner.SetValueAsync(value, cancellationToken).AsTask());
 
-    /// <summary>Lets the next candidate lead. Never throws, and waits 5 s at most: the leadership ends with its lease at the latest.</summary>
+    /// <summary>Lets the next candidate lead. Never throws, and waits 5 s at most: during an outage it goes on in the background.</summary>
     public ValueTask ResignAsync() => _owner.DisposeAsync();
 
     /// <summary>The same as <see cref="ResignAsync"/>.</summary>

@@ -1,4 +1,8 @@
 using System.Diagnostics;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Store;
+using DEngine.Threads;
 
 namespace DEngine;
 
@@ -11,35 +15,28 @@ public sealed class KeyLease : IAsyncDisposable
     /// <summary>How long a disposal waits for the cluster.</summary>
     internal static readonly TimeSpan DisposalTimeMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>The share of the time to live that the client relies on. The rest is for clocks that drift and timers that are late.</summary>
-    private const double TrustedShare = 0.9;
-
     private const int GrantsMax = 3;
 
-    /// <summary>A timer cannot wait for 50 days, so a longer lease is treated as one of this length.</summary>
-    private static readonly TimeSpan TimerMax = TimeSpan.FromDays(30);
-
-    private static readonly TimeSpan RetryPauseMax = TimeSpan.FromMilliseconds(250);
-
-    private readonly IKeyValueClient _client;
-    private readonly TimeSpan _trustedTime;
-    private readonly TimeSpan _interval;
-    private readonly ITimer _deadline;
+    private readonly StoreCaller _store;
+    private readonly IStoreChannel? _channel;
+    private readonly LeaseKeeper _keeper;
+    private readonly long _start;
+    private readonly ITimer _timer;
     private readonly Lock _gate = new();
-    private readonly CancellationTokenSource _ending = new();
-    private readonly CancellationTokenSource _lost = new();
-    private readonly Lazy<Task> _revocation;
+    private readonly TaskCompletionSource _revoked = new();
+    private readonly Lazy<Task> _disposal;
 
-    /// <summary>When the newest grant or renewal that succeeded was sent.</summary>
-    private long _renewedAt = long.MinValue;
-
-    private KeyLease(IKeyValueClient client, LeaseInfo granted, TimeProvider time)
+    private KeyLease(StoreCaller store, LeaseInfo granted, long sentAt, TimeProvider time)
     {
-        (_client, Id, TimeToLive, Time) = (client, granted.Id, granted.TimeToLive, time);
-        TimeSpan counted = TimeToLive < TimerMax ? TimeToLive : TimerMax;
-        (_trustedTime, _interval) = (counted * TrustedShare, counted / 3);
-        _deadline = time.CreateTimer(_ => End(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _revocation = new Lazy<Task>(RevokeAsync);
+        (_store, _channel, _start, Id, TimeToLive, Time) = (store, granted.Origin.Channel as IStoreChannel, sentAt, granted.Id, granted.TimeToLive, time);
+        _keeper = new LeaseKeeper(TimeToLive, TimeSpan.Zero, _channel?.History ?? default, time.GetElapsedTime(sentAt));
+        _timer = time.CreateTimer(_ => Step(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _disposal = new Lazy<Task>(() =>
+        {
+            Task waiting = Call.After(_revoked.Task, DisposalTimeMax, Time).AsTask();
+            Step(_keeper.Release);
+            return waiting;
+        });
     }
 
     /// <summary>For <see cref="PutOptions.Lease"/>.</summary>
@@ -50,45 +47,40 @@ public sealed class KeyLease : IAsyncDisposable
 
     /// <summary>
     /// Cancelled when the lease can no longer be relied on: no renewal sent within the last nine tenths of its time to live has succeeded, a renewal has found
-    /// it gone, or it has been disposed of. It is not renewed from then on.
+    /// it gone, the cluster has been restored or has accepted a loss, or it has been disposed of. It is not renewed from then on. Callbacks run on a thread that
+    /// is started for them, so they do not wait for the pool.
     /// </summary>
-    public CancellationToken Lost => _lost.Token;
+    public CancellationToken Lost => Loss.Token;
 
-    /// <summary>Cancelled just before <see cref="Lost"/>. It has none of the application's callbacks, which may block.</summary>
-    internal CancellationToken Ending => _ending.Token;
+    internal Loss Loss { get; } = new();
 
     internal TimeProvider Time { get; }
 
     internal LockTurns Turns { get; } = new();
 
-    private TimeSpan RetryPause => _interval / 8 < RetryPauseMax ? _interval / 8 : RetryPauseMax;
+    /// <summary>Revokes the lease, which deletes its keys. Never throws, and waits 5 s at most. During an outage the revocation goes on in the background.</summary>
+    public ValueTask DisposeAsync() => new(_disposal.Value);
 
-    /// <summary>Revokes the lease, which deletes its keys. Never throws, and waits 5 s at most: a lease that could not be revoked expires.</summary>
-    public ValueTask DisposeAsync()
+    internal static async Call<KeyLease> GrantAsync(IKeyValueClient client, TimeSpan timeToLive, TimeProvider time, CancellationToken cancellationToken)
     {
-        End();
-        return new ValueTask(_revocation.Value);
-    }
-
-    internal static async Task<KeyLease> GrantAsync(IKeyValueClient client, TimeSpan timeToLive, TimeProvider time, CancellationToken cancellationToken)
-    {
+        ArgumentNullException.ThrowIfNull(client);
+        var store = new StoreCaller(client);
         for (int grants = 1; ; grants++)
         {
             try
             {
                 long sentAt = time.GetTimestamp();
-                LeaseInfo granted = await client.GrantLeaseAsync(timeToLive, 0, cancellationToken).ConfigureAwait(false);
+                LeaseInfo granted = await store.CallAsync((calls, token) => calls.GrantLeaseAsync(timeToLive, 0, token), cancellationToken);
 
                 // A grant that has waited for an election would be lost as soon as it is returned.
                 if (time.GetElapsedTime(sentAt) > timeToLive / 3)
                 {
                     sentAt = time.GetTimestamp();
-                    _ = await client.RenewLeaseAsync(granted.Id, cancellationToken).ConfigureAwait(false) ?? throw new LeaseNotFoundException(granted.Id);
+                    _ = await store.CallAsync((calls, token) => calls.RenewLeaseAsync(granted.Id, token), cancellationToken) ?? throw new LeaseNotFoundException(granted.Id);
                 }
 
-                var lease = new KeyLease(client, granted, time);
-                lease.CountFrom(sentAt);
-                _ = lease.KeepAliveAsync(sentAt);
+                var lease = new KeyLease(store, granted, sentAt, time);
+                lease.Step();
                 return lease;
             }
             catch (DEngineException error) when (error is UnknownOutcomeException or LeaseNotFoundException)
@@ -101,72 +93,64 @@ public sealed class KeyLease : IAsyncDisposable
     }
 
     /// <summary>The pause before a request that depends on this lease is repeated.</summary>
-    internal Task PauseAsync(CancellationToken cancellationToken) => Task.Delay(RetryPause, Time, cancellationToken);
+    internal Call<bool> PauseAsync(CancellationToken cancellationToken) => Call.PauseAsync(_keeper.RetryPause, Time, cancellationToken);
 
-    private async Task KeepAliveAsync(long sentAt)
+    /// <summary>Gives the keeper an input and the time, and does what it wants.</summary>
+    private void Step(Action<TimeSpan>? input = null)
+    {
+        HistoryId history = _channel?.History ?? default;
+        LeaseSteps steps;
+        TimeSpan now;
+        lock (_gate)
+        {
+            now = Time.GetElapsedTime(_start);
+            _keeper.OnHistory(history);
+            input?.Invoke(now);
+            steps = _keeper.Tick(now);
+            _timer.Change(_keeper.NextDeadline - now ?? Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        }
+
+        // Also before a revocation: another thread may still be telling the holder.
+        if ((steps & (LeaseSteps.Lose | LeaseSteps.Revoke)) != 0) Loss.Announce();
+        if (steps.HasFlag(LeaseSteps.LeaveNode)) _channel?.LeaveSilentNode(_keeper.Patience);
+        if (steps.HasFlag(LeaseSteps.Renew)) _ = RenewAsync(now);
+        if (steps.HasFlag(LeaseSteps.Revoke)) _ = RevokeAsync();
+    }
+
+    private async Call<bool> RenewAsync(TimeSpan sentAt)
     {
         // Renewals are no part of the trace of the request that happened to ask for the lease.
         Activity.Current = null;
-        for (TimeSpan pause = Left(_interval, sentAt); ;)
-        {
-            await Task.Delay(pause, Time, Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (Ending.IsCancellationRequested) return;
-            sentAt = Time.GetTimestamp();
-            Task<bool> renewal = TryRenewAsync(sentAt);
-
-            // A slow renewal goes on beside the next one: either may save the lease.
-            await ((Task)renewal.WaitAsync(_interval / 2, Time, Lost)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            pause = !renewal.IsCompleted ? TimeSpan.Zero : await renewal.ConfigureAwait(false) ? Left(_interval, sentAt) : RetryPause;
-        }
-    }
-
-    private async Task<bool> TryRenewAsync(long sentAt)
-    {
-        using var outdated = new CancellationTokenSource(_trustedTime, Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(outdated.Token, Lost);
+        Action<TimeSpan> outcome;
         try
         {
-            if (await _client.RenewLeaseAsync(Id, either.Token).ConfigureAwait(false) is null) End();
-            else CountFrom(sentAt);
-            return true;
+            using var outdated = new CancellationTokenSource(_keeper.TrustedTime, Time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(outdated.Token, Loss.Ending);
+            LeaseInfo? renewed = await _store.CallAsync((calls, token) => calls.RenewLeaseAsync(Id, token), either.Token);
+            outcome = renewed is null ? _ => _keeper.OnGone() : now => _keeper.OnRenewed(sentAt, now);
         }
         catch (Exception)
         {
-            // Whatever the client or its decorator throws: only the deadline decides that the lease is lost.
-            return false;
+            // Whatever the client or its decorator throws.
+            outcome = now => _keeper.OnRenewalFailed(sentAt, now);
         }
+
+        Step(outcome);
+        return true;
     }
 
-    private void CountFrom(long sentAt)
+    private async Call<bool> RevokeAsync()
     {
-        lock (_gate)
+        try
         {
-            if (sentAt <= _renewedAt || Ending.IsCancellationRequested) return;
-            _renewedAt = sentAt;
-            _deadline.Change(Left(_trustedTime, sentAt), Timeout.InfiniteTimeSpan);
+            using var patience = new CancellationTokenSource(DisposalTimeMax, Time);
+            await _store.CallAsync((calls, token) => calls.RevokeLeaseAsync(Id, token), patience.Token);
         }
-    }
-
-    private TimeSpan Left(TimeSpan span, long since) => TimeSpan.FromTicks(Math.Max(0, (span - Time.GetElapsedTime(since)).Ticks));
-
-    private void End()
-    {
-        // Under the gate, so that a disposal does not revoke while another thread is still telling the locks.
-        lock (_gate)
+        catch (Exception error)
         {
-            _deadline.Dispose();
-            _ending.Cancel();
-
-            // The token is cancelled at once, and the application's callbacks run on another thread.
-            _ = _lost.CancelAsync();
+            if (LockContender.MayPass(error) || error is OperationCanceledException or StorageFullException) Step(_keeper.OnRevocationFailed);
         }
-    }
 
-    private async Task RevokeAsync()
-    {
-        using var patience = new CancellationTokenSource(DisposalTimeMax, Time);
-        await SendAsync().WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        async Task SendAsync() => await _client.RevokeLeaseAsync(Id, patience.Token).ConfigureAwait(false);
+        return _revoked.TrySetResult();
     }
 }

@@ -32,10 +32,16 @@ internal readonly struct LockQueue
 
     public static RangeOptions PredecessorOf(long createRevision) => Owner with { Descending = true, MaxCreateRevision = createRevision - 1, KeysOnly = true };
 
-    /// <summary>A key without a lease is no contender's, and would be waited for without end.</summary>
-    public InvalidRequestException BlockedBy(KeyValueEntry ordinary) => new(
-        $"The name \"{Name}\" cannot be locked: the key \"{ordinary.KeyText}\" is in its queue, has no lease, and so would never leave. "
-        + $"Choose a name under which there are no other keys, such as \"locks/{Name}\".");
+    /// <summary>Another key than a contender's would be waited for as long as it lives, or pass for the leader.</summary>
+    /// <exception cref="InvalidRequestException">The key is not the name, a slash and its own lease.</exception>
+    public void ThrowUnlessContender(KeyValueEntry entry)
+    {
+        if (entry.Lease != 0 && entry.Key.Span.SequenceEqual(KeyOf(entry.Lease))) return;
+        throw new InvalidRequestException(
+            $"The name \"{Name}\" is of no use for a lock or an election: the key \"{entry.KeyText}\" is in its queue, and "
+            + $"{(entry.Lease == 0 ? "has no lease" : "is not named after its lease")}, so it is no contender's. "
+            + $"Choose a name under which there are no other keys, such as \"locks/{Name}\".");
+    }
 
     public string KeyOf(KeyLease lease) => $"{Name}/{Hex(lease.Id)}";
 

@@ -1,4 +1,5 @@
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Threads;
@@ -9,6 +10,14 @@ namespace DEngine.Store;
 /// <remarks>Its calls complete without the pool, on a thread that holds no lock and that the application cannot block.</remarks>
 internal interface IStoreChannel
 {
+    /// <summary>Of the node that answers; none if it is not known. A restore and an accepted loss change it.</summary>
+    HistoryId History => HistoryId.None;
+
+    /// <summary>A request that cannot wait has had no answer for so long. A channel that has a choice of nodes may go to another.</summary>
+    void LeaveSilentNode(TimeSpan unanswered)
+    {
+    }
+
     /// <summary>Carries a <see cref="StoreCommand"/> through a session.</summary>
     /// <returns>The store's reply; null: the node or its leader has not taken the command.</returns>
     /// <exception cref="DEngineException">As for any write.</exception>

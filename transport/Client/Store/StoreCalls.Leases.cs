@@ -20,7 +20,7 @@ internal sealed partial class StoreCalls
         ThrowIf(TxnRules.MistakeOf(timeToLive));
         long timeToLiveMs = TxnCodec.Milliseconds(timeToLive);
         StoreReply reply = await ExecuteAsync(new StoreCommand.Grant(id, timeToLiveMs).Encode(), cancellationToken);
-        return Fresh(reply.Detail, timeToLiveMs) with { KeyCount = 0 };
+        return Fresh(reply.Detail, timeToLiveMs) with { KeyCount = 0, Origin = new(channel) };
     }
 
     public async Call<LeaseInfo?> RenewLeaseAsync(long id, CancellationToken cancellationToken)

@@ -52,6 +52,9 @@ internal static class Call
         return source.Call;
     }
 
+    /// <inheritdoc cref="Of{T}(ValueTask{T})"/>
+    public static Call<T> Of<T>(Task<T> task) => Of(new ValueTask<T>(task));
+
     /// <summary>Completes when the task has ended in any way.</summary>
     /// <returns>Whether it has succeeded.</returns>
     public static Call<bool> After(Task task)
@@ -61,6 +64,28 @@ internal static class Call
             ended => source.Complete(ended.Exception is null && !ended.IsCanceled), CancellationToken.None, TaskContinuationOptions.HideScheduler, AtOnce.Scheduler);
         return source.Call;
     }
+
+    /// <summary>As <see cref="Task.WaitAsync(CancellationToken)"/>, which needs the pool if the task sends its continuations there.</summary>
+    public static async Call<T> WaitAsync<T>(Task<T> task, CancellationToken cancellationToken)
+    {
+        var source = new CallSource<T>();
+        _ = task.ContinueWith(source.CompleteAs, CancellationToken.None, TaskContinuationOptions.HideScheduler, AtOnce.Scheduler);
+        using CancellationTokenRegistration leaving = cancellationToken.UnsafeRegister((_, token) => source.Fail(new OperationCanceledException(token)), null);
+        return await source.Call;
+    }
+
+    /// <summary>Completes when the task has ended in any way, or the time is over.</summary>
+    public static async Call<bool> After(Task task, TimeSpan patience, TimeProvider time)
+    {
+        using var timeout = new CancellationTokenSource(patience, time);
+        return await After(WaitAsync(After(task).AsTask(), timeout.Token).AsTask());
+    }
+
+    /// <exception cref="OperationCanceledException">The token has ended the pause.</exception>
+    public static async Call<bool> PauseAsync(TimeSpan pause, TimeProvider time, CancellationToken cancellationToken) =>
+        await After(Task.Delay(pause, time, cancellationToken)) ? true : throw new OperationCanceledException(cancellationToken);
+
+    public static async Call<TResult> Map<T, TResult>(Call<T> call, Func<T, TResult> resultOf) => resultOf(await call);
 
     public static Call<T> Failed<T>(Exception error)
     {

@@ -10,7 +10,7 @@ internal sealed class TimerThread : TimeProvider
     private readonly SortedSet<Timer> _timers = new(Comparer<Timer>.Create(static (one, other) => (one.Due, one.Number).CompareTo((other.Due, other.Number))));
     private long _lastNumber;
 
-    private TimerThread() => new Thread(Run) { IsBackground = true, Name = "dengine-timers" }.UnsafeStart();
+    private TimerThread() => OwnThread.Start("dengine-timers", Run);
 
     public static TimerThread Shared { get; } = new();
 

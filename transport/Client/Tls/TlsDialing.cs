@@ -1,9 +1,7 @@
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using DEngine.Connection;
 
 namespace DEngine.Tls;
 
@@ -22,16 +20,16 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
     /// <summary>A node that does not speak TLS is dialled again in clear text. One with a bad certificate never is.</summary>
     public bool AllowsClearText { get; init; }
 
-    /// <summary>Does the handshake. The stream owns the socket.</summary>
+    /// <summary>Does the handshake. The stream owns the wire.</summary>
     /// <exception cref="TlsException">It has failed.</exception>
-    public async Task<Stream> SecureAsync(Socket socket, string host, CancellationToken cancellationToken)
+    public async Task<Stream> SecureAsync(Stream wire, string host, CancellationToken cancellationToken)
     {
         // A node looks at its files every second. A client has no timer, and dials seldom.
         if (!IsNode) Certificates.Refresh();
         CertificateSet set = Certificates.Current;
         string? problem = null;
         bool isAnswered = false;
-        TlsStream stream = new(new MovableStream(socket));
+        TlsStream stream = new(wire);
         try
         {
             await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions

@@ -8,8 +8,9 @@ namespace DEngine.Tls;
 /// A TLS stream that any thread may close at any time, like a socket. A call that meets the closing fails with an <see cref="IOException"/>: the base class
 /// would throw an <see cref="InvalidOperationException"/>, which its callers take for a bug that stops the node.
 /// </summary>
-internal sealed class TlsStream(MovableStream wire) : SslStream(wire)
+internal sealed class TlsStream(Stream wire) : SslStream(wire)
 {
+    /// <summary>Of a node's connection.</summary>
     public MovableStream Wire => (MovableStream)InnerStream;
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)

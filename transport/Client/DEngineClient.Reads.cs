@@ -1,0 +1,112 @@
+using System.Diagnostics;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Wire.Bodies;
+using DEngine.Store;
+using DEngine.Threads;
+using DEngine.Tracing;
+
+namespace DEngine;
+
+/// <content>Reads under way.</content>
+public sealed partial class DEngineClient
+{
+    private readonly Dictionary<ulong, ReadTry> _reads = [];
+
+    private Call<ScanPage> ReadAsync(RemoteRead read, CancellationToken cancellationToken) =>
+        EngineActivities.HasListeners ? ReadTracedAsync(read, cancellationToken) : ReadUntracedAsync(read, _options.RequestTimeout, cancellationToken);
+
+    private Call<ScanPage> ReadUntracedAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken) =>
+        _options.User is null ? ReadOnceAsync(read, timeout, cancellationToken) : ReadAsUserAsync(read, timeout, cancellationToken);
+
+    private Call<ScanPage> ReadOnceAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        if (cancellationToken.IsCancellationRequested) return Call.Failed<ScanPage>(new OperationCanceledException(cancellationToken));
+        using (Enter())
+        {
+            if (WhyOver() is { } over) return Call.Failed<ScanPage>(over);
+            var attempt = new ReadTry(this, ++_nextId, read);
+            TimeSpan now = _clock.Now;
+            _reads.Add(attempt.Id, attempt);
+            _router.Read(attempt.Id, read.Consistency, now + timeout, now);
+            attempt.CancelBy(cancellationToken);
+            return attempt.Call;
+        }
+    }
+
+    /// <summary>Under the gate.</summary>
+    private void FailReads(Func<Exception> error)
+    {
+        foreach (ReadTry read in _reads.Values.ToArray()) read.End(error());
+    }
+
+    /// <summary>What a read asks for.</summary>
+    private sealed class RemoteRead
+    {
+        /// <summary>The key, or a scan's prefix; a copy, because the caller may use its buffer again.</summary>
+        public ReadOnlyMemory<byte> Key { get; init; }
+
+        public ReadOnlyMemory<byte> After { get; init; }
+
+        /// <summary>Of a scan; 0 for a get.</summary>
+        public int Limit { get; init; }
+
+        /// <summary>An encoded <see cref="StoreQuery"/>; empty for a get or a scan.</summary>
+        public ReadOnlyMemory<byte> Query { get; init; }
+
+        /// <summary>Of a query, once it has been answered.</summary>
+        public StoreAnswer? Answer { get; set; }
+
+        public ReadConsistency Consistency { get; init; }
+
+        public Activity? Span { get; set; }
+
+        public RequestSummary Summary =>
+            !Query.IsEmpty ? RequestSummary.Of(StoreCodec.TryReadQuery(Query)) : Limit > 0 ? new("scan", KeyRange.Prefix(Key)) : new("get", KeyRange.Key(Key));
+    }
+
+    /// <summary>A read in the router's hands. Under the gate; the first end counts.</summary>
+    private sealed class ReadTry(DEngineClient client, ulong id, RemoteRead read) : CallSource<ScanPage>, IDueAnswer
+    {
+        private CancellationTokenRegistration _registration;
+        private ScanPage? _page;
+        private Exception? _error;
+
+        public ulong Id => id;
+
+        public RemoteRead Read => read;
+
+        public IDueAnswer? Next { get; set; }
+
+        public void CancelBy(CancellationToken cancellationToken)
+        {
+            if (cancellationToken.CanBeCanceled && client._reads.ContainsKey(id))
+                _registration = cancellationToken.UnsafeRegister(static (state, cancelled) => ((ReadTry)state!).Cancel(cancelled), this);
+        }
+
+        public void End(Exception? error, ScanPage? page = null)
+        {
+            if (!client._reads.Remove(id)) return;
+            (_error, _page) = (error, page);
+            _registration.Unregister();
+            client._due.Add(this);
+        }
+
+        public void Deliver()
+        {
+            if (_error is null)
+            {
+                Complete(_page!);
+                return;
+            }
+
+            lock (client._gate) client._router.Forget(id);
+            Fail(_error);
+        }
+
+        private void Cancel(CancellationToken cancelled)
+        {
+            using (client.Enter()) End(new OperationCanceledException(cancelled));
+        }
+    }
+}
