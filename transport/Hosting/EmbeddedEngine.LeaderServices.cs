@@ -1,6 +1,7 @@
 using DEngine.Engine;
 using DEngine.Network.Service;
 using DEngine.Protocol.Members;
+using DEngine.Threads;
 using Microsoft.Extensions.Logging;
 
 namespace DEngine;
@@ -17,15 +18,15 @@ public sealed partial class EmbeddedEngine
     /// <summary>The term in which a service may run, and for how much longer at least; null: it may not.</summary>
     /// <param name="service">May hold up a hand-over from now on, whatever the answer, until <see cref="OnServiceEnded"/>.</param>
     /// <param name="cancellationToken">Gives null.</param>
-    internal async Task<(long Term, TimeSpan Left)?> RenewServiceAsync(object service, CancellationToken cancellationToken)
+    internal async Call<(long Term, TimeSpan Left)?> RenewServiceAsync(object service, CancellationToken cancellationToken)
     {
         if (!IsLeader || LeaderServices.IsClosed) return null;
         try
         {
-            (long term, TimeSpan? until) = await _loop.RenewServiceAsync(service, cancellationToken).ConfigureAwait(false);
+            (long term, TimeSpan? until) = await Call.WaitAsync(_loop.RenewServiceAsync(service).AsTask(), cancellationToken);
             return until - _clock.Now is { Ticks: > 0 } left ? (term, left) : null;
         }
-        catch (Exception over) when (over is ObjectDisposedException or OperationCanceledException)
+        catch (OperationCanceledException)
         {
             return null;
         }

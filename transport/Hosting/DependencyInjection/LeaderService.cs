@@ -8,8 +8,8 @@ using Microsoft.Extensions.Options;
 namespace DEngine.DependencyInjection;
 
 /// <summary>
-/// Runs a service while this node has a tenure (E5). A timer cancels it at the tenure's end, so a loop that hangs cannot keep it running. The service's code,
-/// its cancellation callbacks included, runs in tasks of its own, so a service that hangs cannot stop this supervisor.
+/// Runs a service while this node has a tenure (E5). A timer cancels it at the tenure's end, so a loop that hangs cannot keep it running. Neither that nor the
+/// renewals need the pool. The service runs in a task of its own, and its cancellation callbacks on a thread of their own, so neither can stop this supervisor.
 /// </summary>
 internal sealed class LeaderService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService>(
     EngineHost host, IServiceScopeFactory scopes, IOptions<LeaderServiceOptions> options, ILogger<TService> log) : BackgroundService
@@ -47,12 +47,13 @@ internal sealed class LeaderService<[DynamicallyAccessedMembers(DynamicallyAcces
     private async Task<Task?> LeadAsync(CancellationToken stoppingToken)
     {
         var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var tenure = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+        using var tenure = new CancellationTokenSource(Timeout.InfiniteTimeSpan, TimerThread.Shared);
+        using CancellationTokenRegistration stopping = stoppingToken.Register(tenure.Cancel);
         try
         {
             if (await RenewAsync(tenure, term: null).ConfigureAwait(false) is not { } term || !Engine.LeaderServices.TryAdd(over.Task)) return null;
-            Task kept = KeepAsync(tenure, term);
-            Task ended = RunUntilAsync(kept, term);
+            Task kept = KeepAsync(tenure, term).AsTask();
+            Task ended = RunUntilAsync(kept, term).AsTask();
             await kept.ConfigureAwait(false);
             await ended.WaitAsync(_stopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (ended.IsCompleted) return null;
@@ -68,16 +69,20 @@ internal sealed class LeaderService<[DynamicallyAccessedMembers(DynamicallyAcces
     }
 
     /// <summary>Renews a tenure until it is over.</summary>
-    private async Task KeepAsync(CancellationTokenSource tenure, long term)
+    private async Call<bool> KeepAsync(CancellationTokenSource tenure, long term)
     {
-        do await Task.Delay(Pause, tenure.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        while (!tenure.IsCancellationRequested && await RenewAsync(tenure, term).ConfigureAwait(false) is not null);
+        while (await Call.After(Task.Delay(Pause, TimerThread.Shared, tenure.Token)))
+        {
+            if (await RenewAsync(tenure, term) is null) break;
+        }
+
+        return true;
     }
 
     /// <returns>The term; null: there is no tenure, or it is of another term than the one that is named.</returns>
-    private async Task<long?> RenewAsync(CancellationTokenSource tenure, long? term)
+    private async Call<long?> RenewAsync(CancellationTokenSource tenure, long? term)
     {
-        if (await Engine.RenewServiceAsync(this, tenure.Token).ConfigureAwait(false) is not { } held || held.Term != (term ?? held.Term)) return null;
+        if (await Engine.RenewServiceAsync(this, tenure.Token) is not { } held || held.Term != (term ?? held.Term)) return null;
         tenure.CancelAfter(held.Left);
         return held.Term;
     }
@@ -114,12 +119,12 @@ internal sealed class LeaderService<[DynamicallyAccessedMembers(DynamicallyAcces
     }
 
     /// <summary>Completes when the service and its cancellation callbacks have ended.</summary>
-    private async Task RunUntilAsync(Task tenure, long term)
+    private async Call<bool> RunUntilAsync(Task tenure, long term)
     {
         using var stopping = new CancellationTokenSource();
         Task running = Task.Run(() => RunAsync(term, stopping.Token));
-        await tenure.ConfigureAwait(false);
-        await Task.WhenAll(stopping.CancelAsync(), running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Call.After(tenure);
+        return await Call.After(Task.WhenAll(OwnThread.RunAsync(stopping.Cancel), running));
     }
 
     private async Task RunAsync(long term, CancellationToken tenure)

@@ -1,15 +1,35 @@
 using DEngine.Core.EventLoop;
+using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
+using DEngine.Threads;
 
 namespace DEngine.Runtime.EventLoop;
 
 /// <content>The application's services that run on the leader only. Any thread.</content>
 public sealed partial class NodeLoop
 {
-    /// <summary>The term, and <see cref="RaftNode.RenewService"/>.</summary>
-    /// <exception cref="ObjectDisposedException">The loop has ended.</exception>
-    internal Task<(long Term, TimeSpan? Until)> RenewServiceAsync(object service, CancellationToken cancellationToken) =>
-        CallAsync((node, now) => (node.Raft.Term, node.Raft.RenewService(service, now)), cancellationToken);
+    /// <summary>The term, and <see cref="RaftNode.RenewService"/>; no tenure once the loop has ended. It completes on the loop, so it needs no thread of the pool.</summary>
+    internal Call<(long Term, TimeSpan? Until)> RenewServiceAsync(object service)
+    {
+        var tenure = new CallSource<(long, TimeSpan?)>();
+        if (!_inbox.Post(InboxItem.Action(Renew))) Renew(null, default);
+        return tenure.Call;
+
+        void Renew(Node? node, TimeSpan now)
+        {
+            (long, TimeSpan?) held = default;
+            try
+            {
+                if (node is null) return;
+                held = (node.Raft.Term, node.Raft.RenewService(service, now));
+                Counters.Update(node);
+            }
+            finally
+            {
+                tenure.Complete(held);
+            }
+        }
+    }
 
     /// <inheritdoc cref="RaftNode.OnServiceEnded"/>
     internal void PostServiceEnded(object service) => _inbox.Post(InboxItem.Action((node, _) => node?.Raft.OnServiceEnded(service)));
