@@ -11,20 +11,30 @@ internal sealed class StoreCache(IKeyValueClient store, string folder, TimeProvi
     private static readonly TimeSpan LeaseMin = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LeaseMax = TimeSpan.FromSeconds(9_000_000_000);
 
-    public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
+    public byte[]? Get(string key) => GetAsync(key, blocks: true, CancellationToken.None).GetAwaiter().GetResult();
 
-    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => SetAsync(key, value, options).GetAwaiter().GetResult();
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
+        SetAsync(key, value, options, blocks: true, CancellationToken.None).GetAwaiter().GetResult();
 
-    public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
+    public void Refresh(string key) => RefreshAsync(key, blocks: true, CancellationToken.None).GetAwaiter().GetResult();
 
-    public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
+    public void Remove(string key) => store.DeleteAsync(KeyOf(key)).AsTask().GetAwaiter().GetResult();
 
-    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
+    public Task<byte[]?> GetAsync(string key, CancellationToken token = default) => GetAsync(key, blocks: false, token);
+
+    public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default) =>
+        SetAsync(key, value, options, blocks: false, token);
+
+    public Task RefreshAsync(string key, CancellationToken token = default) => RefreshAsync(key, blocks: false, token);
+
+    public Task RemoveAsync(string key, CancellationToken token = default) => WriteAsync(store.DeleteAsync(KeyOf(key), token), token);
+
+    private async Task<byte[]?> GetAsync(string key, bool blocks, CancellationToken token)
     {
-        if (await ReadAsync(key, token).ConfigureAwait(false) is not var (record, lease)) return null;
+        if (await ReadAsync(key, blocks, token).ConfigureAwait(false) is not var (record, lease)) return null;
         try
         {
-            if (record.Slides) await WriteAsync(store.RenewLeaseAsync(lease, token), token).ConfigureAwait(false);
+            if (record.Slides) await WriteAsync(store.RenewLeaseAsync(lease, token).WaitIf(blocks), token).ConfigureAwait(false);
         }
         catch (DEngineException)
         {
@@ -34,7 +44,7 @@ internal sealed class StoreCache(IKeyValueClient store, string folder, TimeProvi
         return record.Value.ToArray();
     }
 
-    public async Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
+    private async Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, bool blocks, CancellationToken token)
     {
         ArgumentNullException.ThrowIfNull(value);
         ArgumentNullException.ThrowIfNull(options);
@@ -48,16 +58,14 @@ internal sealed class StoreCache(IKeyValueClient store, string folder, TimeProvi
         TimeSpan life = slides ? options.SlidingExpiration!.Value : absolute;
         var expiry = new PutOptions { TimeToLive = life > LeaseMax ? null : life < LeaseMin ? LeaseMin : life };
         var record = new CacheRecord(slides, absolute > LeaseMax ? long.MaxValue : now.UtcTicks + absolute.Ticks, value);
-        await WriteAsync(store.PutAsync(KeyOf(key), record.Encode(), expiry, token), token).ConfigureAwait(false);
+        await WriteAsync(store.PutAsync(KeyOf(key), record.Encode(), expiry, token).WaitIf(blocks), token).ConfigureAwait(false);
     }
 
-    public async Task RefreshAsync(string key, CancellationToken token = default)
+    private async Task RefreshAsync(string key, bool blocks, CancellationToken token)
     {
-        if (await ReadAsync(key, token).ConfigureAwait(false) is ({ Slides: true }, var lease))
-            await WriteAsync(store.RenewLeaseAsync(lease, token), token).ConfigureAwait(false);
+        if (await ReadAsync(key, blocks, token).ConfigureAwait(false) is ({ Slides: true }, var lease))
+            await WriteAsync(store.RenewLeaseAsync(lease, token).WaitIf(blocks), token).ConfigureAwait(false);
     }
-
-    public Task RemoveAsync(string key, CancellationToken token = default) => WriteAsync(store.DeleteAsync(KeyOf(key), token), token);
 
     /// <summary>Callers such as the session middleware know a cancellation only by its own exception.</summary>
     private static async Task WriteAsync<T>(ValueTask<T> write, CancellationToken token)
@@ -72,9 +80,9 @@ internal sealed class StoreCache(IKeyValueClient store, string folder, TimeProvi
         }
     }
 
-    private async ValueTask<(CacheRecord Record, long Lease)?> ReadAsync(string key, CancellationToken token)
+    private async ValueTask<(CacheRecord Record, long Lease)?> ReadAsync(string key, bool blocks, CancellationToken token)
     {
-        if ((await store.GetRangeAsync(KeyOf(key), null, token).ConfigureAwait(false)).Entries is not [var entry]) return null;
+        if ((await store.GetRangeAsync(KeyOf(key), null, token).WaitIf(blocks).ConfigureAwait(false)).Entries is not [var entry]) return null;
         var record = CacheRecord.Decode(entry);
         return time.GetUtcNow().UtcTicks < record.DeadlineTicks ? (record, entry.Lease) : null;
     }

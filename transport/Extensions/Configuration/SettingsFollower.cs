@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.Hosting;
 
 namespace DEngine.Extensions.Configuration;
@@ -12,10 +13,22 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
     private readonly TaskCompletionSource _firstRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Exception? _outage;
 
-    public override async Task StartAsync(CancellationToken cancellationToken)
+    public override Task StartAsync(CancellationToken cancellationToken) => StartAsync(options.StartTimeout, cancellationToken);
+
+    /// <summary>For a synchronous caller. The first read is on its thread, so a store that answers needs no thread of the pool.</summary>
+    public Task StartBlocking()
+    {
+        long start = Stopwatch.GetTimestamp();
+        using var patience = new CancellationTokenSource(options.StartTimeout);
+        if (ReadAsync(blocks: true, patience.Token).Exception?.InnerException is { } error && !OnFailure(error)) _firstRead.TrySetCanceled(CancellationToken.None);
+        if (options.StartTimeout == Timeout.InfiniteTimeSpan) return StartAsync(CancellationToken.None);
+        return StartAsync(TimeSpan.FromTicks(Math.Max(0, (options.StartTimeout - Stopwatch.GetElapsedTime(start)).Ticks)), CancellationToken.None);
+    }
+
+    private async Task StartAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         await base.StartAsync(CancellationToken.None).ConfigureAwait(false);
-        await _firstRead.Task.WaitAsync(options.StartTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _firstRead.Task.WaitAsync(timeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         if (_firstRead.Task.IsCompletedSuccessfully || options.Optional) return;
         await StopAsync(cancellationToken).ConfigureAwait(false);
@@ -36,9 +49,7 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
             catch (Exception error)
             {
                 if (stoppingToken.IsCancellationRequested) return;
-                if (error is not RevisionCompactedException && error.GetType() != _outage?.GetType()) options.OnError?.Invoke(error);
-                _outage = error;
-                bool isRefused = !ReadRetry.MayHelp(error);
+                bool isRefused = !OnFailure(error);
                 if (isRefused) _firstRead.TrySetCanceled(CancellationToken.None);
                 if (error is ObjectDisposedException) return;
                 await Task.Delay(isRefused ? PauseAfterRefusal : ReadRetry.Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -46,16 +57,17 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
         }
     }
 
+    /// <returns>Whether reading again may help.</returns>
+    private bool OnFailure(Exception error)
+    {
+        if (error is not RevisionCompactedException && error.GetType() != _outage?.GetType()) options.OnError?.Invoke(error);
+        _outage = error;
+        return ReadRetry.MayHelp(error);
+    }
+
     private async Task FollowAsync(CancellationToken stoppingToken)
     {
-        // A scan does not tell its revision, so it is given one.
-        var newest = new RangeOptions { Consistency = Consistency.Linearizable };
-        long revision = (await store.GetRangeAsync(_keys, newest with { Limit = 1, KeysOnly = true }, stoppingToken).ConfigureAwait(false)).Revision;
-        var stored = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        await foreach (KeyValueEntry entry in store.ScanAllAsync(_keys, newest with { Revision = revision }, stoppingToken).ConfigureAwait(false))
-            stored[NameOf(entry)] = entry.ValueText;
-        Publish(stored);
-        _firstRead.TrySetResult();
+        (SortedDictionary<string, string> stored, long revision) = await ReadAsync(blocks: false, stoppingToken).ConfigureAwait(false);
 
         bool isChanged = false;
         var following = new KeyWatchOptions { FromRevision = revision + 1, WithProgress = true };
@@ -73,6 +85,16 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
             Publish(stored);
             isChanged = false;
         }
+    }
+
+    private async Task<(SortedDictionary<string, string> Stored, long Revision)> ReadAsync(bool blocks, CancellationToken cancellationToken)
+    {
+        (List<KeyValueEntry> entries, long revision) = await store.ReadAllAsync(_keys, blocks, cancellationToken).ConfigureAwait(false);
+        var stored = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (KeyValueEntry entry in entries) stored[NameOf(entry)] = entry.ValueText;
+        Publish(stored);
+        _firstRead.TrySetResult();
+        return (stored, revision);
     }
 
     private string NameOf(KeyValueEntry entry) => entry.KeyText[folder.Length..];

@@ -9,7 +9,7 @@ internal sealed class UnhostedSettings : StoreSettings, IDisposable
     public UnhostedSettings(IKeyValueClient store, string folder, DEngineConfigurationOptions options) =>
         _follower = new SettingsFollower(store, folder, options, this);
 
-    public override void Load() => (_start ??= _follower.StartAsync(CancellationToken.None)).GetAwaiter().GetResult();
+    public override void Load() => (_start ??= _follower.StartBlocking()).GetAwaiter().GetResult();
 
     public void Dispose() => _follower.Dispose();
 }

@@ -7,8 +7,6 @@ namespace DEngine.Extensions.DataProtection;
 /// <summary>One key for each element, so that instances never overwrite each other. The contract is synchronous.</summary>
 internal sealed class KeyRingRepository(IKeyValueClient store, string folder) : IDeletableXmlRepository
 {
-    private static readonly RangeOptions Newest = new() { Consistency = Consistency.Linearizable };
-
     public IReadOnlyCollection<XElement> GetAllElements() => [.. Read().Select(stored => stored.Element)];
 
     public void StoreElement(XElement element, string friendlyName)
@@ -55,7 +53,7 @@ internal sealed class KeyRingRepository(IKeyValueClient store, string folder) : 
         }
     }
 
-    private StoredElement[] Read() => [.. store.ScanAllAsync(KeyRange.Prefix(folder), Newest).ToBlockingEnumerable().Select(Parse)];
+    private StoredElement[] Read() => [.. store.ReadAllAsync(KeyRange.Prefix(folder), blocks: true, CancellationToken.None).GetAwaiter().GetResult().Entries.Select(Parse)];
 
     private sealed class StoredElement(ReadOnlyMemory<byte> key, XElement element) : IDeletableElement
     {

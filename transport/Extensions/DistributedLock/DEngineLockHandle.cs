@@ -8,16 +8,11 @@ namespace DEngine;
 /// </summary>
 public sealed class DEngineLockHandle : IDistributedSynchronizationHandle
 {
-    private readonly KeyLock _place;
-    private readonly CancellationTokenSource _lost = new();
-    private readonly CancellationTokenRegistration _losing;
+    private readonly LockContender _place;
+    private readonly Loss _loss;
     private volatile bool _isDisposed;
 
-    internal DEngineLockHandle(KeyLock place)
-    {
-        _place = place;
-        _losing = place.Lost.Register(_lost.Cancel);
-    }
+    internal DEngineLockHandle(LockContender place) => (_place, _loss) = (place, new Loss(place.Loss));
 
     /// <summary>Cancelled when the lease cannot be renewed in time, or the key is deleted. Disposal does not cancel it.</summary>
     /// <exception cref="ObjectDisposedException">The lock has been released.</exception>
@@ -26,21 +21,21 @@ public sealed class DEngineLockHandle : IDistributedSynchronizationHandle
         get
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            return _lost.Token;
+            return _loss.Token;
         }
     }
 
     /// <summary>Higher than that of every caller that asked earlier.</summary>
-    public long FencingNumber => _place.FencingNumber;
+    public long FencingNumber => _place.CreateRevision;
 
     /// <summary>For <see cref="Txn.If"/>: holds only while this handle has the lock.</summary>
-    public TxnCondition IsHeld => _place.IsHeld;
+    public TxnCondition IsHeld => _place.HasKey;
 
-    /// <summary>Releases the lock. Never throws, and waits 5 s at most: the lock ends with its lease at the latest.</summary>
+    /// <summary>Releases the lock. Never throws, and waits 5 s at most: during an outage the release goes on in the background.</summary>
     public ValueTask DisposeAsync()
     {
         _isDisposed = true;
-        _losing.Unregister();
+        _loss.Detach();
         return _place.DisposeAsync();
     }
 

@@ -1,3 +1,4 @@
+using DEngine.Threads;
 using Medallion.Threading;
 
 namespace DEngine.Extensions.DistributedLock;
@@ -13,51 +14,52 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
 
     public int MaxCount => maxCount;
 
-    public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        AcquireAsync(timeout, cancellationToken).AsTask().GetAwaiter().GetResult();
+    public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellationToken) => TakeAsync(timeout, cancellationToken).GetResult();
 
-    public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
-        TryAcquireAsync(timeout, cancellationToken).AsTask().GetAwaiter().GetResult();
+    public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) => TryTakeAsync(timeout, cancellationToken).GetResult();
 
-    public async ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
-        ?? throw new TimeoutException($"The lock \"{name}\" has not become free within {timeout}.");
+    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) => TakeAsync(timeout, cancellationToken);
 
-    public async ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) => TryTakeAsync(timeout, cancellationToken);
+
+    private async Call<IDistributedSynchronizationHandle> TakeAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        await TryTakeAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken) ?? throw new TimeoutException($"The lock \"{name}\" has not become free within {timeout}.");
+
+    private async Call<IDistributedSynchronizationHandle?> TryTakeAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (timeout != Timeout.InfiniteTimeSpan && timeout.TotalMilliseconds is < 0 or > int.MaxValue)
             throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "It must be from zero to 24 days, or Timeout.InfiniteTimeSpan.");
-        using var patience = new CancellationTokenSource(timeout);
+        using var patience = new CancellationTokenSource(timeout, TimerThread.Shared);
 
         // A lock of a unique name is had at once. It brings the lease, the repetition after an unknown outcome, and the notice of a loss.
-        KeyLock place = await store.LockAsync($"{placePrefix}{Guid.NewGuid():N}", lease, cancellationToken).ConfigureAwait(false);
+        LockContender place = (await LockContender.AcquireAsync(store, $"{placePrefix}{Guid.NewGuid():N}", default, lease, waits: true, cancellationToken))!;
         bool isHeld = false;
         try
         {
-            using var aborted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, place.Lost);
-            isHeld = await WaitForTurnAsync(place, patience.Token, aborted.Token).ConfigureAwait(false);
+            using var aborted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, place.Loss.Ending);
+            isHeld = await WaitForTurnAsync(place, patience.Token, aborted.Token);
             return isHeld ? new DEngineLockHandle(place) : null;
         }
         catch (OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            return place.Lost.IsCancellationRequested ? throw PlaceLost() : null;
+            return place.Loss.Ending.IsCancellationRequested ? throw PlaceLost() : null;
         }
         finally
         {
-            if (!isHeld) await place.DisposeAsync().ConfigureAwait(false);
+            if (!isHeld) await Call.After(place.DisposeAsync().AsTask());
         }
     }
 
     /// <summary>The timeout ends only the wait for others, never a read, so a free lock is had with any timeout.</summary>
-    private async Task<bool> WaitForTurnAsync(KeyLock place, CancellationToken timeout, CancellationToken aborted)
+    private async Call<bool> WaitForTurnAsync(LockContender place, CancellationToken timeout, CancellationToken aborted)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(timeout, aborted);
         while (true)
         {
             try
             {
-                (TxnResponse older, long revision) = await ReadOlderAsync(place, aborted).ConfigureAwait(false);
+                (TxnResponse older, long revision) = await ReadOlderAsync(place, aborted);
                 aborted.ThrowIfCancellationRequested();
                 if (older.Entries.Count < maxCount && !older.More) return true;
                 if (timeout.IsCancellationRequested) return false;
@@ -65,24 +67,25 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
                 // There is no room until one of those just ahead leaves, so a release makes only the next in line read again.
                 HashSet<string> ahead = [.. older.Entries.Select(static rival => rival.KeyText)];
                 KeyRange awaited = maxCount == 1 ? older.Entries[0].Key : rivals;
-                await store.WatchAsync(awaited, new KeyWatchOptions { FromRevision = revision + 1, SkipPuts = true }, waiting.Token)
-                    .FirstAsync(batch => batch.Events.Any(left => ahead.Contains(left.Entry.KeyText)), waiting.Token).ConfigureAwait(false);
+                await new StoreCaller(store).UntilDeletedAsync(awaited, revision, left => ahead.Contains(left.KeyText), HasOneLeftAsync, waiting.Token);
+
+                async Call<bool> HasOneLeftAsync() => !ahead.IsSubsetOf((await ReadOlderAsync(place, aborted)).Older.Entries.Select(static rival => rival.KeyText));
             }
             catch (DEngineException error) when (ReadRetry.MayHelp(error) && !timeout.IsCancellationRequested)
             {
-                await Task.Delay(ReadRetry.Pause, aborted).ConfigureAwait(false);
+                await Call.PauseAsync(ReadRetry.Pause, TimerThread.Shared, aborted);
             }
         }
     }
 
-    private async Task<(TxnResponse Older, long Revision)> ReadOlderAsync(KeyLock place, CancellationToken aborted)
+    private async Call<(TxnResponse Older, long Revision)> ReadOlderAsync(LockContender place, CancellationToken aborted)
     {
         var nearest = new RangeOptions { OrderBy = RangeOrder.CreateRevision, Descending = true, KeysOnly = true, Limit = maxCount };
-        Txn read = Txn.If(place.IsHeld).Then(Txn.Get(rivals, nearest with { MaxCreateRevision = place.FencingNumber - 1 }));
-        TxnResult seen = await store.CommitAsync(read, Consistency.Linearizable, aborted).ConfigureAwait(false);
+        Txn read = Txn.If(place.HasKey).Then(Txn.Get(rivals, nearest with { MaxCreateRevision = place.CreateRevision - 1 }));
+        TxnResult seen = await new StoreCaller(store).CommitAsync(read, Consistency.Linearizable, aborted);
 
         // A cluster may be configured to ignore the consistency.
-        if (seen.Revision < place.FencingNumber) throw new NotReadyException($"The node lags behind the request for the lock \"{name}\". Ask again.");
+        if (seen.Revision < place.CreateRevision) throw new NotReadyException($"The node lags behind the request for the lock \"{name}\". Ask again.");
         if (!seen.Succeeded) throw PlaceLost();
         foreach (KeyValueEntry rival in seen.Responses[0].Entries)
         {

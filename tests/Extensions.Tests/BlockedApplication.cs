@@ -1,0 +1,193 @@
+using System.Collections.Concurrent;
+using DEngine.Configuration;
+using DEngine.Core.StateMachine;
+using Medallion.Threading;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
+
+namespace DEngine.Extensions.Tests;
+
+/// <summary>An application whose thread pool runs nothing. It writes a line when the test is to act.</summary>
+internal static class BlockedApplication
+{
+    private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(10);
+
+    public static int Run(string part, string connectionString)
+    {
+        Assert.True(ThreadPool.SetMinThreads(1, 1) && ThreadPool.SetMaxThreads(1, 1));
+        if (part == nameof(Lead)) return Lead();
+        BlockPool();
+        using DEngineClient client = DEngineClient.Connect(connectionString);
+        Action<DEngineClient> run = part switch
+        {
+            nameof(Call) => Call,
+            nameof(UseExtensions) => UseExtensions,
+            _ => Hold,
+        };
+        run(client);
+        return 0;
+    }
+
+    public static void Call(DEngineClient store)
+    {
+        byte[] large = new byte[1 << 20];
+        Random.Shared.NextBytes(large);
+        long first = Wait(store.PutAsync("a", "1"));
+        Assert.True(Wait(store.CompareAndSwapAsync("a", "1", "2")).Succeeded);
+        Assert.Equal("1", Wait(store.GetAtAsync("a", first))?.ValueText);
+        Assert.Equal("2", Assert.Single(Wait(store.ScanAsync("a")).Entries).ValueText);
+        Assert.Equal("2", Wait(store.CommitAsync(Txn.Do(Txn.Put("b", "3"), Txn.Get("a")))).Responses[1].Entry?.ValueText);
+        Assert.True(Wait(store.DeleteAsync("a")).Succeeded);
+        Assert.Null(Wait(store.GetAsync("a")));
+
+        // Together they are more than a socket takes at once.
+        Task.WaitAll(Enumerable.Range(0, 8).Select(n => store.PutAsync(new byte[] { 1, (byte)n }, large).AsTask()).ToArray());
+        Assert.Equal(large, Wait(store.GetAsync(new byte[] { 1, 7 }))?.Value.ToArray());
+
+        long lease = Wait(store.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
+        Assert.Equal((lease, lease), (Wait(store.RenewLeaseAsync(lease))?.Id, Wait(store.GetLeaseAsync(lease))?.Id));
+        Assert.True(Wait(store.RevokeLeaseAsync(lease)));
+        Assert.Throws<LeaseNotFoundException>(() => Wait(store.PutAsync("c", "4", new PutOptions { Lease = lease })));
+        Assert.Throws<OperationCanceledException>(() => Wait(store.GetAsync("b", null, new CancellationToken(canceled: true))));
+        Wait(store.CompactAsync(first));
+        store.Auth.AddUserAsync("ada", "a-password").Wait();
+        Assert.NotNull(store.Auth.GetUserAsync("ada").Result);
+    }
+
+    public static void UseExtensions(DEngineClient store)
+    {
+        ServiceProvider services = new ServiceCollection()
+            .AddSingleton<IKeyValueClient>(store).AddDEngineCache().AddDataProtection().PersistKeysToDEngine().Services.BuildServiceProvider();
+        IDistributedCache cache = services.GetRequiredService<IDistributedCache>();
+        cache.SetString("page", "cached", new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromHours(1) });
+        ConcurrentBag<string?> read = [];
+        OnThreads(200, () => read.Add(cache.GetString("page")));
+        Assert.Equal(Enumerable.Repeat("cached", 200), read);
+        cache.Refresh("page");
+        cache.Remove("page");
+        Assert.Null(cache.Get("page"));
+
+        IDataProtector protector = services.GetDataProtector("login");
+        Assert.Equal("ada", protector.Unprotect(protector.Protect("ada")));
+
+        Wait(store.PutAsync("config/colour", "red"));
+        Assert.Equal("red", new ConfigurationBuilder().AddDEngine(store).Build()["colour"]);
+
+        IDistributedLock busy = new DEngineLockProvider(store, timeToLive: TimeSpan.FromHours(1)).CreateLock("busy");
+        using (busy.Acquire()) Assert.Null(busy.TryAcquire(TimeSpan.FromMilliseconds(100)));
+        int holders = 0;
+        OnThreads(3, () =>
+        {
+            using IDistributedSynchronizationHandle held = busy.Acquire();
+            Assert.Equal(1, Interlocked.Increment(ref holders));
+            cache.SetString("work", "done");
+            Interlocked.Decrement(ref holders);
+        });
+
+        using IDistributedSynchronizationHandle deleted = busy.Acquire();
+        Wait(store.DeleteRangeAsync(KeyRange.Prefix("locks/")));
+        WaitForCallback(deleted.HandleLostToken);
+    }
+
+    public static void Hold(DEngineClient store)
+    {
+        KeyLock held = Wait(store.LockAsync("job", new KeyLockOptions { TimeToLive = TimeToLive }));
+        Console.WriteLine(store.ConnectedNode);
+        Console.ReadLine();
+        Outlive(store, TimeToLive * 1.5);
+        Assert.False(held.Lost.IsCancellationRequested);
+        Assert.NotNull(Wait(store.GetAsync(held.Key)));
+        Console.WriteLine("kept");
+        WaitForCallback(held.Lost);
+    }
+
+    /// <summary>A leader service outlasts many tenures, and is cancelled when its node's loop hangs.</summary>
+    public static int Lead()
+    {
+        DirectoryInfo directory = Directory.CreateTempSubdirectory("dengine-blocked-");
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddDEngine<Stuck>(options => Alone(options, directory.FullName)).AddLeaderHostedService<Service>();
+        IHost host = builder.Build();
+        host.Start();
+        CancellationToken tenure = Service.Started.Task.Result;
+        BlockPool();
+
+        Assert.False(tenure.WaitHandle.WaitOne(TimeSpan.FromSeconds(6)));
+        _ = host.Services.GetRequiredService<EmbeddedEngine>().StateMachine<Stuck>().ProposeAsync(1).AsTask();
+        WaitForCallback(tenure);
+        directory.Delete(recursive: true);
+        return 0;
+    }
+
+    private static void Alone(DEngineOptions options, string directory)
+    {
+        const string Address = "127.0.0.1:0";
+        options.Cluster = new ClusterOptions
+        {
+            NodeId = 1,
+            ListenAddress = Address,
+            InitialCluster = [new ClusterMember { Id = 1, Address = Address }],
+            DbRootDir = directory,
+            LogDir = directory,
+        };
+        options.Election = new ElectionOptions { ElectionTimeoutMinMs = 2000, ElectionTimeoutMaxMs = 3000 };
+    }
+
+    private static void BlockPool()
+    {
+        var blocked = new TaskCompletionSource();
+        ThreadPool.QueueUserWorkItem(_ =>
+        {
+            blocked.SetResult();
+            Thread.Sleep(Timeout.Infinite);
+        });
+        blocked.Task.Wait();
+    }
+
+#pragma warning disable CA2012 // Blocking on a call is what is tested.
+    private static T Wait<T>(ValueTask<T> call) => call.GetAwaiter().GetResult();
+#pragma warning restore CA2012
+
+    private static void Outlive(DEngineClient store, TimeSpan time)
+    {
+        Wait(store.PutAsync("hourglass", "", time));
+        while (Wait(store.GetAsync("hourglass")) is not null) Thread.Sleep(200);
+    }
+
+    private static void WaitForCallback(CancellationToken token)
+    {
+        var called = new TaskCompletionSource();
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(token);
+        linked.Token.Register(called.SetResult);
+        called.Task.Wait(CancellationToken.None);
+    }
+
+    private static void OnThreads(int count, ThreadStart work)
+    {
+        List<Thread> threads = [.. Enumerable.Range(0, count).Select(_ => new Thread(work))];
+        threads.ForEach(thread => thread.Start());
+        threads.ForEach(thread => thread.Join());
+    }
+
+    private sealed class Stuck() : JsonStateMachine<int, int, int>(0)
+    {
+        protected override (int State, int Reply) Apply(int state, int command, ApplyContext context)
+        {
+            Thread.Sleep(Timeout.Infinite);
+            return default;
+        }
+    }
+
+    private sealed class Service : BackgroundService
+    {
+        public static TaskCompletionSource<CancellationToken> Started { get; } = new();
+
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            Started.SetResult(stoppingToken);
+            return Task.Delay(Timeout.Infinite, stoppingToken);
+        }
+    }
+}

@@ -1,0 +1,23 @@
+namespace DEngine.Extensions;
+
+/// <summary>Lets one async method serve a synchronous caller too. If each of its calls has ended when it is awaited, the method needs no thread of the pool.</summary>
+internal static class BlockingCalls
+{
+    public static ValueTask<T> WaitIf<T>(this ValueTask<T> call, bool blocks) => blocks ? new ValueTask<T>(call.AsTask().GetAwaiter().GetResult()) : call;
+
+    /// <summary>As <see cref="StoreExtensions.ScanAllAsync"/>, by a linearizable read.</summary>
+    public static async Task<(List<KeyValueEntry> Entries, long Revision)> ReadAllAsync(
+        this IKeyValueClient store, KeyRange keys, bool blocks, CancellationToken cancellationToken)
+    {
+        List<KeyValueEntry> entries = [];
+        var options = new RangeOptions { Consistency = Consistency.Linearizable };
+        while (true)
+        {
+            RangeResult page = await store.GetRangeAsync(keys, options, cancellationToken).WaitIf(blocks).ConfigureAwait(false);
+            entries.AddRange(page.Entries);
+            if (!page.More) return (entries, page.Revision);
+            keys = KeyRange.Between((byte[])[.. page.Entries[^1].Key.Span, 0], keys.End);
+            options = options with { Revision = page.Revision, Consistency = Consistency.Eventual };
+        }
+    }
+}
