@@ -21,8 +21,8 @@ internal enum LeaseSteps : byte
 }
 
 /// <summary>
-/// Decides when a lease is renewed, when another node is asked, when the lease is lost, and for how long its revocation is owed. Pure, like the node. Used by
-/// the real clients and by the simulated ones. One thread at a time; <see cref="Tick"/> follows every input.
+/// Decides when a lease is renewed, when another node is asked, when the lease is lost, and for how long its revocation is owed. Pure, like the node.
+/// One thread at a time; <see cref="Tick"/> follows every input.
 /// </summary>
 /// <remarks>
 /// A lease of 6 s is renewed 2 s after the last successful renewal was sent. Without an answer, another renewal follows at 3 s, through another node if this one
@@ -125,7 +125,7 @@ internal sealed class LeaseKeeper
     public void OnHistory(HistoryId history)
     {
         if (history.IsNone) return;
-        _isOver |= history.Backup != _history.Backup || (history.IsFormed && _history.IsFormed && history != _history);
+        _isOver |= (!_history.IsNone && history.Backup != _history.Backup) || (history.IsFormed && _history.IsFormed && history != _history);
         if (!_history.IsFormed) _history = history;
     }
 

@@ -2,6 +2,7 @@ using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
@@ -19,6 +20,8 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
     private readonly RequestContext _context = context;
 
     public StoreCalls Calls => field ??= new StoreCalls(this, service.Limits.Rules);
+
+    HistoryId IStoreChannel.History => service.Loop.Counters.Members.History;
 
     private KeyValueRequests Requests => service.Store is null ? throw RequestErrors.NoStore() : service.Limits;
 
