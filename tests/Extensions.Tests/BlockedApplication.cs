@@ -128,7 +128,7 @@ internal static class BlockedApplication
         {
             NodeId = 1,
             ListenAddress = Address,
-            InitialCluster = [new ClusterMember { Id = 1, Address = Address }],
+            InitialCluster = [new DEngine.Configuration.ClusterMember { Id = 1, Address = Address }],
             DbRootDir = directory,
             LogDir = directory,
         };

@@ -1,4 +1,5 @@
 using DEngine.Etcd.Rpc;
+using DEngine.Network.Access;
 using DEngine.Server.Http;
 using Grpc.Core;
 
