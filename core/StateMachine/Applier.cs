@@ -23,7 +23,7 @@ namespace DEngine.Core.StateMachine;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Applier
 {
-    /// <summary>The branch of a history that was migrated from release c70f3e9. No cluster draws it: a drawn branch is at most 2^63.</summary>
+    /// <summary>The branch of a history that was migrated from release 0.1.0-preview. No cluster draws it: a drawn branch is at most 2^63.</summary>
     internal const ulong MigratedBranch = ulong.MaxValue;
 
     private readonly IStateMachine _stateMachine;

@@ -20,7 +20,7 @@ internal static class BackupRestore
     private const string Changed = "The backup has changed while it was read.";
 
     /// <summary>As a node takes a leader's snapshot in: every byte is checked on its way, and the name comes when all of it is durable. Blocks.</summary>
-    /// <param name="source">The backup, at its beginning; seekable. One of release c70f3e9 is translated.</param>
+    /// <param name="source">The backup, at its beginning; seekable. One of release 0.1.0-preview is translated.</param>
     /// <param name="snapshot">What a first reading has found it to be.</param>
     /// <param name="disk">Empty; empty again after a failure.</param>
     /// <param name="directory">What people call the disk.</param>

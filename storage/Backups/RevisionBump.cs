@@ -33,7 +33,7 @@ internal sealed class RevisionBump : IDisposable
     public static string? RefusalOf(long bump, long index) => bump == 0 || (bump > 0 && bump <= IndexMax - index) ? null
         : $"The revision of this backup can be bumped by 0 to {Math.Max(0, IndexMax - index)}, not by {bump}. Nothing was restored. A billion is enough for most clusters.";
 
-    /// <param name="source">The backup, at its beginning. One of release c70f3e9 is translated.</param>
+    /// <param name="source">The backup, at its beginning. One of release 0.1.0-preview is translated.</param>
     /// <param name="backup">What a first reading has found it to be.</param>
     /// <param name="bump">Added to its index; <see cref="RefusalOf"/> has allowed it.</param>
     /// <param name="target">Opened.</param>

@@ -10,7 +10,7 @@ namespace DEngine;
 /// A write is applied exactly once however often it had to be repeated on the way, or its end is unknown (<see cref="UnknownOutcomeException"/>),
 /// or it certainly did not happen (every other exception). A cancelled write is not sent again. It ends with
 /// <see cref="OperationCanceledException"/> if no leader can have taken it, else as unknown. Buffers must not change until the call has ended; results own
-/// their bytes. Awaiting a result twice is not allowed.
+/// their bytes. A caller may block on a result: it needs no free thread of the pool.
 /// </remarks>
 public partial interface IKeyValueClient
 {

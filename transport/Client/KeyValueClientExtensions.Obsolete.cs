@@ -4,7 +4,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
-// Calls of c70f3e9 that name their last argument "cancellation". C# cannot overload on a name, so the token is nullable here. It is required, so that every
+// Calls of 0.1.0-preview that name their last argument "cancellation". C# cannot overload on a name, so the token is nullable here. It is required, so that every
 // other call keeps the method that it had, also in F# and older C#; [Optional] allows optional parameters before it.
 public static partial class KeyValueClientExtensions
 {

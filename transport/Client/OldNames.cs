@@ -1,6 +1,6 @@
 namespace DEngine;
 
-/// <summary>What the compiler says about names of c70f3e9.</summary>
+/// <summary>What the compiler says about names of 0.1.0-preview.</summary>
 internal static class OldNames
 {
     public const string Cancellation = "Name the argument cancellationToken.";

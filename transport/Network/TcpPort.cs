@@ -371,7 +371,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             + $"from a backup, or formed anew; stop the one that is wrong, empty its data directory, and say `dengine replace` for it",
         HandshakeStatus.UnsupportedVersion =>
             $"it speaks versions {hello?.VersionMin} to {hello?.VersionMax} of the wire format, this node {_identity.VersionMin} to {_identity.VersionMax}",
-        HandshakeStatus.BadHello or HandshakeStatus.Ok or HandshakeStatus.Stopping => "its greeting was damaged, or is that of release c70f3e9",
+        HandshakeStatus.BadHello or HandshakeStatus.Ok or HandshakeStatus.Stopping => "its greeting was damaged, or is that of release 0.1.0-preview",
         _ => $"its greeting was answered {status}",
     };
 

@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Every command of the key-value store, in memory and on FASTER alike. One thread. Until history begins it behaves, digests and saves as release dd92420 does,
+/// Every command of the key-value store, in memory and on FASTER alike. One thread. Until history begins it behaves, digests and saves as release 0.1.0 does,
 /// whose nodes may run beside it.
 /// </summary>
 internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)

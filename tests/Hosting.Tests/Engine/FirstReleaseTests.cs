@@ -1,11 +1,11 @@
 using DEngine.Configuration.Loading;
 using DEngine.Protocol.Messages;
 
-#pragma warning disable CS0618 // These tests are programs of c70f3e9.
+#pragma warning disable CS0618 // These tests are programs of 0.1.0-preview.
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>What applications of c70f3e9 called still works (docs/upgrading.md).</summary>
+/// <summary>What applications of 0.1.0-preview called still works (docs/upgrading.md).</summary>
 public sealed class FirstReleaseTests
 {
     private static readonly CancellationToken Cancelled = new(canceled: true);

@@ -151,7 +151,7 @@ internal sealed class EngineStorage : IDisposable
         _rememberedLogins = logins;
     }
 
-    /// <summary>Before anything in the directory is used (Z8). A directory of release c70f3e9 is migrated first.</summary>
+    /// <summary>Before anything in the directory is used (Z8). A directory of release 0.1.0-preview is migrated first.</summary>
     private static DirectoryLife BeginLife(IDisk disk, DEngineOptions options, string directory, EngineServices services)
     {
         var owner = new DirectoryOwner(options.Cluster.ClusterId ?? EngineSettings.DefaultClusterId, new NodeId(options.Cluster.NodeId));

@@ -9,7 +9,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
-// Members of c70f3e9. The low priority keeps every call that compiles without them on the member that it had.
+// Members of 0.1.0-preview. The low priority keeps every call that compiles without them on the member that it had.
 public sealed partial class EmbeddedEngine
 {
     // C# cannot overload on a parameter's name, so "cancellation" is a nullable token. It is required, so that no other call becomes ambiguous.

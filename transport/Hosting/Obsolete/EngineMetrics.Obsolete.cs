@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace DEngine;
 
-// Members of c70f3e9.
+// Members of 0.1.0-preview.
 public sealed partial class EngineMetrics
 {
     private const string UseTheMeter = "Listen to the histogram dengine_disk_sync_seconds of the meter DEngine.";

@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace DEngine;
 
-/// <summary>Lets source code written against c70f3e9 compile: the argument name <c>cancellation</c>, and roles compared with text.</summary>
+/// <summary>Lets source code written against 0.1.0-preview compile: the argument name <c>cancellation</c>, and roles compared with text.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ObsoleteEngineExtensions
 {

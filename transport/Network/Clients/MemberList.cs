@@ -19,7 +19,7 @@ public sealed class MemberList
     public void Set(Membership committed) => Set(committed, static _ => "");
 
     /// <param name="committed">The members.</param>
-    /// <param name="addressOf">The configured address of a member, or empty. A log that was migrated from c70f3e9 has no addresses.</param>
+    /// <param name="addressOf">The configured address of a member, or empty. A log that was migrated from 0.1.0-preview has no addresses.</param>
     /// <param name="except">This node, while it does not count as a member: a client leaves a node that does not name itself.</param>
     internal void Set(Membership committed, Func<NodeId, string> addressOf, NodeId except = default)
     {
