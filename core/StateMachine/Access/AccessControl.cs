@@ -15,7 +15,7 @@ namespace DEngine.Core.StateMachine.Access;
 internal sealed record AccessChange(long Index, CallerKind Caller, string? User, AccessCommand Command, AccessStatus Status);
 
 /// <summary>
-/// Checks every command of the store again when it is applied, so that a withdrawn right is never used, and applies the changes of users and roles. The loop's
+/// Checks every command of the store again when it is applied, so that a withdrawn right is never used (A1), and applies the changes of users and roles. The loop's
 /// thread, but for <see cref="Published"/>.
 /// </summary>
 internal sealed class AccessControl(IStore? store)

@@ -3,7 +3,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.StateMachine.Access;
 
-/// <summary>What keeps a cluster closed, and its operator in, when entries about users are missing (A2, A3).</summary>
+/// <summary>What keeps a cluster closed, and its operator in, when entries about users are missing (A2) or given up (A3).</summary>
 internal static class RootAccount
 {
     private static readonly AccessCommand GrantRoot = new(AccessAction.GrantRole, AccessFields.Root, AccessFields.Root);
