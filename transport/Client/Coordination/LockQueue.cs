@@ -9,6 +9,8 @@ namespace DEngine;
 /// </summary>
 internal readonly struct LockQueue
 {
+    private readonly bool _takesAnyKey;
+
     public LockQueue(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
@@ -17,10 +19,10 @@ internal readonly struct LockQueue
         Keys = KeyRange.Prefix(name + "/");
     }
 
-    /// <summary>For etcd's clients, whose names are any bytes, or none.</summary>
+    /// <summary>For etcd's clients, whose names are any bytes, or none. As in etcd, any key in the queue counts as a contender's.</summary>
     public LockQueue(ReadOnlySpan<byte> name)
     {
-        Name = Encoding.UTF8.GetString(name);
+        (Name, _takesAnyKey) = (Encoding.UTF8.GetString(name), true);
         Keys = KeyRange.Prefix((byte[])[.. name, (byte)'/']);
     }
 
@@ -36,7 +38,7 @@ internal readonly struct LockQueue
     /// <exception cref="InvalidRequestException">The key is not the name, a slash and its own lease.</exception>
     public void ThrowUnlessContender(KeyValueEntry entry)
     {
-        if (entry.Lease != 0 && entry.Key.Span.SequenceEqual(KeyOf(entry.Lease))) return;
+        if (_takesAnyKey || (entry.Lease != 0 && entry.Key.Span.SequenceEqual(KeyOf(entry.Lease)))) return;
         throw new InvalidRequestException(
             $"The name \"{Name}\" is of no use for a lock or an election: the key \"{entry.KeyText}\" is in its queue, and "
             + $"{(entry.Lease == 0 ? "has no lease" : "is not named after its lease")}, so it is no contender's. "
