@@ -10,11 +10,11 @@ public sealed class StoreApiTests(ServedNode node)
     [Fact]
     public async Task A_scan_goes_on_behind_a_key_in_both_directions_and_a_delete_takes_a_prefix()
     {
-        foreach (string key in new[] { "r/a", "r/b", "r/c", "s" }) await node.Put(key, "v");
+        foreach (string key in new[] { "r/a", "r/b", "r/c", "r0" }) await node.Put(key, "v");
         (string Query, string Keys)[] cases =
         [
             ("prefix=r/&descending=true&after=r/c", "r/b r/a"), ("prefix=r/&descending=true&after=z", "r/c r/b r/a"), ("prefix=r/&descending=true&after=a", ""),
-            ("start=r/&end=s&after=r/a", "r/b r/c"), ("start=r/&end=s&after=a", "r/a r/b r/c"),
+            ("start=r/&end=r0&after=r/a", "r/b r/c"), ("start=r/&end=r0&after=a", "r/a r/b r/c"),
         ];
         foreach ((string query, string keys) in cases) Assert.Equal((query, keys), (query, (await node.Get($"/scan?{query}")).Keys()));
         Assert.False((await node.Get("/scan?prefix=r/&keys_only=true")).Field("entries")[0].TryGetProperty("value", out _));
@@ -22,7 +22,7 @@ public sealed class StoreApiTests(ServedNode node)
         Answer deleted = await node.Send("/delete", "{'prefix':'r/'}");
         Assert.Equal((true, 3), (deleted.Field("succeeded").GetBoolean(), deleted.Field("deleted").GetInt32()));
         Assert.False((await node.Send("/delete", "{'prefix':'r/'}")).Field("succeeded").GetBoolean());
-        Assert.Equal(200, (await node.Get("/get?key=s")).Code);
+        Assert.Equal(200, (await node.Get("/get?key=r0")).Code);
     }
 
     [Fact]
