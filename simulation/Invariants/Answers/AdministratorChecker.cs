@@ -31,7 +31,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         if (world.IsSettled || branch != world.States || world.LeaderOr(-1) is not (>= 0 and var leader)) return;
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (!node.ShowsLife(world.Queue.Now) || node.IsStopping || node.IsEstranged) continue;
+            if (!node.ShowsLife(world.Queue.Now) || node.IsInPass || node.IsStopping || node.IsEstranged) continue;
             if (node.Node!.Logins.Deciding(hasCaughtUp: false, isJudgedAgain: true) is not { IsEnabled: true } rights) continue;
             foreach (string user in branch.Access.EverAdministrators)
             {

@@ -23,6 +23,9 @@ internal sealed partial class SimulatedNode : IPassPort
     /// <summary>When the last pass began that found the lease valid; on true time.</summary>
     private TimeSpan _leasedAt;
 
+    /// <summary>The loop is held up in the middle of a pass, and takes no input.</summary>
+    public bool IsInPass => _isInPass;
+
     /// <summary>A thread reads: at once, or when a pass comes to where it is to.</summary>
     public void ReadOnThread(ThreadReadStep read)
     {
