@@ -151,7 +151,7 @@ internal sealed class StoreService
             {
                 null => null,
                 StoreQuery.Scan scan => QueryReader.Scan(_reader, scan),
-                StoreQuery.Users => AnswerUsers(caller, Access.State),
+                StoreQuery.Users users => AnswerUsers(caller, users, Access.State),
                 var query => (Store ?? throw RequestErrors.NoStore()).Read(query, QueryReader.Answer),
             });
         }
@@ -184,7 +184,8 @@ internal sealed class StoreService
 
     private static StoreRequest RequestOf(CommandBuffer command) => StoreRequest.Command(command.Payload[SessionEnvelope.HeaderSize..]);
 
-    private static StoreAnswer AnswerUsers(Caller caller, AccessState rights) => new(StoreStatus.Ok, 0, 0, 0) { Access = rights.ViewOf(caller.MarkIn(rights)) };
+    private static StoreAnswer AnswerUsers(Caller caller, StoreQuery.Users query, AccessState rights) =>
+        new(StoreStatus.Ok, 0, 0, 0) { Access = rights.ViewOf(caller.MarkIn(rights), query) };
 
     private Call<bool> WaitForLoopAsync(ReadConsistency consistency, CancellationToken cancellationToken) =>
         new PendingQuery<bool>(this, Caller.Trusted, default, consistency, static _ => true, cancellationToken).Begin();
