@@ -45,6 +45,24 @@ public sealed class MembershipTests(SharedNode node) : StoreTest(node)
         Assert.Equal(read.Version, (await ReadAsync()).Version);
     }
 
+    /// <summary>Silos ignore a table whose version is below one that they have seen.</summary>
+    [Fact]
+    public async Task The_version_goes_on_rising_when_a_restore_brings_an_older_table_back()
+    {
+        await InsertAsync(Silo(1));
+        IReadOnlyList<KeyValueEntry> backup = await StoredAsync();
+        await InsertAsync(Silo(2), Silo(3));
+        int seen = (await ReadAsync()).Version.Version;
+
+        await Embedded.DeleteRangeAsync(KeyRange.Prefix(Prefix));
+        foreach (KeyValueEntry entry in backup) await Embedded.PutAsync(entry.Key, entry.Value);
+
+        MembershipTableData restored = await ReadAsync();
+        Assert.Equal((1, seen + 1), (restored.Members.Count, restored.Version.Version));
+        Assert.Equal(restored.Version, (await TableOf(Embedded).ReadAllAsync(default)).Version);
+        Assert.True(await Table.InsertRowAsync(Silo(4), restored.Version.Next(), default));
+    }
+
     [Fact]
     public async Task A_heartbeat_and_an_update_do_not_disturb_each_other()
     {

@@ -20,6 +20,9 @@ internal sealed partial class MembershipTable(
 
     private readonly string _table = KeyNames.Subfolder(folder, cluster.Value.ClusterId);
 
+    private readonly Lock _gate = new();
+    private int _highestVersion;
+
     private string VersionKey => _table + "version";
 
     private string Rows => _table + "silos/";
@@ -43,13 +46,14 @@ internal sealed partial class MembershipTable(
         }
     }
 
-    public async Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken) =>
-        ToTable(await store.ScanAllAsync(KeyRange.Prefix(_table), Newest, cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false));
+    public Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken) => ReadAsync(
+        async () => await store.ScanAllAsync(KeyRange.Prefix(_table), Newest, cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false), cancellationToken);
 
-    public async Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken)
+    public Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken)
     {
         StoreBytes[] keys = [VersionKey, RowOf(key), HeartbeatOf(key)];
-        return ToTable((await store.GetManyAsync(keys, Consistency.Linearizable, cancellationToken).ConfigureAwait(false)).OfType<KeyValueEntry>());
+        return ReadAsync(
+            async () => (await store.GetManyAsync(keys, Consistency.Linearizable, cancellationToken).ConfigureAwait(false)).OfType<KeyValueEntry>(), cancellationToken);
     }
 
     public Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken) =>
@@ -62,8 +66,12 @@ internal sealed partial class MembershipTable(
         Txn.If(Txn.Exists(RowOf(entry.SiloAddress))).Then(Put(HeartbeatOf(entry.SiloAddress), entry.IAmAliveTime, TableJson.Default.DateTime)),
         cancellationToken);
 
-    public Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken) =>
-        store.DeleteRangeAsync(KeyRange.Prefix(KeyNames.Subfolder(folder, clusterId)), cancellationToken).AsTask();
+    public async Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken)
+    {
+        await store.DeleteRangeAsync(KeyRange.Prefix(KeyNames.Subfolder(folder, clusterId)), cancellationToken).ConfigureAwait(false);
+        if (clusterId != cluster.Value.ClusterId) return;
+        lock (_gate) _highestVersion = 0;
+    }
 
     public async Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken)
     {
@@ -101,10 +109,37 @@ internal sealed partial class MembershipTable(
 
     private string HeartbeatOf(SiloAddress silo) => Heartbeats + silo.ToParsableString();
 
-    private Task<bool> WriteAsync(MembershipEntry entry, TableVersion version, TxnCondition[] ofRow, CancellationToken cancellationToken) => CommitAsync(
-        Txn.If([HasTag(VersionKey, version.VersionEtag), .. ofRow])
-            .Then(Put(VersionKey, version.Version, TableJson.Default.Int32), Put(RowOf(entry.SiloAddress), SiloRow.Of(entry), TableJson.Default.SiloRow)),
-        cancellationToken);
+    /// <summary>A restore can bring an older table back, and silos ignore a version below one that they have seen. So that table gets the next version.</summary>
+    private async Task<MembershipTableData> ReadAsync(Func<Task<IEnumerable<KeyValueEntry>>> read, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            int seenBefore = Volatile.Read(ref _highestVersion);
+            MembershipTableData table = ToTable(await read().ConfigureAwait(false));
+            if (table.Version.Version >= seenBefore)
+            {
+                Note(table.Version);
+                return table;
+            }
+
+            Txn raise = Txn.If(HasTag(VersionKey, table.Version.VersionEtag)).Then(Put(VersionKey, seenBefore + 1, TableJson.Default.Int32));
+            await CommitAsync(raise, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<bool> WriteAsync(MembershipEntry entry, TableVersion version, TxnCondition[] ofRow, CancellationToken cancellationToken)
+    {
+        Txn write = Txn.If([HasTag(VersionKey, version.VersionEtag), .. ofRow])
+            .Then(Put(VersionKey, version.Version, TableJson.Default.Int32), Put(RowOf(entry.SiloAddress), SiloRow.Of(entry), TableJson.Default.SiloRow));
+        bool isWritten = await CommitAsync(write, cancellationToken).ConfigureAwait(false);
+        if (isWritten) Note(version);
+        return isWritten;
+    }
+
+    private void Note(TableVersion version)
+    {
+        lock (_gate) _highestVersion = Math.Max(_highestVersion, version.Version);
+    }
 
     private async Task<bool> CommitAsync(Txn transaction, CancellationToken cancellationToken) =>
         (await store.CommitAsync(transaction, null, cancellationToken).ConfigureAwait(false)).Succeeded;
