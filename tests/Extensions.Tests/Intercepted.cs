@@ -18,6 +18,15 @@ public class Intercepted : DispatchProxy
         return client;
     }
 
+    /// <summary>From the first call of a method on, another store answers.</summary>
+    public static IKeyValueClient Exchanged(IKeyValueClient inner, string method, IKeyValueClient other)
+    {
+        IKeyValueClient client = Create<IKeyValueClient, Intercepted>();
+        ((Intercepted)client)._call = (called, arguments) =>
+            called.Invoke(called.Name == method ? inner = other : inner, BindingFlags.DoNotWrapExceptions, null, arguments, null);
+        return client;
+    }
+
     /// <summary>The first transaction is applied, and its answer is lost.</summary>
     public static IKeyValueClient LosingAnAnswer(IKeyValueClient inner) => Before(inner, nameof(inner.CommitAsync), async arguments =>
     {

@@ -42,6 +42,21 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
         Assert.Null(settings["gone"]);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(20)]
+    public async Task A_restore_between_the_read_and_the_watch_is_noticed(int laterWrites)
+    {
+        await using EmbeddedTestCluster lost = await EmbeddedTestCluster.StartAsync(nodes: 1), restored = await EmbeddedTestCluster.StartAsync(nodes: 1);
+        await restored[1].Client.PutAsync(Prefix + "a", "restored");
+        for (int write = 0; write < 10; write++) await lost[1].Client.PutAsync(Prefix + "a", "lost");
+        for (int write = 0; write < laterWrites; write++) await restored[1].Client.PutAsync("other", "");
+
+        using ConfigurationRoot settings = Settings(Intercepted.Exchanged(lost[1].Client, nameof(Remote.WatchAsync), restored[1].Client));
+
+        await UntilAsync(() => settings["a"] == "restored");
+    }
+
     [Fact]
     public async Task A_listener_that_throws_is_reported_and_ends_nothing()
     {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using DEngine.Protocol.Messages;
+using DEngine.Store;
 using DEngine.Threads;
 
 namespace DEngine;
@@ -42,11 +43,28 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
 
     private async IAsyncEnumerable<Sighting> FollowAsync(Sighting seen, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (WatchBatch batch in client.WatchAsync(queue.Keys, new KeyWatchOptions { FromRevision = seen.Revision + 1 }, cancellationToken).ConfigureAwait(false))
+        KeyWatch watch = await client.OpenWatchAsync(queue.Keys, new KeyWatchOptions { FromRevision = seen.Revision + 1 }, cancellationToken).ConfigureAwait(false);
+        await using ConfiguredAsyncDisposable closing = ((IAsyncDisposable)watch).ConfigureAwait(false);
+        if (!await IsOfThisHistoryAsync(seen, cancellationToken).ConfigureAwait(false)) throw StoreErrors.HistoryChanged();
+        await foreach (WatchBatch batch in watch.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
             // Candidates that come and go behind the leader change nothing.
             if (seen.Leader is { } leader && !batch.Events.Any(change => change.Entry.Key.Span.SequenceEqual(leader.Key.Span))) continue;
             yield return seen = await ReadPatientlyAsync(batch.Revision, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A watch ends at a restore that follows its beginning, and knows nothing of one before it.</summary>
+    private async Task<bool> IsOfThisHistoryAsync(Sighting seen, CancellationToken cancellationToken)
+    {
+        try
+        {
+            KeyValueEntry? leader = (await ReadPatientlyAsync(seen.Revision, cancellationToken).ConfigureAwait(false)).Leader;
+            return (leader?.Revision, leader?.Lease) == (seen.Leader?.Revision, seen.Leader?.Lease);
+        }
+        catch (DEngineException error) when (error.Code == ErrorCodes.FutureRevision)
+        {
+            return false;
         }
     }
 

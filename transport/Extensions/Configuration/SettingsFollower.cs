@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Hosting;
 
 namespace DEngine.Extensions.Configuration;
@@ -20,7 +21,7 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
     {
         long start = Stopwatch.GetTimestamp();
         using var patience = new CancellationTokenSource(options.StartTimeout);
-        if (ReadAsync(blocks: true, patience.Token).Exception?.InnerException is { } error && !OnFailure(error)) _firstRead.TrySetCanceled(CancellationToken.None);
+        if (ReadAsync(revision: 0, blocks: true, patience.Token).Exception?.InnerException is { } error && !OnFailure(error)) _firstRead.TrySetCanceled(CancellationToken.None);
         if (options.StartTimeout == Timeout.InfiniteTimeSpan) return StartAsync(CancellationToken.None);
         return StartAsync(TimeSpan.FromTicks(Math.Max(0, (options.StartTimeout - Stopwatch.GetElapsedTime(start)).Ticks)), CancellationToken.None);
     }
@@ -67,11 +68,15 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
 
     private async Task FollowAsync(CancellationToken stoppingToken)
     {
-        (SortedDictionary<string, string> stored, long revision) = await ReadAsync(blocks: false, stoppingToken).ConfigureAwait(false);
-
-        bool isChanged = false;
+        (_, long revision) = await ReadAsync(revision: 0, blocks: false, stoppingToken).ConfigureAwait(false);
         var following = new KeyWatchOptions { FromRevision = revision + 1, WithProgress = true };
-        await foreach (WatchBatch batch in store.WatchAsync(_keys, following, stoppingToken).ConfigureAwait(false))
+        KeyWatch watch = await store.OpenWatchAsync(_keys, following, stoppingToken).ConfigureAwait(false);
+        await using ConfiguredAsyncDisposable closing = ((IAsyncDisposable)watch).ConfigureAwait(false);
+
+        // A watch ends at a restore that follows its beginning, and knows nothing of one before it.
+        (SortedDictionary<string, string> stored, _) = await ReadAsync(revision, blocks: false, stoppingToken).ConfigureAwait(false);
+        bool isChanged = false;
+        await foreach (WatchBatch batch in watch.WithCancellation(stoppingToken).ConfigureAwait(false))
         {
             _outage = null;
             foreach (KeyEvent change in batch.Events)
@@ -87,14 +92,14 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
         }
     }
 
-    private async Task<(SortedDictionary<string, string> Stored, long Revision)> ReadAsync(bool blocks, CancellationToken cancellationToken)
+    private async Task<(SortedDictionary<string, string> Stored, long Revision)> ReadAsync(long revision, bool blocks, CancellationToken cancellationToken)
     {
-        (List<KeyValueEntry> entries, long revision) = await store.ReadAllAsync(_keys, blocks, cancellationToken).ConfigureAwait(false);
+        (List<KeyValueEntry> entries, long readAt) = await store.ReadAllAsync(_keys, blocks, cancellationToken, revision).ConfigureAwait(false);
         var stored = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (KeyValueEntry entry in entries) stored[NameOf(entry)] = entry.ValueText;
         Publish(stored);
         _firstRead.TrySetResult();
-        return (stored, revision);
+        return (stored, readAt);
     }
 
     private string NameOf(KeyValueEntry entry) => entry.KeyText[folder.Length..];

@@ -5,12 +5,12 @@ internal static class BlockingCalls
 {
     public static ValueTask<T> WaitIf<T>(this ValueTask<T> call, bool blocks) => blocks ? new ValueTask<T>(call.AsTask().GetAwaiter().GetResult()) : call;
 
-    /// <summary>As <see cref="StoreExtensions.ScanAllAsync"/>, by a linearizable read.</summary>
+    /// <summary>As <see cref="StoreExtensions.ScanAllAsync"/>, by a linearizable read. Revision 0 is the present.</summary>
     public static async Task<(List<KeyValueEntry> Entries, long Revision)> ReadAllAsync(
-        this IKeyValueClient store, KeyRange keys, bool blocks, CancellationToken cancellationToken)
+        this IKeyValueClient store, KeyRange keys, bool blocks, CancellationToken cancellationToken, long revision = 0)
     {
         List<KeyValueEntry> entries = [];
-        var options = new RangeOptions { Consistency = Consistency.Linearizable };
+        var options = new RangeOptions { Revision = revision, Consistency = Consistency.Linearizable };
         while (true)
         {
             RangeResult page = await store.GetRangeAsync(keys, options, cancellationToken).WaitIf(blocks).ConfigureAwait(false);
