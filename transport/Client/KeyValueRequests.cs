@@ -1,7 +1,5 @@
-using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
-using DEngine.Protocol.Log;
 
 namespace DEngine;
 
@@ -49,35 +47,6 @@ internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax)
         if (Math.Max(prefix.Length, after.Length) > keyBytesMax)
             throw new InvalidRequestException($"No key is longer than {keyBytesMax} bytes (raft.limits.max_key_bytes).", ErrorCodes.TooLarge);
     }
-
-    /// <summary>Why a query that came over the network is not answered; null: it is.</summary>
-    public RequestMistake? MistakeOf(StoreQuery query) => query switch
-    {
-        StoreQuery.Ranges ranges => ranges.Queries.Select(range => Rules.MistakeOf(range.Keys)).FirstOrDefault(static mistake => mistake is not null),
-        StoreQuery.Evaluate evaluate => Rules.MistakeOf(evaluate.Transaction),
-        StoreQuery.Lease { KeysAfter: { IsEmpty: false } after } => Rules.MistakeOfKey(after.Length),
-        _ => null,
-    };
-
-    /// <summary>Whether a command that came over the network may enter the log.</summary>
-    public bool MayPropose(EntryKind kind, ReadOnlySpan<byte> payload)
-    {
-        if (kind == EntryKind.RegisterSession) return payload.IsEmpty;
-        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return false;
-        if (envelope.Closes) return true;
-        if (AccessCommand.IsIn(envelope.Command))
-            return AccessCommand.TryRead(envelope.Command) is { } change && (!change.NamesKeys || Rules.MistakeOf(change.Keys) is null);
-        if (StoreCommand.IsIn(envelope.Command)) return MayPropose(envelope.Command);
-        return KeyValueCommand.TryRead(envelope.Command, out KeyValueCommand command)
-            && command.Key.Length <= keyBytesMax && command.Value.Length <= valueBytesMax && command.Expected.Length <= valueBytesMax;
-    }
-
-    private bool MayPropose(ReadOnlySpan<byte> command) => command.Length <= Rules.TransactionBytesMax && StoreCommand.TryRead(command) switch
-    {
-        null or StoreCommand.Maintain => false,
-        StoreCommand.Transact transact => Rules.MistakeOf(transact.Transaction) is null,
-        _ => true,
-    };
 
     private void CheckValue(ReadOnlySpan<byte> value)
     {

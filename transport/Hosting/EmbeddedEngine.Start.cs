@@ -88,7 +88,7 @@ public sealed partial class EmbeddedEngine
         _port = new TcpPort(listener, new TcpPortServices
         {
             Identity = identity with { ConnectedAs = _network.ConnectedAs },
-            Clients = new ClientServices(_loop, storage.Reader, requests.MayPropose, asked => Service.Reads.Of(asked))
+            Clients = new ClientServices(_loop, storage.Reader, Service.Encoded.MayPropose, asked => Service.Reads.Of(asked))
             {
                 Members = _board.ForClients,
                 HasStore = store is not null,

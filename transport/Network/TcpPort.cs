@@ -304,7 +304,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         await Task.Yield();
         using Stream stream = _services.Clients.Loop.Adopt(tls?.Stream ?? new NetworkStream(socket, ownsSocket: true), isPeer: hello!.Role != ConnectionRole.Client);
         string? name = tls?.Certificate is { } certificate ? CertificateChecks.CommonNameOf(certificate) : null;
-        string? fault = await RunAcceptedAsync(socket, stream, source, name, hello!, buffer.AsMemory(length..received)).ConfigureAwait(false);
+        string? fault = await RunAcceptedAsync(socket, stream, source, name, hello!, answer, buffer.AsMemory(length..received)).ConfigureAwait(false);
         if (fault is not null) Refuse(source, fault);
     }
 
@@ -316,7 +316,8 @@ public sealed partial class TcpPort : IAsyncDisposable
         return true;
     }
 
-    private Task<string?> RunAcceptedAsync(Socket socket, Stream stream, IPAddress source, string? certificateName, ClientHello hello, ReadOnlyMemory<byte> received) =>
+    private Task<string?> RunAcceptedAsync(
+        Socket socket, Stream stream, IPAddress source, string? certificateName, ClientHello hello, ServerHello answer, ReadOnlyMemory<byte> received) =>
         hello.Role != ConnectionRole.Client
             ? RunPeerAsync(socket, stream, source, hello, received)
             : new ClientConnection(stream, _clients!, _options, _memory, _readMemory, hello.FrameBytesMax)
@@ -325,6 +326,7 @@ public sealed partial class TcpPort : IAsyncDisposable
                 Node = _identity.Node,
                 Origin = source.ToString(),
                 History = () => _identity.Directory.History,
+                ToldHistory = answer.Directory.History,
                 CertificateName = certificateName,
             }.RunAsync(received);
 

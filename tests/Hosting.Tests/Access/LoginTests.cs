@@ -24,6 +24,20 @@ public sealed class LoginTests
     }
 
     [Fact]
+    public async Task A_long_request_without_a_login_is_refused_unread()
+    {
+        await using EngineCluster cluster = await SecuredCluster.StartAsync(1, options => options.Limits.MaxValueBytes = 20_000);
+        await using DEngineClient stranger = cluster.Connect(null), user = cluster.Connect("app");
+        byte[] beyondTheLimit = new byte[30_000];
+        Txn comparison = Txn.If(Txn.Value("own/k").Is(beyondTheLimit));
+
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => stranger.PutAsync("own/k"u8.ToArray(), beyondTheLimit).AsTask());
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => stranger.CommitAsync(comparison).AsTask());
+        await Assert.ThrowsAsync<InvalidRequestException>(() => user.PutAsync("own/k"u8.ToArray(), beyondTheLimit).AsTask());
+        await Assert.ThrowsAsync<InvalidRequestException>(() => user.CommitAsync(comparison).AsTask());
+    }
+
+    [Fact]
     public async Task Clients_with_a_login_and_the_application_go_on_while_authentication_is_turned_on()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);

@@ -1,3 +1,4 @@
+using DEngine.Configuration;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Network.Tests;
 
@@ -29,6 +30,57 @@ public sealed class RemoteLeaseTests
         await time.MoveToTimerAsync(TimeToLive / 3);
 
         await CoordinationNode.UntilCancelledAsync(lease.Lost);
+    }
+
+    /// <summary>Node 2 loses power and node 3 is gone, while node 1 runs on with its callers.</summary>
+    [Fact]
+    public async Task A_lease_is_not_kept_beyond_an_accepted_loss_at_a_node_that_runs_on()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, options => options.Persistence.Strategy = PersistenceStrategy.MemFirst);
+        await using var remote = new DEngineClient(new DEngineClientOptions { Endpoints = [cluster.EndpointOf(1)], DiscoversMembers = false, RequestTimeout = EngineCluster.Patience });
+        await cluster.Engines[1]!.Client.PutAsync("key", "1");
+        SteppedTime remoteTime = new(), embeddedTime = new();
+        await using KeyLease ofRemote = await KeyLease.GrantAsync(remote, TimeToLive, remoteTime, CancellationToken.None);
+        await using KeyLease ofEmbedded = await KeyLease.GrantAsync(cluster.Any.Client, TimeToLive, embeddedTime, CancellationToken.None);
+        Dictionary<string, byte[]> killed = RecoveryTests.FilesOf(cluster, 2);
+        for (int node = 2; node <= 3; node++) await cluster.StopNodeAsync(node);
+        await EngineCluster.UntilAsync(() => cluster.Any.Leader is null);
+        RecoveryTests.PutBack(cluster, 2, killed);
+        cluster.MachineRun = 2;
+        EmbeddedEngine waiting = await cluster.StartNodeAsync(2);
+        await cluster.UntilLoggedAsync("None can be elected without node 3");
+
+        await waiting.AcceptLossAsync([3]);
+        await remote.PutAsync("key", "2");
+        Assert.NotNull(await remote.GetLeaseAsync(ofRemote.Id));
+        await remoteTime.MoveToTimerAsync(TimeToLive / 3);
+        await embeddedTime.MoveToTimerAsync(TimeToLive / 3);
+
+        await CoordinationNode.UntilCancelledAsync(ofEmbedded.Lost);
+        await CoordinationNode.UntilCancelledAsync(ofRemote.Lost);
+    }
+
+    [Fact]
+    public async Task An_observer_is_told_of_a_restore_between_its_first_look_and_its_watch()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        await using var remote = DEngineClient.Connect($"{cluster.EndpointOf(1)},requestTimeout=60s");
+        using var backup = new MemoryStream();
+        await cluster.Any.WriteSnapshotAsync(backup);
+        KeyLease lease = await KeyLease.GrantAsync(remote, TimeToLive, new SteppedTime(), CancellationToken.None);
+        await remote.PutAsync($"chair/{lease.Id:x}", "first", new PutOptions { Lease = lease.Id });
+        await using IAsyncEnumerator<KeyValueEntry?> leaders = remote.ObserveElectionAsync("chair").GetAsyncEnumerator();
+        Assert.True(await leaders.MoveNextAsync());
+        Assert.Equal("first", leaders.Current?.ValueText);
+
+        await cluster.StopNodeAsync(1);
+        Directory.Delete(cluster.DirectoryOf(1), recursive: true);
+        backup.Position = 0;
+        await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
+        await cluster.StartNodeAsync(1);
+
+        InvalidRequestException told = await Assert.ThrowsAsync<InvalidRequestException>(() => leaders.MoveNextAsync().AsTask().WaitAsync(EngineCluster.Patience));
+        Assert.Equal(ErrorCodes.HistoryChanged, told.Code);
     }
 
     [Fact]

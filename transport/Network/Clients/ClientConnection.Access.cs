@@ -24,6 +24,9 @@ internal sealed partial class ClientConnection
     /// </summary>
     private const ulong NoSession = ulong.MaxValue;
 
+    /// <summary>One that is refused unread.</summary>
+    private static readonly StoreRequest LongRequest = StoreRequest.OfUser("request");
+
     /// <summary>What the reading task waits for before it takes the next request.</summary>
     private Task? _pause;
 
@@ -70,6 +73,10 @@ internal sealed partial class ClientConnection
 
         AnswerHere(id, CommandStatus.Applied, Encoding.UTF8.GetBytes(failure));
     }
+
+    /// <summary>Without a login a long request is neither kept nor parsed, so it takes no room from users.</summary>
+    private async Call<bool> IsStrangerAsync() =>
+        _service.Access.IsEnabled && !(await _service.Access.AdmitAsync(Caller, LongRequest, CancellationToken.None).ConfigureAwait(false)).IsAllowed;
 
     /// <summary>A caller that waits to be judged is not read from, so its commands keep their order, and it holds one request.</summary>
     private void PauseFor(Call<bool> admission)

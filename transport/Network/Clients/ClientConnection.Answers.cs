@@ -123,6 +123,9 @@ internal sealed partial class ClientConnection
         if (_watchesMembers && _services.Members.Current is var members && members != _toldMembers)
             MessageEncoder.Write(frames, new ClientMembers(_toldMembers = members));
 
+        // An accepted loss closes no connection, and the client's leases must not outlast it.
+        if (SpeaksStore && History() is var history && history != ToldHistory) MessageEncoder.Write(frames, new ClientWatchHistory(Id: 0, ToldHistory = history));
+
         // A read that has come just now is followed by a wake-up.
         if (Poller.IsOnLoop) return frames;
         while (frames.Length < ByteBudget.FreeBytes && _answers.TryTakeRead(out ClientRead? read))

@@ -32,12 +32,15 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     /// <summary>The node's, as it is now.</summary>
     public Func<HistoryId> History { get; init; } = static () => HistoryId.None;
 
+    /// <summary>What the client takes it to be. The writing task.</summary>
+    public HistoryId ToldHistory { get; set; }
+
     private ClientWatches Watches => _watches ??= new ClientWatches(History, _frameBytesMax, _answers.Wake, _answers.Close, _services.OnUnreadable);
 
     bool IStoreRequestHandler.OnQuery(in ClientQuery message, ReadOnlySpan<byte> query)
     {
         if (StoreCodec.TryReadQuery(query.ToArray()) is not { } asked) return false;
-        RequestMistake? mistake = _service.Limits.MistakeOf(asked);
+        RequestMistake? mistake = _service.Encoded.MistakeOf(asked);
         if (mistake is { Kind: not MistakeKind.TooLarge }) return false;
         _answers.OnRequest();
         ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, mistake is null ? query : default, default);

@@ -130,17 +130,20 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
             reader.Consume(verified);
             if (error != FrameError.None) return $"a frame is damaged ({error})";
             bool wasLong = _requestShare > 0;
-            bool hasRoom = _memory.TryHold(ref _requestShare, reader.NeededBytes);
+            bool isStranger = !wasLong && reader.NeededBytes > ByteBudget.FreeBytes && await IsStrangerAsync().ConfigureAwait(false);
+            bool hasRoom = !isStranger && _memory.TryHold(ref _requestShare, reader.NeededBytes);
             bool isLong = hasRoom && _requestShare > 0;
             if (isLong != wasLong || (isLong && verified > 0)) slow.CancelAfter(isLong ? _options.LongFrameTimeout : Timeout.InfiniteTimeSpan);
-            if (!hasRoom && !await RefuseLongAsync(reader).ConfigureAwait(false)) return null;
+            if (!hasRoom && !await RefuseLongAsync(reader, isStranger).ConfigureAwait(false)) return null;
         }
         while (await reader.ReceiveAsync(slow.Token).ConfigureAwait(false));
         return null;
     }
 
-    /// <summary>There is no room for the request that has begun to come. Every request that may be long begins with its id. False: this was none.</summary>
-    private async ValueTask<bool> RefuseLongAsync(FrameReader reader)
+    /// <summary>
+    /// There is no room for the request that has begun to come, or its caller has no login. Every request that may be long begins with its id. False: this was none.
+    /// </summary>
+    private async ValueTask<bool> RefuseLongAsync(FrameReader reader, bool isStranger)
     {
         var kind = (MessageKind)reader.Buffer[FrameFormat.HeaderBytes];
         ulong id = BinaryPrimitives.ReadUInt64LittleEndian(reader.Buffer.AsSpan(FrameFormat.OverheadBytes));
@@ -151,10 +154,12 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         if (!await reader.SkipAsync(slow.Token).ConfigureAwait(false)) return false;
         while (MustWait) await _answers.WaitForRoomAsync().ConfigureAwait(false);
         _answers.OnRequest();
-        if (kind == MessageKind.ClientCommand) AnswerHere(id, CommandStatus.Overloaded);
-        else if (kind == MessageKind.ClientWatch) Watches.Refuse(id, WatchEnd.Again);
-        else if (kind == MessageKind.ClientQuery) DecideHere(RentRead(id, ClientRead.QueryLimit, default, default), ReadStatus.Overloaded);
-        else DecideHere(RentRead(id, limit: kind == MessageKind.ClientScan ? 1 : 0, default, default), ReadStatus.Overloaded);
+        if (isStranger && kind != MessageKind.ClientCommand) _ = _service.Access.Refuse(Caller, AccessVerdict.Unauthenticated, LongRequest);
+        int limit = kind == MessageKind.ClientQuery ? ClientRead.QueryLimit : kind == MessageKind.ClientScan ? 1 : 0;
+        if (kind == MessageKind.ClientWatch) Watches.Refuse(id, isStranger ? WatchEnd.Unauthenticated : WatchEnd.Again);
+        else if (kind != MessageKind.ClientCommand) DecideHere(RentRead(id, limit, default, default), isStranger ? ReadStatus.Unauthenticated : ReadStatus.Overloaded);
+        else if (isStranger) RefuseCommand(id, AccessVerdict.Unauthenticated, LongRequest);
+        else AnswerHere(id, CommandStatus.Overloaded);
         _spans?.Next = default;
         return true;
     }

@@ -53,6 +53,9 @@ internal sealed class StoreService
     /// <summary>The node's limits of keys, values and transactions.</summary>
     public KeyValueRequests Limits { get; init; } = new(KeyValueLimits.MaxKeyBytes, KeyValueLimits.MaxValueBytes);
 
+    /// <summary>The same, for requests that arrive encoded.</summary>
+    public RequestLimits Encoded => field ??= new RequestLimits(Limits.Rules);
+
     public ReadRule Reads { get; init; } = new(ReadConsistency.Linearizable, AllowsOverride: true);
 
     /// <summary>Reads so far, by their consistency.</summary>
