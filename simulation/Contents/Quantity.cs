@@ -137,6 +137,12 @@ internal enum Quantity : byte
     /// <summary>Times that a client has got the lock.</summary>
     HeldLocks,
 
+    /// <summary>Times that a holder with a lease keeper has got its lock.</summary>
+    KeptLocks,
+
+    /// <summary>Times that a holder has kept its lock while its follower was frozen.</summary>
+    FrozenFollowers,
+
     /// <summary>Committed commands whose caller lacked the login or the right when their turn came.</summary>
     AccessRefusals,
 

@@ -192,6 +192,9 @@ internal enum Concern
     /// <summary>What such an operation asks for; by client and number.</summary>
     StoreRequest,
 
+    /// <summary>What a lock holder is like, and when it acts; by holder.</summary>
+    LockHolder = 2600,
+
     /// <summary>Which followers suspect their leader after a fault, by the fault's ordinal; and in which runs crashes reset connections.</summary>
     Suspicion = 3700,
 

@@ -1,6 +1,9 @@
+using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Nemesis;
 using DEngine.Simulation.Plans;
+using DEngine.Simulation.Workload;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 
@@ -35,8 +38,8 @@ internal sealed class PriceJudge(SimulatedWorld world, RunPlan plan, TimeSpan pa
         bool isHealthy = voters.Length >= 3 && voters.All(node => world.TakesPart(node) && node is { IsIncomplete: false, IsWitness: false });
         if (!isQuick || !isHealthy || Array.Find(voters, node => node.IsLeader) is not { } leader) return null;
         SimulatedNode follower = voters.First(node => node != leader);
-        return FindSlowRequest(leader) ?? FindSlowRequest(follower) ?? FindDearAbsence(leader, follower) ?? FindDearTransfer(leader, follower)
-            ?? FindDearElection(follower);
+        return FindSlowRequest(leader) ?? FindSlowRequest(follower) ?? FindDearAbsence(leader, follower) ?? FindLostLease(follower, voters)
+            ?? FindDearTransfer(leader, follower) ?? FindDearElection(follower);
     }
 
     /// <summary>
@@ -80,6 +83,30 @@ internal sealed class PriceJudge(SimulatedWorld world, RunPlan plan, TimeSpan pa
         // A frame that overtakes another is refused and sent again, which no connection of production brings about.
         bool isDear = snapshots > 2 || (plan.Network.KeepsOrder && bytes > 2 * needed);
         return isDear ? $"{follower.Id} has lacked {MissedEntries} entries, and got {snapshots} snapshots and {bytes} bytes" : null;
+    }
+
+    /// <summary>A follower that freezes costs no lease, also one that is over before the router would leave a silent node by itself.</summary>
+    private string? FindLostLease(SimulatedNode follower, SimulatedNode[] voters)
+    {
+        if (plan.Workload is not { LockHolders: > 0, ClientCount: > 0 } || !world.States.At(world.States.LastIndex).Store.HasHistory) return null;
+        TimeSpan timeToLive = LockHolders.TimeToLiveOf((Timeout * 8) + (plan.Node.OwnSession.RetryInterval * 24));
+        ClientRouterOptions router = NativeClientPlan.RouterOf(plan) with { SilenceTimeout = timeToLive };
+        int[] nodes = [.. voters.OrderBy(node => node != follower).Select(node => node.Position)];
+        LockHolder holder = world.Holders.Start(new HolderPlan(nodes, router, timeToLive, HoldTimeMax: null));
+
+        // A quota may refuse its key.
+        if (IsWithin(timeToLive, () => holder.HeldKey is not null) && holder.Node == follower.Id)
+        {
+            string? key = holder.HeldKey;
+            follower.PausedUntil = world.Queue.Now + timeToLive;
+            if (IsWithin(timeToLive, () => holder.HeldKey != key)) return $"a lease of {timeToLive.TotalSeconds:F3} s is lost because the follower {follower.Id} is frozen";
+            world.Contents.Add(Quantity.FrozenFollowers);
+        }
+
+        holder.Release();
+        bool isRevoked = IsWithin(timeToLive, () => holder.IsIdle);
+        holder.Stop();
+        return isRevoked ? Rest() : "a lease that was released is not revoked";
     }
 
     private string? FindDearTransfer(SimulatedNode leader, SimulatedNode follower)

@@ -15,7 +15,7 @@ namespace DEngine.Simulation.Workload;
 /// The way of native clients to the cluster: the router that the real client has, over simulated connections. Several clients may share one, as callers of
 /// one process do. Judges what the router says: everything is given back by its deadline, and nothing is unknown that was certainly refused.
 /// </summary>
-internal sealed class NativeWay : IClientPort
+internal sealed class NativeWay : IClientPort, IWireUser
 {
     private readonly SimulatedWorld _world;
     private readonly int _index;
@@ -117,7 +117,7 @@ internal sealed class NativeWay : IClientPort
         ScheduleNext();
     }
 
-    void IClientPort.Dial(long connection, int endpoint) => _wires.Add(connection, _world.Wires.Dial(_index, connection, _endpoints[endpoint]));
+    void IClientPort.Dial(long connection, int endpoint) => _wires.Add(connection, _world.Wires.Dial(this, _index, connection, _endpoints[endpoint]));
 
     void IClientPort.HangUp(long connection)
     {

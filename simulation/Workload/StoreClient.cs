@@ -1,7 +1,10 @@
+using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
 using DEngine.Simulation.Contents;
+using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Model;
 using DEngine.Simulation.Plans;
@@ -17,8 +20,11 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
 {
     private const string LockPrefix = "lock/";
 
+    private static readonly RequestLimits Limits = new(new TxnRules(KeyValueLimits.MaxKeyBytes, KeyValueLimits.MaxValueBytes));
+
     private readonly string _who = $"client {client}";
     private (long Index, long Revision, long CompactRevision) _known;
+    private (CommittedStates? Branch, long Revision) _acknowledged;
     private StoreCommand? _sent;
     private long _lease;
     private long _lockLease;
@@ -46,6 +52,9 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     {
         ModelState state = branch.At(reply.Index).Store;
         _known = (reply.Index, reply.StoreRevision, state.CompactRevision);
+        _acknowledged = (branch, reply.StoreRevision);
+        if (reply.Status == StoreStatus.Ok && _sent is not null && !Limits.MayPropose(EntryKind.Command, _sent.Encode().Fill(1, 1, 0).Span))
+            throw new ViolationException($"TXN a node's limits refuse a small command of {_who} that the store accepts");
         foreach (ModelLease renewed in state.Leases.Values.Where(lease => lease.Renewed == reply.Index)) world.KeyLeases.OnRenewed(renewed, operation.StartedAt);
         bool isLock = operation.Step.Store == StoreAction.Lock;
         ref long own = ref isLock ? ref _lockLease : ref _lease;
@@ -71,6 +80,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         if (step.Store == StoreAction.Query)
         {
             CheckerOf(branch).Ask(root, draw.Query());
+            if (_acknowledged.Branch == branch && !world.Branches.HasForked) CheckerOf(branch).AskAtAcknowledged(root, _acknowledged.Revision, step.Consistency);
             return;
         }
 

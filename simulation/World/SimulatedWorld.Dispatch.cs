@@ -85,6 +85,7 @@ internal sealed partial class SimulatedWorld
         if (isPass) home.Memberships.OnPass(node.Position, running);
         if (isPass && !node.IsWitness && !node.HasGoneWrong) ReadPromises.JudgeCounts(node.Branch, node.Id, running.Sessions, node.View());
         KeyLeases.Look();
+        Holders.Checker.Look();
         Orders.Look(node);
         Administrators.Look(node, isPass);
         Divergence.Look(node);
@@ -195,6 +196,9 @@ internal sealed partial class SimulatedWorld
                 break;
             case EventKind.RouterWakes:
                 _clients[happened.Number].Native!.OnWake();
+                break;
+            case EventKind.HolderWakes:
+                Holders[happened.Number].OnWake();
                 break;
             case EventKind.ClientWake:
                 _clients[happened.Number].OnWake();

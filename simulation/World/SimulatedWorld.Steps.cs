@@ -250,6 +250,7 @@ internal sealed partial class SimulatedWorld
         _faultsWhenSettled = FaultCount;
         Contents.OnSettled(this);
         Network.Settle();
+        Holders.Stop();
         Operator.GiveUp();
         UpdateOutdated();
         Watcher?.OnSettled(Queue.Now);

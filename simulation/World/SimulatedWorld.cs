@@ -89,6 +89,7 @@ internal sealed partial class SimulatedWorld
         Replacements = new ReplacementChecker(Checker);
         Operator = new SimulatedOperator(this, plan.Node.Raft.HeartbeatInterval / 2);
         KeyLeases = new KeyLeaseChecker(this);
+        Holders = new LockHolders(this, plan);
         Reads = new ReadPromises(plan.NodeCount);
         Divergence = new DivergenceChecker(this, plan.NodeCount);
         Recoveries = new RecoveryChecker(Checker, Excuses, plan.NodeCount);
@@ -130,6 +131,8 @@ internal sealed partial class SimulatedWorld
     public ReadPromises Reads { get; }
 
     public KeyLeaseChecker KeyLeases { get; }
+
+    public LockHolders Holders { get; }
 
     public RottenSnapshots Rotten { get; } = new();
 
@@ -228,6 +231,7 @@ internal sealed partial class SimulatedWorld
         }
 
         foreach (SimulatedClient client in _clients) client.Begin();
+        Holders.Begin();
         (_nemesis as SwarmNemesis)?.Begin();
     }
 

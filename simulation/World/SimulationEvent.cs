@@ -77,6 +77,9 @@ internal enum EventKind : byte
     /// <summary><c>Node</c> finds its connection from <c>From</c> reset, because that process has ended.</summary>
     PeerResets,
 
+    /// <summary>Lock holder <c>Number</c> asked to be called at this time.</summary>
+    HolderWakes,
+
     /// <summary>Decides: the next fault is due.</summary>
     Fault,
 

@@ -1,5 +1,7 @@
+using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
 using DEngine.Simulation.Model;
 
 namespace DEngine.Simulation.Invariants.Answers;
@@ -24,6 +26,14 @@ internal sealed class QueryChecker(CommittedStates states, string who)
     }
 
     public void Ask(PublishedRoot root, StoreQuery query) => Judge(query, QueryReader.Answer(root, query));
+
+    /// <summary>However far its node lags, a reader is never told that a revision lies in the future which it has been given.</summary>
+    public void AskAtAcknowledged(PublishedRoot root, long revision, ReadConsistency consistency)
+    {
+        StoreAnswer answer = QueryReader.Answer(root, new StoreQuery.Ranges([new RangeQuery(KeyRange.Key("a"), new() { Revision = revision })]));
+        if (answer.MayBeOutdated && default(Admission).After(answer, consistency) == AfterRead.Answer)
+            throw new ViolationException($"PAST {who} reads at its own revision {revision}, and is told {answer.Status} at index {answer.AppliedIndex}");
+    }
 
     public void Judge(StoreQuery query, StoreAnswer answer)
     {

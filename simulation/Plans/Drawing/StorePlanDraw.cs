@@ -24,7 +24,7 @@ internal static class StorePlanDraw
         if (random.Chance(0.25) && plan.Faults.WeightOf(FaultKind.WrongEffect) == 0) bounds = bounds with { QuotaBytes = 32 << (int)random.Next(6) };
         return With(plan, bounds) with
         {
-            Workload = plan.Workload with { StoreShare = random.Between(4, 9) / 10.0 },
+            Workload = plan.Workload with { StoreShare = random.Between(4, 9) / 10.0, LockHolders = random.Chance(0.5) ? (int)random.Between(2, 3) : 0 },
             Faults = plan is { IsForming: false, Faults.Updates: Updates.None } ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults,
         };
     }

@@ -27,11 +27,13 @@ internal enum WireFault : byte
 }
 
 /// <summary>A client's connection to a node, or to an address that is none. Messages keep their order, each way.</summary>
-internal sealed class SimulatedWire(long number, int client, long connection, int endpoint)
+internal sealed class SimulatedWire(long number, IWireUser user, int client, long connection, int endpoint)
 {
     public long Number { get; } = number;
 
-    /// <summary>Whose connection: the client that dialled.</summary>
+    public IWireUser User { get; } = user;
+
+    /// <summary>The client on whose machine it was dialled.</summary>
     public int Client { get; } = client;
 
     /// <summary>Its number at the client.</summary>

@@ -21,9 +21,9 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     private TimeSpan Now => world.Queue.Now;
 
     /// <summary>A client connects; what comes of it is told to it later, or never.</summary>
-    public SimulatedWire Dial(int client, long connection, int endpoint)
+    public SimulatedWire Dial(IWireUser user, int client, long connection, int endpoint)
     {
-        var wire = new SimulatedWire(_wires.Count + 1, client, connection, endpoint);
+        var wire = new SimulatedWire(_wires.Count + 1, user, client, connection, endpoint);
         _wires.Add(wire);
         if (endpoint >= plan.NodeCount)
         {
@@ -63,7 +63,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         if (wire.State != WireState.Dialled) return;
         wire.State = WireState.Open;
         ScheduleBreak(wire);
-        world.Clients[wire.Client].Native!.OnConnected(wire, world.IdOf(wire.Endpoint));
+        wire.User.OnConnected(wire, world.IdOf(wire.Endpoint));
     }
 
     /// <summary>The client hears that it is over.</summary>
@@ -72,7 +72,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         SimulatedWire wire = Of(number);
         if (wire.State is WireState.HungUp or WireState.Closed) return;
         wire.State = WireState.Closed;
-        world.Clients[wire.Client].Native!.OnClosed(wire);
+        wire.User.OnClosed(wire);
     }
 
     public static void HangUp(SimulatedWire wire)
@@ -123,7 +123,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     public void OnAnswer(Request request, Answer answer)
     {
         SimulatedWire wire = Of(request.Wire);
-        if (wire.State == WireState.Open) world.Clients[wire.Client].Native!.OnAnswer(request, wire, answer);
+        if (wire.State == WireState.Open) wire.User.OnAnswer(request, wire, answer);
     }
 
     /// <summary>A process has ended, with its machine or alone; its life is still counted as the same.</summary>
@@ -155,7 +155,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
 
     private void ScheduleBreak(SimulatedWire wire)
     {
-        if (!breaks || world.IsSettled) return;
+        if (!breaks || world.IsSettled || wire.User != world.Clients[wire.Client].Native) return;
         DeterministicRandom random = _draws.Of(Concern.Wire, wire.Number, 1);
         if (!random.Chance(plan.Workload.Native.Breaks)) return;
         TimeSpan after = random.Between(new TimeSpan(1), plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.5) ? 1 : 20));

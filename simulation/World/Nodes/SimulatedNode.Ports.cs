@@ -7,6 +7,7 @@ using DEngine.Core.Output;
 using DEngine.Core.Persistence;
 using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
+using DEngine.Core.Service;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Replicas;
@@ -36,6 +37,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 {
     /// <summary>Records of a scan that leave with the answer; the others follow from the same state.</summary>
     private const int FirstPageMax = 3;
+
+    private static readonly ReadRule Reads = new(ReadConsistency.Linearizable, AllowsOverride: true);
 
     /// <summary>The lives of peers that it has heard in this life of its own. The first frame stands for the greeting.</summary>
     private readonly HashSet<(int From, Incarnation Life)> _greeted = [];
@@ -118,7 +121,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 break;
             case RequestKind.Read or RequestKind.Scan:
                 _conduct.Deadlines.OnRead((ulong)number, request.Consistency);
-                Running.SubmitRead((ulong)number, request.Consistency);
+                Running.SubmitRead((ulong)number, Reads.Of(request.Consistency == Reads.Default ? null : request.Consistency));
                 break;
             default:
                 throw new InvalidOperationException($"unknown request {request.Kind}");

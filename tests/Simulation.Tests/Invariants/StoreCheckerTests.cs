@@ -78,6 +78,19 @@ public sealed class StoreCheckerTests
     }
 
     [Fact]
+    public void No_two_holders_believe_in_the_lock_and_none_after_its_key_is_gone()
+    {
+        var checker = new HolderChecker(_stage.World);
+        checker.OnBelieves("one", "x", Ms(100), fencing: 5);
+        checker.Look();
+        Red("LOCK", "other and one believe", () => checker.OnBelieves("other", "y", Ms(100), fencing: 6));
+        checker.OnDisbelieves("one");
+        Red("LOCK", "fencing number 4 after 5", () => checker.OnBelieves("other", "y", Ms(100), fencing: 4));
+        checker.OnBelieves("other", "y", Ms(100), fencing: 6);
+        Red("LOCK", "its key y is gone", checker.Look);
+    }
+
+    [Fact]
     public void History_returns_within_its_bounds()
     {
         Assert.Empty(StoreJudge.FindUntended(_stage.World, _stage.Plan, Ms(100)));

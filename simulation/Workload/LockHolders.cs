@@ -1,0 +1,44 @@
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.World;
+
+namespace DEngine.Simulation.Workload;
+
+/// <summary>The processes of a run that compete for one lock. What they do follows from the seed and from what befalls them, so it needs no recording.</summary>
+internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
+{
+    private readonly List<LockHolder> _holders = [];
+
+    public HolderChecker Checker { get; } = new(world);
+
+    public LockHolder this[long index] => _holders[(int)index];
+
+    /// <summary>Whole milliseconds, and no less than the store grants.</summary>
+    public static TimeSpan TimeToLiveOf(TimeSpan wanted) => TimeSpan.FromMilliseconds(Math.Max(StoreLimits.TimeToLiveMsMin, (long)wanted.TotalMilliseconds));
+
+    /// <summary>Starts those that work under the faults.</summary>
+    public void Begin()
+    {
+        ClientRouterOptions router = NativeClientPlan.RouterOf(plan);
+        for (int i = 0; i < plan.Workload.LockHolders && plan.Workload.ClientCount > 0; i++)
+        {
+            DeterministicRandom random = new Draws(plan.Seed).Of(Concern.LockHolder, i, 1);
+            TimeSpan timeToLive = TimeToLiveOf(plan.Node.Raft.ElectionTimeoutMax * (1 + (5 * random.NextDouble())));
+            long first = random.Next(plan.NodeCount);
+            Start(new HolderPlan([.. Enumerable.Range((int)first, plan.NodeCount).Select(node => node % plan.NodeCount)], router, timeToLive, timeToLive * 3));
+        }
+    }
+
+    public LockHolder Start(HolderPlan holder)
+    {
+        _holders.Add(new LockHolder(world, holder, _holders.Count, new Draws(plan.Seed).Of(Concern.LockHolder, _holders.Count)));
+        _holders[^1].OnWake();
+        return _holders[^1];
+    }
+
+    public void Stop() => _holders.ForEach(holder => holder.Stop());
+}

@@ -1,0 +1,13 @@
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.World.Network;
+
+/// <summary>The client's end of a <see cref="SimulatedWire"/>.</summary>
+internal interface IWireUser
+{
+    void OnConnected(SimulatedWire wire, NodeId node);
+
+    void OnClosed(SimulatedWire wire);
+
+    void OnAnswer(Request request, SimulatedWire wire, Answer answer);
+}
