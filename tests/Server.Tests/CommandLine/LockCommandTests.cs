@@ -103,10 +103,13 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         Assert.Equal((exitCode, null), (await ExitCodeAsync(holder), StateOf("worker")));
     }
 
-    [Fact]
-    public async Task A_command_that_ends_by_itself_may_leave_a_process_running()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(255)]
+    public async Task A_command_that_ends_by_itself_may_leave_a_process_running(int exitCode)
     {
-        Assert.Equal(0, await ExitCodeAsync(Shell("sh -c 'while [ ! -e end ] && [ -e worker ]; do sleep 0.05; done; touch lived' >worker 2>&1 </dev/null &")));
+        Process holder = Shell($"sh -c 'while [ ! -e end ] && [ -e worker ]; do sleep 0.05; done; touch lived' >worker 2>&1 </dev/null & exit {exitCode}");
+        Assert.Equal(exitCode, await ExitCodeAsync(holder));
 
         Write("end", "");
 
@@ -130,15 +133,16 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [InlineData(143, "sh", "-c", "kill $$")]
     [InlineData(141, "sh", "-c", "kill -s PIPE $$")]
     [InlineData(127, "no-such-program-here")]
+    [InlineData(127, "script-here", "5")]
     [InlineData(126, "./true")]
     [InlineData(126, "/")]
     [InlineData(0, "true")]
-    [InlineData(5, "./script", "5")]
+    [InlineData(5, "./script-here", "5")]
     public async Task The_command_is_found_and_its_end_is_reported_as_by_a_shell(int exitCode, params string[] command)
     {
         Write("true", "a file that is not to take the place of the program");
-        Write("script", "exit $1");
-        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(PathOf("script"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        Write("script-here", "exit $1");
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(PathOf("script-here"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
 
         Assert.Equal((exitCode, 0), (await ExitCodeAsync(Start([.. Lock(), .. command])), await QueuedAsync()));
     }

@@ -58,7 +58,7 @@ internal sealed class Job : IDisposable
         await ServeUntilAsync(() => exited.IsCompleted, exited, AdoptionInterval).ConfigureAwait(false);
 
         // A command that ends by itself may mean to leave something running. One that a signal has ended leaves the rest of its work.
-        if (!_lost.IsCancellationRequested && (_tree.Child.ExitCode > Signals.ExitCodeBase || _passed.Any(Signals.AsksToEnd)))
+        if (!_lost.IsCancellationRequested && (Signals.MayHaveCaused(_tree.Child.ExitCode) || _passed.Any(Signals.AsksToEnd)))
         {
             if (!_passed.Contains(Signals.Terminate))
             {

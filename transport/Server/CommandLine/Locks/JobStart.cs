@@ -11,6 +11,9 @@ internal static class JobStart
     /// <summary>ENOEXEC, which a script without "#!" gets.</summary>
     private const int NoProgram = 8;
 
+    /// <summary>ENOENT.</summary>
+    private const int NoFile = 2;
+
     private const UnixFileMode Executable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     /// <exception cref="Win32Exception">It cannot be run.</exception>
@@ -56,6 +59,6 @@ internal static class JobStart
             if (file.Exists && (file.UnixFileMode & Executable) != 0) return file.FullName;
         }
 
-        return null;
+        throw new Win32Exception(NoFile);
     }
 }

@@ -32,6 +32,9 @@ internal static class Signals
     /// <summary>Whether it asks a job to end. The others mean what a program makes of them.</summary>
     public static bool AsksToEnd(int signal) => signal is HangUp or Interrupt or Quit or Terminate;
 
+    /// <summary>The runtime reports an end by a signal as a shell does. No signal has a number above 64.</summary>
+    public static bool MayHaveCaused(int exitCode) => exitCode is > ExitCodeBase and <= ExitCodeBase + 64;
+
     /// <summary>A signal that this process was started to ignore, as by nohup, stays ignored, also for its children.</summary>
     public static PosixSignalRegistration Catch(int signal, Action<int> handler) => PosixSignalRegistration.Create(
         signal switch { HangUp => PosixSignal.SIGHUP, Interrupt => PosixSignal.SIGINT, Quit => PosixSignal.SIGQUIT, Terminate => PosixSignal.SIGTERM, _ => (PosixSignal)signal },
