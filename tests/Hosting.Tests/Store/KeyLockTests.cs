@@ -30,6 +30,19 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     }
 
     [Fact]
+    public async Task Thousands_of_waiters_with_one_lease_are_all_told_of_its_end()
+    {
+        await using KeyLock held = await LockAsync(_store, "crowded");
+        KeyLease shared = await _store.LeaseAsync(TimeToLive);
+        Task<KeyLock>[] waiters = [.. Enumerable.Range(0, 2000).Select(_ => _store.LockAsync("crowded", new KeyLockOptions { Lease = shared }).AsTask())];
+        await EngineCluster.UntilAsync(async () => (await node.QueueOfAsync("crowded")).Length == 2);
+
+        await shared.DisposeAsync();
+
+        foreach (Task<KeyLock> waiter in waiters) await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.Patience));
+    }
+
+    [Fact]
     public async Task Waiters_get_the_lock_in_the_order_in_which_they_asked_and_each_watches_only_its_predecessor()
     {
         ConcurrentQueue<string> watched = [];

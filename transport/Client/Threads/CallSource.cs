@@ -46,5 +46,11 @@ internal class CallSource<T>() : TaskCompletionSource<T>(TaskCreationOptions.Run
         if (Interlocked.CompareExchange(ref _continuation, continuation, null) is not null) continuation();
     }
 
-    private void Continue() => Interlocked.Exchange(ref _continuation, Over)?.Invoke();
+    /// <summary>One completion may cause the next, as among the waiters of a lock. However long that chain is, the stack must last.</summary>
+    private void Continue()
+    {
+        if (Interlocked.Exchange(ref _continuation, Over) is not { } continuation) return;
+        if (RuntimeHelpers.TryEnsureSufficientExecutionStack()) continuation();
+        else OwnThread.Start("dengine-calls", continuation.Invoke);
+    }
 }
