@@ -76,7 +76,7 @@ public sealed partial class Node
 
     private void Execute(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
-        if (MustWaitForCheck(payload.Length)) WaitForCheck(new UncheckedCommand(target, kind, payload, _raft.Term, now));
+        if (MustWaitForCheck(payload.Span)) WaitForCheck(new UncheckedCommand(target, kind, payload, _raft.Term, now));
         else ExecuteNow(target, kind, payload, waited: default, now);
     }
 
@@ -92,7 +92,7 @@ public sealed partial class Node
     {
         _raft.OnForwardedBy(from, now);
         var target = ReplyTarget.ForPeer(from, command.Id);
-        if (MustWaitForCheck(payload.Length)) WaitForCheck(new UncheckedCommand(target, command.Kind, payload.ToArray(), command.LeaderTerm, now));
+        if (MustWaitForCheck(payload)) WaitForCheck(new UncheckedCommand(target, command.Kind, payload.ToArray(), command.LeaderTerm, now));
         else ExecuteForwarded(target, command.Kind, command.LeaderTerm, payload, waited: default, now);
     }
 
@@ -120,7 +120,7 @@ public sealed partial class Node
     private CommandStatus? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan waited)
     {
         if (_stopping || IsInDoubt) return CommandStatus.NoLeader;
-        if (IsFull(payload.Length)) return CommandStatus.Overloaded;
+        if (IsFull(payload)) return CommandStatus.Overloaded;
         if (!_raft.IsLeader) return !_raft.Leader.IsNone && _ports.Network.IsConnected(_raft.Leader) ? null : CommandStatus.NoLeader;
 
         // The client asks again, and is told the cause as soon as its node has caught up.
@@ -132,8 +132,9 @@ public sealed partial class Node
         return _raft.TakesProposals && IsConnectedToQuorum ? null : CommandStatus.NoLeader;
     }
 
-    private bool IsFull(int bytes) =>
-        PendingWrites >= _options.PendingWritesMax || (PendingWrites > 0 && PendingWriteBytes + bytes > _options.PendingWriteBytesMax);
+    private bool IsFull(ReadOnlySpan<byte> payload) => RenewalReserve.IsFull(
+        PendingWrites, PendingWriteBytes, _options.PendingWritesMax, _options.PendingWriteBytesMax, payload.Length,
+        isRenewal: payload.Length > SessionEnvelope.HeaderSize && RenewalReserve.IsFor(payload[SessionEnvelope.HeaderSize..]));
 
     private void Propose(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {

@@ -25,7 +25,7 @@ public sealed partial class Node
     private bool IsBacklogged(ReadOnlySpan<byte> payload, TimeSpan waited) =>
         _timer.CostOf(payload) is { } cost && waited + (cost.Proposed * cost.Median) > _options.ForwardTimeout / 2;
 
-    private bool MustWaitForCheck(int bytes) => (HasUnchecked || !_timer.MayCheck) && _raft.IsLeader && !IsFull(bytes);
+    private bool MustWaitForCheck(ReadOnlySpan<byte> payload) => (HasUnchecked || !_timer.MayCheck) && _raft.IsLeader && !IsFull(payload);
 
     private void WaitForCheck(in UncheckedCommand command)
     {

@@ -2,6 +2,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
 using DEngine.Core.Replication;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -30,8 +31,8 @@ internal sealed class LimitsChecker(RunPlan plan)
     /// <summary>A node has taken in an event.</summary>
     public void Look(Node node)
     {
-        Hold(node, "requests to write wait", node.PendingWrites, plan.Node.PendingWritesMax);
-        if (node.PendingWrites > 1) Hold(node, "bytes of requests to write wait", node.PendingWriteBytes, plan.Node.PendingWriteBytesMax);
+        Hold(node, "requests to write wait", node.PendingWrites, RenewalReserve.With(plan.Node.PendingWritesMax));
+        if (node.PendingWrites > 1) Hold(node, "bytes of requests to write wait", node.PendingWriteBytes, RenewalReserve.With(plan.Node.PendingWriteBytesMax));
         Hold(node, "requests to read wait", node.PendingReads, plan.Node.PendingReadsMax);
         if (!node.Raft.IsLeader) return;
         HoldRounds(node, ref _reigns[(int)node.Id.Value - 1]);

@@ -16,19 +16,23 @@ public sealed partial class SessionClient
 {
     private const int BackoffDoublingsMax = 3;
 
+    /// <summary>What has been sent cannot be overtaken. So this is the most that a renewal waits behind.</summary>
+    private const int SentBytesMax = 32 << 20;
+
     private readonly SessionClientOptions _options;
     private readonly ISessionPort _port;
     private readonly Dictionary<ulong, Operation> _bySequence = [];
     private readonly Dictionary<ulong, Operation> _byAttempt = [];
     private readonly Queue<Operation> _queued = new();
 
-    /// <summary>Certainly not applied in a session that is gone: the first ones of the next session.</summary>
+    /// <summary>These go first: what was certainly not applied in a session that is gone, and renewals of leases.</summary>
     private readonly Queue<Operation> _again = new();
 
     /// <summary>Attempts of a session that is gone: each waits for an answer of its own, and is attempted no more in that session.</summary>
     private readonly List<Operation> _orphans = [];
     private readonly List<Operation> _sweep = [];
     private readonly HashSet<ulong> _cancelled = [];
+    private long _queuedBytes;
     private Registration _registration;
     private ulong _sessionId;
     private ulong _oldestSequence = 1;
@@ -75,14 +79,16 @@ public sealed partial class SessionClient
     internal void SubmitFenced(ulong id, CommandBuffer command, TimeSpan deadline, long fence, TimeSpan now)
     {
         _now = now;
-        if (Count >= _options.OperationsMax || (Count > 0 && Bytes + command.Length > _options.OperationBytesMax))
+        bool isRenewal = RenewalReserve.IsFor(command.Span);
+        if (RenewalReserve.IsFull(Count, Bytes, _options.OperationsMax, _options.OperationBytesMax, command.Length, isRenewal))
         {
             _port.Complete(id, OperationOutcome.Overloaded, default);
             return;
         }
 
         Bytes += command.Length;
-        _queued.Enqueue(new Operation(id, command, deadline) { Fence = fence });
+        if (!isRenewal) _queuedBytes += command.Length;
+        (isRenewal ? _again : _queued).Enqueue(new Operation(id, command, deadline) { Fence = fence });
         Wake(deadline);
         Advance();
     }
@@ -242,11 +248,17 @@ public sealed partial class SessionClient
         _advancing = false;
     }
 
-    private bool TryTakeWaiting([NotNullWhen(true)] out Operation? operation) =>
-        _again.TryDequeue(out operation) || _queued.TryDequeue(out operation);
+    private bool TryTakeWaiting([NotNullWhen(true)] out Operation? operation)
+    {
+        if (_again.TryDequeue(out operation)) return true;
+        if (!_queued.TryDequeue(out operation)) return false;
+        _queuedBytes -= operation.Command.Length;
+        return true;
+    }
 
     /// <summary>The window spans from the oldest sequence under way: the cluster remembers replies for that many.</summary>
-    private bool WindowHasRoom() => _nextSequence - AcknowledgedBelow() < (ulong)_options.WindowMax;
+    private bool WindowHasRoom() =>
+        _nextSequence - AcknowledgedBelow() < (ulong)_options.WindowMax && (_again.Count > 0 || Bytes - _queuedBytes < SentBytesMax);
 
     private ulong AcknowledgedBelow()
     {
@@ -430,8 +442,14 @@ public sealed partial class SessionClient
         for (int i = waiting.Count; i > 0; i--)
         {
             Operation operation = waiting.Dequeue();
-            if (IsOver(operation)) Complete(operation, OperationOutcome.NoLeader, default);
-            else waiting.Enqueue(operation);
+            if (!IsOver(operation))
+            {
+                waiting.Enqueue(operation);
+                continue;
+            }
+
+            if (waiting == _queued) _queuedBytes -= operation.Command.Length;
+            Complete(operation, OperationOutcome.NoLeader, default);
         }
     }
 

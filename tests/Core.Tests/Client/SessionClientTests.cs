@@ -1,4 +1,5 @@
 using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 
@@ -326,6 +327,36 @@ public sealed class SessionClientTests
         _port.AnswerLast(CommandStatus.Applied);
         Assert.Equal([(1UL, OperationOutcome.NoLeader)], _port.Completed);
         Assert.Single(_port.Sent);
+    }
+
+    [Fact]
+    public void A_renewal_is_taken_by_a_full_queue_and_goes_first()
+    {
+        Open();
+        for (ulong id = 10; id < 19; id++) Submit(id);
+        _client.Submit(99, new StoreCommand.Renew([7]).Encode(), TimeSpan.FromMinutes(1), _port.Now);
+
+        _port.Answer(_port.Sent[1].Attempt, CommandStatus.Applied);
+        _port.AnswerLast(CommandStatus.Applied);
+
+        Assert.Equal([(18UL, OperationOutcome.Overloaded), (10UL, OperationOutcome.Applied), (99UL, OperationOutcome.Applied)], _port.Completed);
+    }
+
+    [Fact]
+    public void A_renewal_waits_behind_no_more_than_32_MiB()
+    {
+        var client = new SessionClient(new SessionClientOptions { OperationBytesMax = 256 << 20 }, _port, firstAttempt: 1);
+        _port.Client = client;
+        for (ulong id = 1; id <= 6; id++) client.Submit(id, CommandBuffer.Copy(new byte[8 << 20]), TimeSpan.FromMinutes(1), _port.Now);
+        _port.AnswerLast(CommandStatus.Applied);
+
+        client.Submit(99, new StoreCommand.Renew([7]).Encode(), TimeSpan.FromMinutes(1), _port.Now);
+        _port.AnswerLast(CommandStatus.Applied);
+
+        Assert.Equal([(99UL, OperationOutcome.Applied)], _port.Completed);
+        Assert.Equal(1 + 4 + 1, _port.Sent.Count);
+        for (int sent = 1; sent < _port.Sent.Count; sent++) _port.Answer(_port.Sent[sent].Attempt, CommandStatus.Applied);
+        Assert.Equal(7, _port.Completed.Count);
     }
 
     [Fact]

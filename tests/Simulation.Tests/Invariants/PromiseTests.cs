@@ -42,7 +42,7 @@ public sealed class PromiseTests
     {
         var stage = new Stage("isolate n1; propose n1 x3");
         stage.World.Limits.Look(stage.Node(1));
-        var strict = new LimitsChecker(stage.Plan with { Node = stage.Plan.Node with { PendingWritesMax = 2 } });
+        var strict = new LimitsChecker(stage.Plan with { Node = stage.Plan.Node with { PendingWritesMax = 1 } });
         Red("LIM", "3 requests to write wait", () => strict.Look(stage.Node(1)));
         strict.OnEntries(stage.Node(1), [EntryAt(1, 1, bytes: 9000)]);
         Red("LIM", "bytes of entries are in one message", () => strict.OnEntries(stage.Node(1), [EntryAt(1, 1, bytes: 9000), EntryAt(1, 2)]));

@@ -13,6 +13,8 @@ internal abstract record StoreCommand
 
     public static bool IsMaintenance(ReadOnlySpan<byte> command) => command is [MaintainKind, ..];
 
+    public static bool IsRenewal(ReadOnlySpan<byte> command) => command is [RenewKind, ..] && TryRead(command) is not null;
+
     /// <summary>Total: any bytes give a command that the store can apply, or null. The result owns its bytes.</summary>
     public static StoreCommand? TryRead(ReadOnlySpan<byte> bytes)
     {

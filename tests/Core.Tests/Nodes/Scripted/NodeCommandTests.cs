@@ -1,6 +1,7 @@
 using DEngine.Core.Output;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -83,6 +84,15 @@ public sealed class NodeCommandTests
         for (ulong token = 1; token <= 3; token++) node.Submit(token);
         Assert.Equal([(3, CommandStatus.Overloaded)], node.Commands);
         Assert.Equal((2, 60L, 1L), (node.Node.PendingWrites, node.Node.PendingWriteBytes, node.Node.RefusedWrites));
+    }
+
+    [Fact]
+    public void A_node_that_is_full_of_writes_takes_renewals()
+    {
+        ScriptedNode node = Following(options: Usual with { PendingWritesMax = 4 });
+        for (ulong token = 1; token <= 5; token++) node.Submit(token);
+        for (ulong token = 6; token <= 7; token++) node.Node.SubmitCommand(token, EntryKind.Command, new StoreCommand.Renew([7]).Encode().Fill(1, token, 1), node.Now);
+        Assert.Equal([(5, CommandStatus.Overloaded), (7, CommandStatus.Overloaded)], node.Commands);
     }
 
     [Theory]
