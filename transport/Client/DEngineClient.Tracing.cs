@@ -12,12 +12,6 @@ public sealed partial class DEngineClient
     private static Activity? StartSpan(RequestSummary request) => EngineActivities.Start($"dengine.{request.Operation}", ActivityKind.Client)
         ?.SetTag("db.system.name", "dengine").SetTag(EngineActivities.OperationTag, request.Operation);
 
-    /// <summary>The listeners are the application's, and an exporter may block.</summary>
-    private static void StopInPool(Activity? span)
-    {
-        if (span is not null) ThreadPool.UnsafeQueueUserWorkItem(static ended => ended.Dispose(), span.SetEndTime(DateTime.UtcNow), preferLocal: false);
-    }
-
     private async Call<T> SubmitTracedAsync<T>(RemoteWrite<T> write)
     {
         write.Span = StartSpan(RequestSummary.Of(write.Command.Span));
@@ -27,7 +21,7 @@ public sealed partial class DEngineClient
         }
         finally
         {
-            StopInPool(write.Span);
+            EngineActivities.Stop(write.Span);
         }
     }
 
@@ -42,7 +36,7 @@ public sealed partial class DEngineClient
         }
         finally
         {
-            StopInPool(read.Span);
+            EngineActivities.Stop(read.Span);
         }
     }
 

@@ -37,7 +37,7 @@ public sealed partial class DEngineClient
     {
         if (cancellationToken.IsCancellationRequested) return Call.Failed<T>(new OperationCanceledException(cancellationToken));
         var write = new RemoteWrite<T>(this, command, resultOf, cancellationToken);
-        return EngineActivities.HasListeners ? SubmitTracedAsync(write) : SubmitAsync(write);
+        return EngineActivities.IsWantedFor(command) ? SubmitTracedAsync(write) : SubmitAsync(write);
     }
 
     private Call<T> SubmitAsync<T>(RemoteWrite<T> write)

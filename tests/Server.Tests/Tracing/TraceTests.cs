@@ -68,6 +68,53 @@ public sealed class TraceTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_exporter_that_blocks_and_then_throws_fails_no_call(bool isRemote)
+    {
+        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1);
+        await using DEngineClient native = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=60s");
+        IKeyValueClient client = isRemote ? native : cluster[1].Client;
+        TaskCompletionSource answered = new();
+        _listener.ActivityStopped = span =>
+        {
+            if (span.TraceId != _trace) return;
+            answered.Task.Wait(RealCluster.Patience);
+            _spans.Enqueue(span);
+            throw new InvalidOperationException("the collector is down");
+        };
+
+        await TraceAsync(
+            async _ =>
+            {
+                await client.PutAsync("k", "v");
+                Assert.Empty(_spans);
+                answered.SetResult();
+            },
+            ActivityStatusCode.Unset,
+            isRemote ? "dengine.put" : "dengine.write");
+    }
+
+    [Fact]
+    public async Task A_call_leaves_no_span_in_a_loop_that_has_outlived_its_request()
+    {
+        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1);
+        TaskCompletionSource requestIsOver = new();
+        Activity request = new Activity("request").SetParentId(_trace, ActivitySpanId.CreateRandom(), ActivityTraceFlags.Recorded).Start();
+        Task<Activity?> loop = Task.Run(async () =>
+        {
+            await requestIsOver.Task;
+            await cluster[1].Client.PutAsync("k"u8.ToArray(), "v"u8.ToArray());
+            return Activity.Current;
+        });
+
+        request.Stop();
+        requestIsOver.SetResult();
+
+        Assert.Same(request, await loop);
+    }
+
     [Fact]
     public async Task The_server_sends_its_part_of_a_trace_to_the_collector()
     {

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 
@@ -16,8 +17,38 @@ internal static class EngineActivities
 
     public static bool HasListeners => Source.HasListeners();
 
-    /// <summary>It counts as failed until <see cref="End"/> says otherwise, so no way out by an exception is missed.</summary>
-    public static Activity? Start(string name, ActivityKind kind = ActivityKind.Internal) => Source.StartActivity(name, kind)?.SetStatus(ActivityStatusCode.Error);
+    /// <summary>
+    /// It counts as failed until <see cref="End"/> says otherwise, so no way out by an exception is missed. It does not become the current span of the caller,
+    /// whose method goes on. A listener that throws costs the span, and nothing else.
+    /// </summary>
+    public static Activity? Start(string name, ActivityKind kind = ActivityKind.Internal, ActivityContext? remoteCaller = null)
+    {
+        // Setting the caller's span again would not do: that is ignored if it has ended.
+        ExecutionContext? context = ExecutionContext.Capture();
+        Activity? callers = Activity.Current;
+        try
+        {
+            return remoteCaller is { } remote ? StartServing(name, remote) : Source.StartActivity(name, kind)?.SetStatus(ActivityStatusCode.Error);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            return null;
+        }
+        finally
+        {
+            if (context is not null) ExecutionContext.Restore(context);
+            else Activity.Current = callers is { IsStopped: false } ? callers : null;
+        }
+    }
+
+    /// <summary>Ends a span. Its listeners are the application's: an exporter may block or throw, so they run in the pool.</summary>
+    public static void Stop(Activity? span)
+    {
+        if (span is not null) ThreadPool.UnsafeQueueUserWorkItem(Export, span.SetEndTime(DateTime.UtcNow), preferLocal: false);
+    }
+
+    /// <summary>A listener runs where a span starts, and nothing of the application's may delay a renewal.</summary>
+    public static bool IsWantedFor(CommandBuffer command) => HasListeners && !RenewalReserve.IsFor(command.Span);
 
     /// <summary>For a request from the network. Without a caller's span it begins a trace, and does not join that of the code which started the node.</summary>
     public static Activity? StartServing(string name, ActivityContext caller)
@@ -59,6 +90,18 @@ internal static class EngineActivities
         BinaryPrimitives.WriteUInt64LittleEndian(ids[16..], message.SpanId);
         ActivityTraceFlags flags = message.IsSampled ? ActivityTraceFlags.Recorded : ActivityTraceFlags.None;
         return new ActivityContext(ActivityTraceId.CreateFromBytes(ids[..16]), ActivitySpanId.CreateFromBytes(ids[16..]), flags, isRemote: true);
+    }
+
+    private static void Export(Activity span)
+    {
+        try
+        {
+            span.Dispose();
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            // No caller waits for it, and it must not end the process.
+        }
     }
 
     private static void SetReply<TStatus>(Activity activity, long index, TStatus status, TStatus ok)

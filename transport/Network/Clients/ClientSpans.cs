@@ -19,16 +19,17 @@ internal sealed class ClientSpans(NodeId node)
     public static void EndRead(Activity span, ReadStatus status)
     {
         EngineActivities.End(span, status, ReadStatus.Ready);
-        Stop(span);
+        EngineActivities.Stop(span);
     }
 
     public Activity? StartRead() => Start(EngineActivities.Read);
 
     public void StartWrite(ulong id, ReadOnlySpan<byte> payload)
     {
-        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) || envelope.Closes || Start(EngineActivities.Write) is not { } span) return;
+        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) || envelope.Closes || RenewalReserve.IsFor(envelope.Command)) return;
+        if (Start(EngineActivities.Write) is not { } span) return;
         if (span.IsAllDataRequested) span.SetTag(EngineActivities.OperationTag, RequestSummary.Of(envelope.Command).Operation);
-        if (!_writes.TryAdd(id, span)) Stop(span);
+        if (!_writes.TryAdd(id, span)) EngineActivities.Stop(span);
     }
 
     public void EndWrite(ulong id, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
@@ -36,26 +37,12 @@ internal sealed class ClientSpans(NodeId node)
         if (!_writes.TryRemove(id, out Activity? span)) return;
         EngineActivities.End(span, status, CommandStatus.Applied);
         span.SetTag(EngineActivities.LeaderTag, (long)leader.Value).SetReply(reply);
-        Stop(span);
+        EngineActivities.Stop(span);
     }
-
-    /// <summary>A listener may export on the spot, which the loop must not wait for.</summary>
-    private static void Stop(Activity span) => _ = Task.Run(span.SetEndTime(DateTime.UtcNow).Stop);
 
     private Activity? Start(string name)
     {
-        try
-        {
-            return EngineActivities.StartServing(name, Next.ToContext())?.SetTag(EngineActivities.NodeTag, (long)node.Value);
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            // The application's listener must not end the node.
-            return null;
-        }
-        finally
-        {
-            (Next, Activity.Current) = (default, null);
-        }
+        (ClientTrace caller, Next) = (Next, default);
+        return EngineActivities.Start(name, remoteCaller: caller.ToContext())?.SetTag(EngineActivities.NodeTag, (long)node.Value);
     }
 }

@@ -67,15 +67,11 @@ internal sealed class AnswerQueue : IThreadPoolWorkItem
 
     private void RunAnswers()
     {
-        ExecutionContext clean = ExecutionContext.Capture()!;
         for (int left = AnswersInTurnMax; left > 0 && _answers.TryDequeue(out IDecidedAnswer? answer); left--)
         {
             // This one may be a long read, which must hold up no other.
             if (Volatile.Read(ref _isThreadRequested) == 0 && !_answers.IsEmpty) RequestThread();
             answer.Run();
-
-            // As the pool does between its items: the end of a span leaves its parent on the thread.
-            ExecutionContext.Restore(clean);
         }
     }
 

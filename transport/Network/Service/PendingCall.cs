@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using DEngine.Threads;
+using DEngine.Tracing;
 
 namespace DEngine.Network.Service;
 
@@ -27,7 +28,7 @@ internal abstract class PendingCall<T>(CancellationToken cancellationToken) : Ca
     /// <summary>Once, before the caller is given the last answer.</summary>
     protected void End()
     {
-        Span?.Dispose();
+        EngineActivities.Stop(Span);
         if (cancellationToken.CanBeCanceled && Interlocked.Increment(ref _steps) == 2) _registration.Unregister();
     }
 

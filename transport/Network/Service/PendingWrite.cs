@@ -34,7 +34,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
 
     public Call<T> Submit()
     {
-        Span = service.StartSpan(form.Machine is null ? EngineActivities.Write : "dengine.propose");
+        if (EngineActivities.IsWantedFor(command)) Span = service.StartSpan(form.Machine is null ? EngineActivities.Write : "dengine.propose");
         if (form.Machine is not null) Span?.SetTag("dengine.state_machine", form.Machine);
         else if (Span is { IsAllDataRequested: true }) Span.SetTag(EngineActivities.OperationTag, RequestSummary.Of(command.Span).Operation);
 

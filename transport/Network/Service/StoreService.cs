@@ -175,15 +175,7 @@ internal sealed class StoreService
         return null;
     }
 
-    /// <summary>It does not become the current span of the caller, whose method goes on.</summary>
-    public Activity? StartSpan(string name)
-    {
-        if (!EngineActivities.HasListeners) return null;
-        Activity? callers = Activity.Current;
-        Activity? span = EngineActivities.Start(name)?.SetTag(EngineActivities.NodeTag, (long)Node);
-        Activity.Current = callers;
-        return span;
-    }
+    public Activity? StartSpan(string name) => EngineActivities.HasListeners ? EngineActivities.Start(name)?.SetTag(EngineActivities.NodeTag, (long)Node) : null;
 
     private static StoreRequest RequestOf(CommandBuffer command) => StoreRequest.Command(command.Payload[SessionEnvelope.HeaderSize..]);
 
