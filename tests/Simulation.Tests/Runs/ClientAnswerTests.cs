@@ -114,7 +114,7 @@ public sealed class ClientAnswerTests
 
         // The router does not know the second connection, so it never hangs up.
         AnswerAndWait(Way.Wire!);
-        SimulatedWire unknown = new Stage().World.Wires.Dial(0, 77, 0);
+        SimulatedWire unknown = new Stage().World.Wires.Dial(Way, 0, 77, 0);
         Red("ANS", "stays with a node that has found no leader", () => AnswerAndWait(unknown));
     }
 
