@@ -129,6 +129,18 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         Assert.DoesNotContain("too late", Said, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_command_with_a_process_group_of_its_own_ends_when_the_callers_group_is_killed()
+    {
+        Process holder = Start(["setsid", .. Lock(), "timeout", "600", "sh", "-c", TwoProcesses]);
+        await UntilSaidAsync("began");
+
+        using (Process kill = Process.Start("sh", ["-c", $"kill -s KILL -- -{holder.Id}"])) await kill.WaitForExitAsync();
+
+        await RealCluster.UntilAsync(() => Task.FromResult(StateOf("worker") is null));
+        Assert.DoesNotContain("too late", Said, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(143, "sh", "-c", "kill $$")]
     [InlineData(141, "sh", "-c", "kill -s PIPE $$")]

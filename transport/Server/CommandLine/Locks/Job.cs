@@ -24,6 +24,9 @@ internal sealed class Job : IDisposable
     private readonly SignalQueue _signals;
     private readonly CancellationTokenSource _lost;
     private readonly JobGuard _guard;
+
+    /// <summary>A kill of the whole process group ends the other guard too, and misses a command that has a group of its own, as under <c>timeout</c>.</summary>
+    private readonly JobGuard _outerGuard;
     private readonly ProcessTree _tree;
     private readonly HashSet<int> _passed = [];
 
@@ -32,7 +35,7 @@ internal sealed class Job : IDisposable
     {
         (_client, _lease, _signals) = (client, lease, signals);
         if (!OperatingSystem.IsWindows()) signals.Catch([.. Signals.Suspending, Signals.Continue]);
-        _guard = new JobGuard();
+        (_guard, _outerGuard) = (new JobGuard(), new JobGuard(leavesGroup: true));
         try
         {
             _tree = new ProcessTree(start);
@@ -40,10 +43,11 @@ internal sealed class Job : IDisposable
         catch
         {
             _guard.Dispose();
+            _outerGuard.Dispose();
             throw;
         }
 
-        _guard.Watch([_tree.Child.Id]);
+        Guard([_tree.Child.Id]);
         _guard.ForgetSignals();
         _lost = CancellationTokenSource.CreateLinkedTokenSource(held.Lost);
     }
@@ -72,15 +76,23 @@ internal sealed class Job : IDisposable
 
         bool isLost = _lost.IsCancellationRequested;
         if (isLost) await KillAsync().ConfigureAwait(false);
-        _guard.Watch([]);
+        Guard([]);
         return isLost ? null : _tree.Child.ExitCode;
     }
 
     public void Dispose()
     {
         _guard.Dispose();
+        _outerGuard.Dispose();
         _tree.Dispose();
         _lost.Dispose();
+    }
+
+    /// <summary>The outer guard also gets what has left the group below a root: when it acts, that root may be dead already.</summary>
+    private void Guard(int[] roots)
+    {
+        _guard.Watch(roots);
+        _outerGuard.Watch(OperatingSystem.IsWindows() ? [] : [.. roots.Union(ProcessTree.OutsideGroup(roots))]);
     }
 
     private async Task ServeRestAsync(TimeSpan time)
@@ -94,7 +106,7 @@ internal sealed class Job : IDisposable
     {
         while (!_lost.IsCancellationRequested)
         {
-            _guard.Watch(_tree.Roots());
+            Guard(_tree.Roots());
             if (_signals.Arrived.TryRead(out int signal))
             {
                 if (Signals.Suspending.Contains(signal)) await SuspendAsync(signal).ConfigureAwait(false);
@@ -134,7 +146,7 @@ internal sealed class Job : IDisposable
         _tree.Freeze();
         if (await RenewAsync().ConfigureAwait(false) is not { } renewedAt) return;
         TimeSpan trusted = _lease.TimeToLive * TrustedShare;
-        _guard.Watch(_tree.Roots());
+        Guard(_tree.Roots());
         _guard.Arm(trusted - Stopwatch.GetElapsedTime(renewedAt));
 
         // Meanwhile the job may have been continued, or told to end. Further requests to suspend it are met by this one.
@@ -178,7 +190,7 @@ internal sealed class Job : IDisposable
     {
         for (int round = 1; _tree.Roots() is { Length: > 0 } roots; round++)
         {
-            _guard.Watch(roots);
+            Guard(roots);
             _tree.Kill();
             await Task.Delay(round < 10 ? EndInterval : AdoptionInterval).ConfigureAwait(false);
         }

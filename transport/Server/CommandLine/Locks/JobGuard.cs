@@ -46,10 +46,12 @@ internal sealed class JobGuard : IDisposable
     private readonly List<int> _groupSignals = [];
     private int[] _roots = [];
 
-    public JobGuard()
+    /// <param name="leavesGroup">Whether it runs in a session of its own, and so survives a kill of this process group. That needs <c>setsid</c>.</param>
+    public JobGuard(bool leavesGroup = false)
     {
         if (OperatingSystem.IsWindows()) return;
-        ProcessStartInfo start = new("/bin/sh", ["-c", $"exec 2>/dev/null\n{Script}", "lock-guard", .. Signals.Ending.Concat(Signals.Suspending).Select(signal => $"{signal}")])
+        string[] shell = ["/bin/sh", "-c", $"exec 2>/dev/null\n{Script}", "lock-guard", .. Signals.Ending.Concat(Signals.Suspending).Select(signal => $"{signal}")];
+        ProcessStartInfo start = new(leavesGroup ? "/usr/bin/setsid" : shell[0], leavesGroup ? shell : shell[1..])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

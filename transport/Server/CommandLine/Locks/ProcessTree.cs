@@ -33,7 +33,7 @@ internal sealed class ProcessTree : IDisposable
     public Process Child { get; }
 
     /// <summary>Whether it has made a process group of its own, as timeout does.</summary>
-    public bool HasChildLeftGroup => GroupOf(Child.Id) is > 0 and var group && group != GroupOf(0);
+    public bool HasChildLeftGroup => HasLeftGroup(Child.Id);
 
     /// <summary>The child and the adopted processes, as far as they run. It reaps those that have ended.</summary>
     public int[] Roots()
@@ -47,6 +47,9 @@ internal sealed class ProcessTree : IDisposable
             if (ended.Length == 0) return [.. child, .. adopted];
         }
     }
+
+    /// <summary>The processes that a signal to this process group would miss.</summary>
+    public static int[] OutsideGroup(int[] roots) => [.. roots.SelectMany(WithDescendants).Where(HasLeftGroup)];
 
     /// <summary>Parents get it before their children, so that none goes on to its next step.</summary>
     public void Send(int signal) => Signals.Send([.. Roots().SelectMany(WithDescendants)], signal);
@@ -72,6 +75,8 @@ internal sealed class ProcessTree : IDisposable
         Adopt(false);
         Child.Dispose();
     }
+
+    private static bool HasLeftGroup(int process) => GroupOf(process) is > 0 and var group && group != GroupOf(0);
 
     private static void Adopt(bool adopts)
     {
