@@ -58,12 +58,13 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task A_listener_that_throws_is_reported_and_ends_nothing()
+    public async Task A_listener_that_throws_is_reported_and_ends_nothing_even_if_the_report_throws()
     {
         Exception? reported = null;
-        using ConfigurationRoot settings = Settings(Remote, new() { OnError = error => reported = error });
+        using ConfigurationRoot settings = Settings(Remote, new() { OnError = error => throw (reported = error) });
         using IDisposable listener = ChangeToken.OnChange(settings.GetReloadToken, () => throw new FormatException());
         await Embedded.PutAsync(Prefix + "a", "wrong");
+        await UntilAsync(() => reported is not null);
         await Embedded.PutAsync(Prefix + "a", "right");
         await UntilAsync(() => settings["a"] == "right");
         Assert.IsType<FormatException>(reported);

@@ -61,7 +61,7 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
     /// <returns>Whether reading again may help.</returns>
     private bool OnFailure(Exception error)
     {
-        if (error is not RevisionCompactedException && error.GetType() != _outage?.GetType()) options.OnError?.Invoke(error);
+        if (error is not RevisionCompactedException && error.GetType() != _outage?.GetType()) Report(error);
         _outage = error;
         return ReadRetry.MayHelp(error);
     }
@@ -113,7 +113,19 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
         catch (AggregateException listeners)
         {
             // An options monitor throws for a value that it cannot bind. The correction must still arrive.
-            options.OnError?.Invoke(listeners.GetBaseException());
+            Report(listeners.GetBaseException());
+        }
+    }
+
+    private void Report(Exception error)
+    {
+        try
+        {
+            options.OnError?.Invoke(error);
+        }
+        catch (Exception)
+        {
+            // There is no one left to tell, and the settings must go on following the store.
         }
     }
 }
