@@ -30,6 +30,57 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     }
 
     [Fact]
+    public async Task A_caller_that_leaves_while_its_lease_is_granted_leaves_no_lease()
+    {
+        using var leaving = new CancellationTokenSource();
+        TaskCompletionSource<long> granted = new(), hasLeft = new();
+        var client = new MeddlingClient(_store);
+        client.Grant = async (timeToLive, id, token) =>
+        {
+            LeaseInfo lease = await _store.GrantLeaseAsync(timeToLive, id, CancellationToken.None);
+            granted.SetResult(lease.Id);
+            await hasLeft.Task.WaitAsync(token);
+            return lease;
+        };
+        Task locking = client.LockAsync("left", new KeyLockOptions { TimeToLive = TimeToLive }, leaving.Token).AsTask();
+        long lease = await granted.Task;
+
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => locking);
+        hasLeft.SetResult(0);
+
+        await EngineCluster.UntilAsync(async () => await _store.GetLeaseAsync(lease) is null);
+    }
+
+    [Fact]
+    public async Task A_lock_that_was_lost_can_be_taken_again_with_the_same_lease()
+    {
+        await using KeyLease shared = await _store.LeaseAsync(TimeToLive);
+        KeyLock lost = await _store.LockAsync("again", new KeyLockOptions { Lease = shared });
+        await _store.DeleteAsync(lost.Key);
+        await CoordinationNode.UntilCancelledAsync(lost.Lost);
+
+        await using KeyLock again = await _store.LockAsync("again", new KeyLockOptions { Lease = shared }).AsTask().WaitAsync(EngineCluster.Patience);
+        await lost.DisposeAsync();
+
+        Assert.Equal([again.Key], await node.QueueOfAsync("again"));
+    }
+
+    [Fact]
+    public async Task A_waiter_is_told_that_its_embedded_node_has_stopped()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        IKeyValueClient store = cluster.Any.Client;
+        await LockAsync(store, "stopped");
+        Task<KeyLock> waiter = LockAsync(store, "stopped");
+        await EngineCluster.UntilAsync(async () => (await store.ScanAsync("stopped/")).Entries.Count == 2);
+
+        await cluster.StopNodeAsync(1);
+
+        Assert.Contains("stop", (await Assert.ThrowsAsync<NotReadyException>(() => waiter.WaitAsync(EngineCluster.Patience))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Thousands_of_waiters_with_one_lease_are_all_told_of_its_end()
     {
         await using KeyLock held = await LockAsync(_store, "crowded");

@@ -5,6 +5,8 @@ namespace DEngine.Hosting.Tests.Store;
 /// <summary>An application's decorator of a client, in which a test replaces single calls.</summary>
 internal sealed class MeddlingClient(IKeyValueClient inner) : IKeyValueClient
 {
+    public Func<TimeSpan, long, CancellationToken, ValueTask<LeaseInfo>> Grant { get; set; } = inner.GrantLeaseAsync;
+
     public Func<long, CancellationToken, ValueTask<LeaseInfo?>> Renew { get; set; } = inner.RenewLeaseAsync;
 
     public Func<long, CancellationToken, ValueTask<bool>> Revoke { get; set; } = inner.RevokeLeaseAsync;
@@ -27,7 +29,7 @@ internal sealed class MeddlingClient(IKeyValueClient inner) : IKeyValueClient
         Watch(keys, options, cancellationToken);
 
     public ValueTask<LeaseInfo> GrantLeaseAsync(TimeSpan timeToLive, long id = 0, CancellationToken cancellationToken = default) =>
-        inner.GrantLeaseAsync(timeToLive, id, cancellationToken);
+        Grant(timeToLive, id, cancellationToken);
 
     public ValueTask<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options = null, CancellationToken cancellationToken = default) =>
         inner.GetRangeAsync(keys, options, cancellationToken);

@@ -58,25 +58,47 @@ public sealed class KeyLease : IAsyncDisposable
 
     internal LockTurns Turns { get; } = new();
 
+    /// <inheritdoc cref="IStoreChannel.HasStopped"/>
+    internal bool HasNodeStopped => _channel is { HasStopped: true };
+
     /// <summary>Revokes the lease, which deletes its keys. Never throws, and waits 5 s at most. During an outage the revocation goes on in the background.</summary>
     public ValueTask DisposeAsync() => new(_disposal.Value);
 
     internal static async Call<KeyLease> GrantAsync(IKeyValueClient client, TimeSpan timeToLive, TimeProvider time, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(client);
-        var store = new StoreCaller(client);
+        cancellationToken.ThrowIfCancellationRequested();
+
+        // Without the caller's token: only the answer tells which lease there is to revoke.
+        Task<KeyLease> granting = GrantWhileWantedAsync(new StoreCaller(client), timeToLive, time, cancellationToken).AsTask();
+        try
+        {
+            return await Call.WaitAsync(granting, cancellationToken);
+        }
+        catch (OperationCanceledException)
+        {
+            _ = DisposeWhenGrantedAsync();
+            throw;
+        }
+
+        async Call<bool> DisposeWhenGrantedAsync() => await Call.After(granting) && await Call.After((await Call.Of(granting)).DisposeAsync().AsTask());
+    }
+
+    private static async Call<KeyLease> GrantWhileWantedAsync(StoreCaller store, TimeSpan timeToLive, TimeProvider time, CancellationToken unwanted)
+    {
         for (int grants = 1; ; grants++)
         {
             try
             {
                 long sentAt = time.GetTimestamp();
-                LeaseInfo granted = await store.CallAsync((calls, token) => calls.GrantLeaseAsync(timeToLive, 0, token), cancellationToken);
+                LeaseInfo granted = await store.CallAsync((calls, token) => calls.GrantLeaseAsync(timeToLive, 0, token), CancellationToken.None);
 
                 // A grant that has waited for an election would be lost as soon as it is returned.
                 if (time.GetElapsedTime(sentAt) > timeToLive / 3)
                 {
                     sentAt = time.GetTimestamp();
-                    _ = await store.CallAsync((calls, token) => calls.RenewLeaseAsync(granted.Id, token), cancellationToken) ?? throw new LeaseNotFoundException(granted.Id);
+                    _ = await store.CallAsync((calls, token) => calls.RenewLeaseAsync(granted.Id, token), CancellationToken.None)
+                        ?? throw new LeaseNotFoundException(granted.Id);
                 }
 
                 var lease = new KeyLease(store, granted, sentAt, time);
@@ -86,7 +108,7 @@ public sealed class KeyLease : IAsyncDisposable
             catch (DEngineException error) when (error is UnknownOutcomeException or LeaseNotFoundException)
             {
                 // A lease that may have been granted has no keys, and expires.
-                cancellationToken.ThrowIfCancellationRequested();
+                unwanted.ThrowIfCancellationRequested();
                 if (grants == GrantsMax) throw;
             }
         }

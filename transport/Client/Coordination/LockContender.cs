@@ -11,6 +11,7 @@ internal sealed class LockContender : IAsyncDisposable
     private readonly StoreCaller _store;
     private readonly LockQueue _queue;
     private readonly KeyLease _lease;
+    private readonly bool _ownsLease;
     private readonly Task<bool> _turn;
     private readonly Action _endTurn;
     private readonly Lazy<Task> _leaving;
@@ -21,6 +22,7 @@ internal sealed class LockContender : IAsyncDisposable
     private LockContender(IKeyValueClient client, LockQueue queue, KeyLease lease, bool ownsLease)
     {
         (_store, _queue, _lease, Key, Loss) = (new StoreCaller(client), queue, lease, queue.KeyOf(lease), new Loss(lease.Loss));
+        _ownsLease = ownsLease;
         _turn = lease.Turns.Take(queue.Name, out _endTurn);
         _leaving = new Lazy<Task>(() => ownsLease ? lease.DisposeAsync().AsTask() : Call.After(DeleteKeyAsync().AsTask(), KeyLease.DisposalTimeMax, lease.Time).AsTask());
     }
@@ -85,6 +87,8 @@ internal sealed class LockContender : IAsyncDisposable
 
     public static bool MayPass(Exception error) => error is NoLeaderException or NotReadyException or OverloadedException or UnknownOutcomeException;
 
+    private bool IsWorthRepeating(DEngineException error) => MayPass(error) && !_lease.HasNodeStopped;
+
     private async Call<bool> ContendAsync(byte[] value, bool waits, CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Loss.Ending);
@@ -110,7 +114,7 @@ internal sealed class LockContender : IAsyncDisposable
                 if (!waits) return false;
                 await _store.UntilDeletedAsync(predecessor.Key, predecessor.CreateRevision, seen.Revision, either.Token);
             }
-            catch (DEngineException error) when (MayPass(error) || error is RevisionCompactedException)
+            catch (DEngineException error) when (IsWorthRepeating(error) || error is RevisionCompactedException)
             {
                 await _lease.PauseAsync(either.Token);
             }
@@ -133,7 +137,7 @@ internal sealed class LockContender : IAsyncDisposable
                     return true;
                 }
             }
-            catch (DEngineException error) when (MayPass(error))
+            catch (DEngineException error) when (IsWorthRepeating(error))
             {
                 // The same transaction finds out what came of this one.
             }
@@ -178,6 +182,8 @@ internal sealed class LockContender : IAsyncDisposable
             }
         }
 
+        // A holder that has been told need not dispose before it asks again with the same lease.
+        if (!_ownsLease) _ = _leaving.Value;
         return true;
     }
 

@@ -13,6 +13,9 @@ internal interface IStoreChannel
     /// <summary>Of the node that answers; none if it is not known. A restore and an accepted loss change it.</summary>
     HistoryId History => HistoryId.None;
 
+    /// <summary>Whether its only node has stopped, so that asking again is of no use.</summary>
+    bool HasStopped => false;
+
     /// <summary>A request that cannot wait has had no answer for so long. A channel that has a choice of nodes may go to another.</summary>
     void LeaveSilentNode(TimeSpan unanswered)
     {

@@ -23,6 +23,8 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
 
     HistoryId IStoreChannel.History => service.Loop.Counters.Members.History;
 
+    bool IStoreChannel.HasStopped => service.Loop.IsClosed;
+
     private KeyValueRequests Requests => service.Store is null ? throw RequestErrors.NoStore() : service.Limits;
 
     public ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
