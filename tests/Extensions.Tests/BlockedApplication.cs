@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace DEngine.Extensions.Tests;
 
@@ -39,6 +40,7 @@ internal static class BlockedApplication
         Assert.Equal("1", Wait(store.GetAtAsync("a", first))?.ValueText);
         Assert.Equal("2", Assert.Single(Wait(store.ScanAsync("a")).Entries).ValueText);
         Assert.Equal("2", Wait(store.CommitAsync(Txn.Do(Txn.Put("b", "3"), Txn.Get("a")))).Responses[1].Entry?.ValueText);
+        Assert.Equal(2, Wait(store.GetJsonAsync<int>("a"))?.Value);
         Assert.True(Wait(store.DeleteAsync("a")).Succeeded);
         Assert.Null(Wait(store.GetAsync("a")));
 
@@ -103,18 +105,21 @@ internal static class BlockedApplication
         WaitForCallback(held.Lost);
     }
 
-    /// <summary>A leader service outlasts many tenures, and is cancelled when its node's loop hangs.</summary>
+    /// <summary>The log names the pool. A leader service outlasts many tenures, and is cancelled when its node's loop hangs.</summary>
     public static int Lead()
     {
         DirectoryInfo directory = Directory.CreateTempSubdirectory("dengine-blocked-");
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddDEngine<Stuck>(options => Alone(options, directory.FullName)).AddLeaderHostedService<Service>();
+        var warning = new PoolWarning();
+        builder.Logging.AddProvider(warning);
         IHost host = builder.Build();
         host.Start();
         CancellationToken tenure = Service.Started.Task.Result;
         BlockPool();
 
         Assert.False(tenure.WaitHandle.WaitOne(TimeSpan.FromSeconds(6)));
+        warning.Said.Task.Wait();
         _ = host.Services.GetRequiredService<EmbeddedEngine>().StateMachine<Stuck>().ProposeAsync(1).AsTask();
         WaitForCallback(tenure);
         directory.Delete(recursive: true);
@@ -177,6 +182,27 @@ internal static class BlockedApplication
         {
             Thread.Sleep(Timeout.Infinite);
             return default;
+        }
+    }
+
+    private sealed class PoolWarning : ILoggerProvider, ILogger
+    {
+        public TaskCompletionSource Said { get; } = new();
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Warning;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
+            if (formatter(state, exception).Contains("thread pool", StringComparison.Ordinal)) Said.TrySetResult();
+        }
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public void Dispose()
+        {
         }
     }
 

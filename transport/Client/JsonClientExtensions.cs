@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Protocol.Messages;
+using DEngine.Threads;
 
 namespace DEngine;
 
@@ -23,11 +24,9 @@ public static class JsonClientExtensions
 
     /// <inheritdoc cref="IKeyValueClient.GetAsync"/>
     /// <exception cref="JsonException">The stored value is not of that type.</exception>
-    public static async ValueTask<JsonEntry<T>?> GetJsonAsync<T>(
+    public static ValueTask<JsonEntry<T>?> GetJsonAsync<T>(
         this IKeyValueClient client, string key, JsonTypeInfo<T> type, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
-        await client.GetAsync(key, consistency, cancellationToken).ConfigureAwait(false) is { } stored
-            ? new JsonEntry<T>(JsonSerializer.Deserialize(stored.Value.Span, type)!, stored)
-            : null;
+        ReadAsync(client, key, type, consistency, cancellationToken);
 
     /// <summary>Sets a key if it still has the bytes that <paramref name="expected"/> was read from; null: if the key does not exist.</summary>
     /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, byte[], ReadOnlyMemory{byte}, CancellationToken)"/>
@@ -55,6 +54,19 @@ public static class JsonClientExtensions
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
         this IKeyValueClient client, string key, JsonEntry<T>? expected, T value, CancellationToken cancellationToken = default) =>
         client.CompareAndSwapJsonAsync(key, expected, value, Reflected<T>(), cancellationToken);
+
+    private static async Call<JsonEntry<T>?> ReadAsync<T>(
+        IKeyValueClient client, string key, JsonTypeInfo<T> type, ReadConsistency? consistency, CancellationToken cancellationToken)
+    {
+        Call<KeyValueEntry?> reading = Call.Of(client.GetAsync(key, consistency, cancellationToken));
+        bool isOnCallersThread = reading.IsCompleted;
+        if (await reading is not { } stored) return null;
+
+        // Converters and constructors are the application's code.
+        return isOnCallersThread ? Parse() : await OwnThread.RunUnlessPoolDoesAsync(Parse);
+
+        JsonEntry<T> Parse() => new(JsonSerializer.Deserialize(stored.Value.Span, type)!, stored);
+    }
 
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     private static JsonTypeInfo<T> Reflected<T>() => JsonSerializer.IsReflectionEnabledByDefault

@@ -1,8 +1,8 @@
 namespace DEngine.Threads;
 
 /// <summary>
-/// Time whose timers fire on one thread of their own, whatever blocks the pool. Their callbacks must not block, and must run no code of the application. They
-/// fire once: a period is not supported. Any thread.
+/// Time whose timers fire on one thread of their own, whatever blocks the pool. Their callbacks must not block, and must run no code of the application.
+/// Any thread.
 /// </summary>
 internal sealed class TimerThread : TimeProvider
 {
@@ -42,10 +42,10 @@ internal sealed class TimerThread : TimeProvider
                 return;
             }
 
-            _timers.Remove(first!);
+            first!.Change(first.Period > TimeSpan.Zero ? first.Period : Timeout.InfiniteTimeSpan, first.Period);
         }
 
-        first!.Fire();
+        first.Fire();
     }
 
     private sealed class Timer(TimerThread thread, long number, Action fire) : ITimer
@@ -54,18 +54,19 @@ internal sealed class TimerThread : TimeProvider
 
         public TimeSpan Due { get; private set; }
 
+        public TimeSpan Period { get; private set; }
+
         public long Number => number;
 
         public Action Fire => fire;
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            ArgumentOutOfRangeException.ThrowIfGreaterThan(period, TimeSpan.Zero);
             lock (thread._timers)
             {
                 thread._timers.Remove(this);
                 if (_isDisposed || dueTime == Timeout.InfiniteTimeSpan) return !_isDisposed;
-                Due = thread._clock.Now + dueTime;
+                (Due, Period) = (thread._clock.Now + dueTime, period);
                 thread._timers.Add(this);
                 if (thread._timers.Min == this) Monitor.Pulse(thread._timers);
                 return true;

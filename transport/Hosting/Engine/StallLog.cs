@@ -22,6 +22,7 @@ internal sealed partial class StallLog(ILogger log, uint node, ICollection<strin
         if (!_lines.IsDue((stall.Cause, stall.Member, stall.Machine), _clock.Now, out int more)) return;
         long milliseconds = (long)stall.Duration.TotalMilliseconds;
         if (stall.Cause == StallCause.StateMachineHangs) Hangs(log, node, CallOf(stall), milliseconds);
+        else if (stall.Cause == StallCause.BlockedPool) PoolBlocked(log, node, milliseconds);
         else HeldUp(log, node, milliseconds, CauseOf(stall), more == 0 ? "" : $" ({more} more since the last such line)");
     }
 
@@ -46,4 +47,8 @@ internal sealed partial class StallLog(ILogger log, uint node, ICollection<strin
 
     [LoggerMessage(261, LogLevel.Error, "[Node {Node}] {Call} has not returned for {Milliseconds} ms or more. This node sends and answers nothing until it does")]
     private static partial void Hangs(ILogger logger, uint node, string call, long milliseconds);
+
+    [LoggerMessage(266, LogLevel.Warning, "[Node {Node}] The thread pool has left work waiting for {Milliseconds} ms. New connections, also those of peers, and watches "
+        + "wait with it. Look for code that blocks its threads, or raise ThreadPool.SetMinThreads")]
+    private static partial void PoolBlocked(ILogger logger, uint node, long milliseconds);
 }

@@ -280,7 +280,7 @@ internal sealed class PeerLink
         {
             if (_watch.Tick() is not { } silentTicks) continue;
             string reason = $"the connection was open, but nothing got through for {(ticks.Period * silentTicks).TotalSeconds:0.#} s "
-                + "(the node is frozen, or a proxy or the network drops what is sent)";
+                + "(the node is frozen, its thread pool is blocked, or a proxy or the network drops what is sent)";
             _silence = reason;
             stream.Dispose();
             OnSilent?.Invoke(_address, reason);

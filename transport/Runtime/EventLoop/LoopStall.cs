@@ -16,6 +16,9 @@ internal enum StallCause
 
     /// <summary>The pass took long, outside the application's state machines.</summary>
     LongPass,
+
+    /// <summary>The loop runs, but what it leaves to the thread pool does not.</summary>
+    BlockedPool,
 }
 
 /// <summary>A loop was held up for so long that heartbeats were late.</summary>

@@ -91,6 +91,9 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     /// <summary>Told what has held the loop up for half an election timeout, on the loop or on the pool. Set it before <see cref="Start"/>.</summary>
     internal Action<LoopStall>? OnStall { get; set; }
 
+    /// <summary>Whether it takes no more requests, for good. Any thread.</summary>
+    internal bool IsClosed => _refusing;
+
     /// <summary>Told how long a sync took, on the disk's thread and before it is acknowledged. Runs no code of the application. Add before <see cref="Start"/>.</summary>
     internal event Action<TimeSpan>? OnSynced;
 
@@ -183,7 +186,9 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         Poller.IsOnLoop = true;
         try
         {
-            using var looking = new Timer(_ => _stalls.Look(_clock.Now), null, LookInterval, LookInterval);
+            var pool = new PoolWatcher(stall => OnStall?.Invoke(stall));
+            using ITimer lookingAtCalls = TimerThread.Shared.CreateTimer(_ => _stalls.Look(_clock.Now), null, LookInterval, LookInterval);
+            using ITimer lookingAtPool = TimerThread.Shared.CreateTimer(_ => pool.Look(_clock.Now), null, LookInterval, LookInterval);
             _stalls.Reset();
             while (!_endRequested)
             {
