@@ -52,6 +52,9 @@ internal sealed class LeaseKeeper
     /// <summary>When the newest renewal was sent, while neither it has an outcome nor an earlier one has succeeded.</summary>
     private TimeSpan? _unansweredSince;
 
+    /// <summary>The same for the first of the renewals that have had no outcome in a row.</summary>
+    private TimeSpan _silentSince;
+
     private TimeSpan _renewAt;
     private TimeSpan? _revokeAt;
     private TimeSpan? _owedUntil;
@@ -97,8 +100,11 @@ internal sealed class LeaseKeeper
 
         if (IsLost || now < _renewAt) return steps;
 
-        // In a cluster that is slow as a whole, a change of node would only lose the answer.
-        bool isLate = now - _unansweredSince > 2 * _renewed.Took;
+        if (_unansweredSince is null) _silentSince = now;
+
+        // In a cluster that is slow as a whole, a change of node would only lose the answer. But the third renewal is the last that leaves time for a change.
+        TimeSpan silence = now - _silentSince;
+        bool isLate = silence > (silence < 2 * Patience ? 2 * _renewed.Took : _renewed.Took);
         (_unansweredSince, _renewAt) = (now, now + Patience);
         return isLate ? LeaseSteps.LeaveNode | LeaseSteps.Renew : LeaseSteps.Renew;
     }

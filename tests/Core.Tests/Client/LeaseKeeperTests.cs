@@ -43,6 +43,18 @@ public sealed class LeaseKeeperTests
     }
 
     [Theory]
+    [InlineData(26)]
+    [InlineData(99)]
+    public void A_silent_node_is_left_in_time_although_the_grant_was_slow(int grantSeconds)
+    {
+        var keeper = new LeaseKeeper(At(300), At(0), Home, At(grantSeconds));
+        keeper.Tick(At(100));
+        keeper.Tick(At(150));
+
+        Assert.Equal(LeaseSteps.LeaveNode | LeaseSteps.Renew, keeper.Tick(At(200)));
+    }
+
+    [Theory]
     [InlineData(0, 1, 1, false)]
     [InlineData(0, 0, 0, false)]
     [InlineData(0, 1, 2, true)]
