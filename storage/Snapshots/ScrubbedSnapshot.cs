@@ -45,5 +45,12 @@ internal sealed class ScrubbedSnapshot(IDiskFile file, LogPosition last) : IDisp
         }
     }
 
+    /// <summary>Goes on where it was when it was disposed of, with a new handle of the same file.</summary>
+    public void Reopen(IDiskFile again)
+    {
+        file = again;
+        _reader?.Reopen(again);
+    }
+
     public void Dispose() => file.Dispose();
 }

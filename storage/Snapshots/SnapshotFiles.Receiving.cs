@@ -77,8 +77,7 @@ public sealed partial class SnapshotFiles
         if (isIt)
         {
             Sync(_part);
-            CloseReaders(_partId.Last);
-            _disk.Rename(SnapshotName.Part(_partId), SnapshotName.Of(_partId.Last));
+            RenameOver(SnapshotName.Part(_partId), _partId.Last);
             SyncDirectory();
             Forget(_partId.Last);
             _undecided.Add(_partId.Last);

@@ -1,3 +1,4 @@
+using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -33,7 +34,23 @@ public sealed partial class SnapshotFiles
         return count >= 0 ? count : throw Isolate(snapshot.Last, _sent.Sound);
     }
 
-    /// <summary>Before another file takes the name of this position: Windows does not rename over an open file.</summary>
+    /// <summary>Gives a file the name of this position. Windows does not rename over an open file; if the old one stays, its scrub goes on.</summary>
+    private void RenameOver(string name, LogPosition last)
+    {
+        ScrubbedSnapshot? interrupted = _scrubbed?.Last == last ? _scrubbed : null;
+        CloseReaders(last);
+        try
+        {
+            _disk.Rename(name, SnapshotName.Of(last));
+        }
+        catch (DiskFullException) when (interrupted is not null)
+        {
+            interrupted.Reopen(_disk.Open(SnapshotName.Of(last)));
+            _scrubbed = interrupted;
+            throw;
+        }
+    }
+
     private void CloseReaders(LogPosition last)
     {
         if (_scrubbed?.Last == last) EndScrub();

@@ -178,8 +178,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
         BinaryPrimitives.WriteInt64LittleEndian(count, _newChunks);
         Write(SnapshotSection.End, count);
         Sync(_new!);
-        CloseReaders(_newLast);
-        _disk.Rename(SnapshotName.New, SnapshotName.Of(_newLast));
+        RenameOver(SnapshotName.New, _newLast);
         SyncDirectory();
         _new!.Dispose();
         _new = null;

@@ -10,7 +10,7 @@ namespace DEngine.Storage.Snapshots;
 /// <summary>Reads a snapshot's file from the front, for as long as everything is as it was written.</summary>
 internal sealed class SnapshotReader
 {
-    private readonly IDiskFile _file;
+    private IDiskFile _file;
     private readonly long _length;
     private readonly List<(long Offset, byte Value)> _repairs = [];
     private readonly bool _mayRepair;
@@ -58,6 +58,9 @@ internal sealed class SnapshotReader
         reader.Rewind();
         return reader;
     }
+
+    /// <summary>Goes on with another handle of the same file.</summary>
+    internal void Reopen(IDiskFile file) => _file = file;
 
     /// <summary>Begins anew at the front, and believes nothing of what it has read before.</summary>
     /// <exception cref="InvalidDataException">It is of another version.</exception>
