@@ -23,13 +23,13 @@ internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
     /// <summary>Starts those that work under the faults.</summary>
     public void Begin()
     {
-        ClientRouterOptions router = NativeClientPlan.RouterOf(plan);
         for (int i = 0; i < plan.Workload.LockHolders && plan.Workload.ClientCount > 0; i++)
         {
             DeterministicRandom random = new Draws(plan.Seed).Of(Concern.LockHolder, i, 1);
             TimeSpan timeToLive = TimeToLiveOf(plan.Node.Raft.ElectionTimeoutMax * (1 + (5 * random.NextDouble())));
             long first = random.Next(plan.NodeCount);
-            Start(new HolderPlan([.. Enumerable.Range((int)first, plan.NodeCount).Select(node => node % plan.NodeCount)], router, timeToLive, timeToLive * 3));
+            int[] nodes = [.. Enumerable.Range((int)first, plan.NodeCount).Select(node => node % plan.NodeCount)];
+            Start(new HolderPlan(nodes, NativeClientPlan.RouterOf(plan), timeToLive, timeToLive * 3));
         }
     }
 

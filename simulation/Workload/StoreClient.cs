@@ -1,4 +1,3 @@
-using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
@@ -19,8 +18,6 @@ namespace DEngine.Simulation.Workload;
 internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client)
 {
     private const string LockPrefix = "lock/";
-
-    private static readonly RequestLimits Limits = new(new TxnRules(KeyValueLimits.MaxKeyBytes, KeyValueLimits.MaxValueBytes));
 
     private readonly string _who = $"client {client}";
     private (long Index, long Revision, long CompactRevision) _known;
@@ -53,8 +50,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         ModelState state = branch.At(reply.Index).Store;
         _known = (reply.Index, reply.StoreRevision, state.CompactRevision);
         _acknowledged = (branch, reply.StoreRevision);
-        if (reply.Status == StoreStatus.Ok && _sent is not null && !Limits.MayPropose(EntryKind.Command, _sent.Encode().Fill(1, 1, 0).Span))
-            throw new ViolationException($"TXN a node's limits refuse a small command of {_who} that the store accepts");
+        if (reply.Status == StoreStatus.Ok && _sent is not null) RequestLimitsChecker.OnAccepted(_who, _sent);
         foreach (ModelLease renewed in state.Leases.Values.Where(lease => lease.Renewed == reply.Index)) world.KeyLeases.OnRenewed(renewed, operation.StartedAt);
         bool isLock = operation.Step.Store == StoreAction.Lock;
         ref long own = ref isLock ? ref _lockLease : ref _lease;

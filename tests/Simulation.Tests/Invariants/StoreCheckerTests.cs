@@ -91,6 +91,13 @@ public sealed class StoreCheckerTests
     }
 
     [Fact]
+    public void The_limits_pass_what_the_store_accepts()
+    {
+        RequestLimitsChecker.OnAccepted("one", new StoreCommand.Revoke(7));
+        Red("TXN", "limits refuse", () => RequestLimitsChecker.OnAccepted("one", new StoreCommand.Maintain(0, 0)));
+    }
+
+    [Fact]
     public void History_returns_within_its_bounds()
     {
         Assert.Empty(StoreJudge.FindUntended(_stage.World, _stage.Plan, Ms(100)));

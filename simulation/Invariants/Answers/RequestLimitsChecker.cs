@@ -1,0 +1,17 @@
+using DEngine.Core.Service;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Simulation.Invariants.Answers;
+
+/// <summary>The limits in front of the log let every small command pass that the store accepts.</summary>
+internal static class RequestLimitsChecker
+{
+    private static readonly RequestLimits Limits = new(new TxnRules(KeyValueLimits.MaxKeyBytes, KeyValueLimits.MaxValueBytes));
+
+    public static void OnAccepted(string who, StoreCommand command)
+    {
+        if (!Limits.MayPropose(EntryKind.Command, command.Encode().Fill(1, 1, 0).Span))
+            throw new ViolationException($"TXN a node's limits refuse a small command of {who} that the store accepts");
+    }
+}
