@@ -1,3 +1,4 @@
+using DEngine.Core.Memory;
 using DEngine.Core.Output;
 using DEngine.Core.Pacing;
 using DEngine.Core.Replication;
@@ -117,7 +118,7 @@ public sealed partial class Node
     }
 
     /// <summary>Why a command is not taken; null: it is. What cannot reach the leader, or a majority, is kept back while its outcome is certain.</summary>
-    private CommandStatus? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan waited)
+    private Refusal? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan waited)
     {
         if (_stopping || IsInDoubt) return CommandStatus.NoLeader;
         if (IsFull(payload)) return CommandStatus.Overloaded;
@@ -129,7 +130,10 @@ public sealed partial class Node
         if (RefusalByMachines(payload) is { } byMachines) return byMachines;
         if (IsBacklogged(payload, waited)) return CommandStatus.Overloaded;
         if (NeedsUpgrade(payload) || !_timer.CanApply(_applier, payload)) return CommandStatus.Malformed;
-        return _raft.TakesProposals && IsConnectedToQuorum ? null : CommandStatus.NoLeader;
+        if (!_raft.TakesProposals || !IsConnectedToQuorum) return CommandStatus.NoLeader;
+        if (kind != EntryKind.Command) return null;
+        if (IsOutgrown && _timer.CostOf(payload) is not null) return CommandStatus.Overloaded;
+        return Memory.RefusalOf(payload, IsOutgrown, _applier.Applied) is { } byMemory ? new Refusal(byMemory, IsOfMemory: true) : null;
     }
 
     private bool IsFull(ReadOnlySpan<byte> payload) => RenewalReserve.IsFull(
@@ -147,7 +151,7 @@ public sealed partial class Node
         bool isProposed = _raft.Propose(kind, payload, now, out LogPosition position);
         Invariant.Holds(isProposed, "what is not refused is proposed");
         MachineCost? cost = _timer.CostOf(payload.Span);
-        _proposals.Enqueue(new Proposal(position, target, payload.Length, cost));
+        _proposals.Enqueue(new Proposal(position, target, payload.Length, cost, kind == EntryKind.Command ? Memory.Promise() : default));
         PendingWriteBytes += payload.Length;
         cost?.Proposed += 1;
     }
@@ -157,12 +161,13 @@ public sealed partial class Node
         Proposal proposal = _proposals.Dequeue();
         PendingWriteBytes -= proposal.Bytes;
         proposal.Cost?.Proposed -= 1;
+        Memory.Release(proposal.Growth);
     }
 
-    private void Refuse(ReplyTarget target, CommandStatus refusal)
+    private void Refuse(ReplyTarget target, Refusal refusal)
     {
-        CountRefusal(refusal);
-        Answer(target, refusal, default);
+        CountRefusal(refusal.Status);
+        Answer(target, refusal.Status, refusal is { Status: CommandStatus.StorageFull, IsOfMemory: true } ? FullCause.Memory : default);
     }
 
     private void CountRefusal(CommandStatus refusal)
@@ -300,7 +305,12 @@ public sealed partial class Node
         _ => throw new InvariantViolationException($"unknown apply status {status}"),
     };
 
-    private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, MachineCost? Cost);
+    private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, MachineCost? Cost, StoreSize Growth);
+
+    private readonly record struct Refusal(CommandStatus Status, bool IsOfMemory)
+    {
+        public static implicit operator Refusal(CommandStatus status) => new(status, IsOfMemory: false);
+    }
 
     /// <summary>A command on its way to the leader, and what was committed here when it left.</summary>
     private readonly record struct Forwarded(ReplyTarget Target, NodeId Asked, long CommitIndex, int Bytes);

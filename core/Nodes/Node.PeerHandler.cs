@@ -14,6 +14,8 @@ public sealed partial class Node
         {
             switch (message)
             {
+                // The leader is heard, and sends the entries again as if they had been lost.
+                case AppendRequest { EntryCount: > 0 } m when node.IsOutgrown: node._raft.OnHeartbeat(from, new Heartbeat(m.Term, 0, 0), now); break;
                 case AppendRequest m: node._raft.OnAppendRequest(from, m, attachment.Entries, now); break;
                 case AppendAccepted m: node._raft.OnAppendAccepted(from, m, now); break;
                 case AppendRejected m: node._raft.OnAppendRejected(from, m, now); break;
@@ -31,6 +33,7 @@ public sealed partial class Node
                 case IdentityNotice m: node._raft.OnIdentityNotice(from, m, now); break;
                 case DigestNotice m: node.OnDigestNotice(from, m); break;
                 case DigestReport m: node.OnDigestReport(from, m); break;
+                case MemoryNotice m: node.Memory.OnNotice(from, m, now); break;
                 case FillRequest m: node.OnFillRequest(from, m); break;
                 case FillAnswer m: node.OnFillAnswer(from, m, attachment.Entries, now); break;
                 case ReadIndexRequest m: node.OnReadIndexRequest(from, m, now); break;

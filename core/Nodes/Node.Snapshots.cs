@@ -36,6 +36,12 @@ public sealed partial class Node
     /// <summary>False for a moment after a state machine has halted, until it has read its last good state.</summary>
     internal bool CanCapture => Machines?.Set.CanCapture ?? true;
 
+    /// <summary>
+    /// The snapshot that is being written holds on to the log and to all that was overwritten since, and that has used up the room for a burst. Until it is
+    /// written a leader refuses new data, and a follower takes no entries.
+    /// </summary>
+    internal bool IsOutgrown => _isSaving && _appliedBytes - _bytesInCapture > Memory.Budget?.BurstBytes;
+
     /// <summary>Begins an empty state to build a snapshot's in. Any thread.</summary>
     public SnapshotRestore BeginRestore() => _applier.BeginRestore();
 

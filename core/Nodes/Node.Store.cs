@@ -1,3 +1,4 @@
+using DEngine.Core.Memory;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
@@ -18,6 +19,8 @@ public sealed partial class Node
     /// <summary>For its numbers; null: the node has no key-value store.</summary>
     internal StoreEngine? Store => _storeKeeper?.Engine;
 
+    internal MemoryKeeper Memory { get; }
+
     /// <summary>A command of feature level 0.2 stays out of a log that older programs may read.</summary>
     private bool NeedsUpgrade(ReadOnlySpan<byte> payload) => _raft.Membership.Level < FeatureLevel.Second && _storeKeeper is not null
         && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)
@@ -28,6 +31,7 @@ public sealed partial class Node
     {
         bool mayPropose = !_stopping && !IsInDoubt && !_applier.LacksData && !HasNoRoomFor(0);
         Logins.Tick(mayPropose, now);
+        Memory.Tick(now);
         _storeKeeper?.Tick(_applier.Applied, mayPropose, now);
     }
 }

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Core.Members;
+using DEngine.Core.Memory;
 using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Orders;
 using DEngine.Core.Output;
@@ -92,7 +93,8 @@ public sealed partial class Node
         _orderClient = new OrderClient(_raft, _options.Raft, _addresses, ServeOrder, _sender, firstOrderId);
         _promotion = new LearnerPromotion(_raft, _options.Raft);
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
-        if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
+        Memory = new MemoryKeeper(_raft, () => Store, _options, _sender);
+        if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store, Memory);
         Logins = new LoginKeeper(_raft, _applier);
         Gate = new ReadGate(ports.Permit ?? new PlainPermit());
         if (_raft.IsRecovering) _pieces = [.. (start.Pieces ?? []).Select(piece => new LogPiece(piece))];

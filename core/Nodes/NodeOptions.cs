@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using DEngine.Core.Divergence;
+using DEngine.Core.Memory;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Sessions;
@@ -47,6 +48,9 @@ public sealed record NodeOptions
     public TimeSpan DigestInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     internal StoreBounds Store { get; init; } = new();
+
+    /// <summary>Null: no write is refused for this node's memory.</summary>
+    internal MemoryBudget? Memory { get; init; }
 
     /// <summary>Which digests are remembered, see <see cref="AppliedDigests"/>. The same on every node.</summary>
     internal int DigestSpacing { get; init; } = AppliedDigests.DefaultSpacing;

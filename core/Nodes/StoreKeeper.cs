@@ -1,3 +1,4 @@
+using DEngine.Core.Memory;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
@@ -10,7 +11,7 @@ namespace DEngine.Core.Nodes;
 /// Makes time pass for the store. As leader it proposes the entries that end leases, compact history and set the quota, one round at a time. They pass the limits of
 /// waiting commands, or an overloaded cluster would expire and compact nothing (V3).
 /// </summary>
-internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bounds)
+internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bounds, MemoryKeeper memory)
 {
     /// <summary>
     /// A leader that fails takes the time since its last entry along. So it writes one after a twentieth of what the first lease has left, within these bounds.
@@ -127,7 +128,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
 
         // What is compacted already goes first, so that no change is looked at twice here.
         if (engine.HasChangesToDrop) return target;
-        long excessBytes = ExcessOf(keys.HistoryBytes, bounds.HistoryBytesMax), excessRevisions = ExcessOf(keys.HistoryRevisions, bounds.HistoryRevisionsMax);
+        long excessBytes = ExcessOf(keys.HistoryBytes, memory.HistoryBytesMax), excessRevisions = ExcessOf(keys.HistoryRevisions, bounds.HistoryRevisionsMax);
         ChangeList changes = keys.Changes;
         for (int i = 0; (excessBytes > 0 || excessRevisions > 0) && i < changes.Count; i++)
         {

@@ -25,7 +25,8 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     public long DamagedThrough { get; set; }
 
     /// <summary>Bytes of entries that the log may hold, before everything that a snapshot covers is dropped.</summary>
-    public long BytesMax(long snapshotBytes, bool isSendingSnapshot) => policy.LogBytesBeside(snapshotBytes) * (isSendingSnapshot ? GrowthForTransfer : 1);
+    public long BytesMax(long snapshotBytes, bool isSendingSnapshot) =>
+        Math.Min(policy.LogBytesBeside(snapshotBytes) * (isSendingSnapshot ? GrowthForTransfer : 1), policy.LogBytesInTransferMax);
 
     /// <summary>Entries were cut, which may be all that kept a file of the log.</summary>
     public void OnTruncated() => _isDropOwed = true;

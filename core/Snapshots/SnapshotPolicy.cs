@@ -25,6 +25,9 @@ public sealed record SnapshotPolicy
     /// <summary>So many bytes of entries in memory (<see cref="Entry.Size"/>) call for the next too; 1 and up.</summary>
     public long LogBytesMax { get; init; } = 256L << 20;
 
+    /// <summary>The log grows while a snapshot is on its way to a peer, but not beyond this.</summary>
+    internal long LogBytesInTransferMax { get; init; } = long.MaxValue;
+
     /// <summary>
     /// The limit of the log beside a snapshot of so many bytes. A small state is cheap to save and to send, so its log need not take all that it may (thesis
     /// §5.1.3).

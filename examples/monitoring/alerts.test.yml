@@ -87,6 +87,8 @@ tests:
     input_series:
       - { series: 'dengine_store_live_bytes{job="dengine",instance="a"}', values: '95x10' }
       - { series: 'dengine_store_quota_bytes{job="dengine",instance="a"}', values: '100x10' }
+      - { series: 'dengine_memory_data_bytes{job="dengine",instance="a"}', values: '95x10' }
+      - { series: 'dengine_memory_data_limit_bytes{job="dengine",instance="a"}', values: '100x10' }
       - { series: 'dengine_client_connections{job="dengine",instance="a"}', values: '99x10' }
       - { series: 'dengine_client_connections_max{job="dengine",instance="a"}', values: '100x10' }
       - { series: 'dengine_storage_full{job="dengine",instance="a"}', values: '0 1x10' }
@@ -99,6 +101,7 @@ tests:
         expr: *firing
         exp_samples:
           - { labels: '{alertname="DEngineQuotaNearlyUsed"}', value: 1 }
+          - { labels: '{alertname="DEngineMemoryNearlyUsed"}', value: 1 }
           - { labels: '{alertname="DEngineConnectionsNearlyUsed"}', value: 1 }
           - { labels: '{alertname="DEngineDiskFull"}', value: 1 }
           - { labels: '{alertname="DEngineCertificateExpires"}', value: 1 }

@@ -64,6 +64,14 @@ groups:
           summary: "{{ $labels.job }} has used over 90% of its quota."
           description: "Delete keys, or raise store.max_bytes."
 
+      - alert: DEngineMemoryNearlyUsed
+        expr: dengine_memory_data_bytes / dengine_memory_data_limit_bytes > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has used over 90% of its memory for data."
+          description: "Delete keys, or give the node more memory. At 100% the cluster refuses new data."
+
       - alert: DEngineConnectionsNearlyUsed
         expr: dengine_client_connections / dengine_client_connections_max > 0.9
         for: 5m

@@ -126,6 +126,9 @@ internal enum Quantity : byte
     /// <summary>Commands of feature level 0.2 that the quota has refused.</summary>
     QuotaRefusals,
 
+    /// <summary>Commands that a leader has refused for the memory budget.</summary>
+    MemoryRefusals,
+
     /// <summary>Entries that have raised the oldest revision that can be read.</summary>
     Compactions,
 

@@ -109,6 +109,8 @@ public sealed class MachineSimulation
     private RunPlan PlanOf(ulong seed)
     {
         RunPlan plan = RunPlan.Draw(seed);
+        // A leader cannot size the counts, which are commands of the simulator's own.
+        plan = plan with { Node = plan.Node with { Memory = null } };
         WorkloadPlan load = plan.Workload.With(ClientFunction.Add, 2 * plan.Workload.TotalWeight) with { CounterCount = 1 };
 
         // A cluster that is formed already begins at the first feature level. Applications run at the second, and a release needs it.

@@ -13,7 +13,8 @@ public sealed record NetworkPlan
     /// repeated soon after.
     /// </summary>
     internal static readonly MessageKind[] PeerKinds = [.. Enum.GetValues<MessageKind>().Where(kind =>
-        kind < MessageKind.ClientCommand && kind is not (MessageKind.DigestNotice or MessageKind.DigestReport or MessageKind.StateRequest or MessageKind.StateChunk))];
+        kind < MessageKind.ClientCommand
+        && kind is not (MessageKind.DigestNotice or MessageKind.DigestReport or MessageKind.MemoryNotice or MessageKind.StateRequest or MessageKind.StateChunk))];
 
     public required TimeSpan DelayMin { get; init; }
 

@@ -5,6 +5,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Scenarios.Steps;
@@ -372,6 +373,12 @@ internal sealed class SimulatedClient : ISessionPort
     private void Complete(ClientOperation operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         TimeSpan now = _world.Queue.Now;
+        if (outcome == OperationOutcome.StorageFull && FullCause.IsMemory(reply))
+        {
+            MemoryChecker.OnRefused(operation.Command);
+            _world.Contents.Add(Quantity.MemoryRefusals);
+        }
+
         switch (outcome)
         {
             case OperationOutcome.Applied:

@@ -60,7 +60,7 @@ public sealed partial class DEngineClient
         { OtherReply: not null } => throw ErrorOf(OperationOutcome.Unknown),
         { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.Ok } => written.Reply,
         { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.QuotaExceeded } => throw StoreErrors.QuotaExceeded(),
-        _ => throw ErrorOf(written.Outcome),
+        _ => throw ErrorOf(written.Outcome, written.IsOfMemory),
     };
 
     private sealed class RemoteWrite<T>(DEngineClient client, CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken)

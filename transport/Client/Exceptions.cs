@@ -27,11 +27,13 @@ public sealed class NotReadyException(string message) : DEngineException(ErrorCo
 /// </summary>
 public sealed class StateMachineHaltedException(string message) : DEngineException(ErrorCodes.Halted, message);
 
-/// <summary>The leader's disk has no room, or the store has reached its quota. Nothing has happened; reads go on. Make room, then try again.</summary>
+/// <summary>The leader's disk or a voter's memory has no room, or the store has reached its quota. Nothing has happened; reads go on. Make room, then try again.</summary>
 public sealed class StorageFullException(string message) : DEngineException(ErrorCodes.StorageFull, message)
 {
-    internal const string WhatToDo =
-        "The leader's disk is full: nothing was written, and reads go on. Make room in its data directory (its log names it), then write again; it needs no restart.";
+    internal static StorageFullException Of(bool isMemory) => new(isMemory
+        ? "The store has used up a voter's memory budget (the leader's log names it): nothing was written. Reads, deletions and renewals go on. "
+            + "Delete keys, or give that node more memory."
+        : "The leader's disk is full: nothing was written, and reads go on. Make room in its data directory (its log names it), then write again; it needs no restart.");
 }
 
 /// <summary>The store no longer keeps a revision that was asked for. Read the present state, and go on from its revision.</summary>

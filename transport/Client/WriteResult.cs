@@ -7,6 +7,9 @@ namespace DEngine;
 /// <summary>What came of a write.</summary>
 internal readonly record struct WriteResult(OperationOutcome Outcome, KeyValueReply Reply, bool IsCancelled = false)
 {
+    /// <summary>For <see cref="OperationOutcome.StorageFull"/>: it is not the disk.</summary>
+    public bool IsOfMemory { get; init; }
+
     /// <summary>In a remote client, the bytes of a reply that is no <see cref="KeyValueReply"/>.</summary>
     public byte[]? OtherReply { get; init; }
 

@@ -55,13 +55,15 @@ public sealed partial class EmbeddedEngine
         {
             Adopt = stream => _loop!.Adopt(stream, isPeer: true),
         };
-        NodeOptions node = EngineSettings.ToNode(options);
+        var memory = new MemoryPlan(options, services.OwnsProcess);
+        NodeOptions node = EngineSettings.ToNode(options, memory.Budget);
         node = node with { Raft = node.Raft with { KnownLevel = services.KnownLevel } };
         NodeStart start = storage.Recovery.Begin(identity.Node, listed, node, storage.StateMachine, storage.Life.Stamp);
         start = start with { OnApplying = services.Progress!.OnApplying };
         _slowDisk = new SlowDiskLog(_log, NodeId);
         var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, OnSyncTimed, OnScrubbed, SetDirectory);
-        _loop = new NodeLoop(start, ports, EngineSettings.ToLoop(options) with { HandOverTimeout = services.HandOverTimeout }, RandomSeed());
+        NodeLoopOptions loop = EngineSettings.ToLoop(options) with { HandOverTimeout = services.HandOverTimeout, SharesHeap = memory.SharesHeap };
+        _loop = new NodeLoop(start, ports, loop, RandomSeed());
         _loop.OnStall = new StallLog(_log, NodeId, services.StateMachines.Keys).OnStall;
         _loop.OnSynced += Metrics.CountSync;
 
@@ -234,6 +236,7 @@ public sealed partial class EmbeddedEngine
         foreach (string notice in notices) EngineLog.Notice(_log, NodeId, notice);
         if (Metrics.ClientConnectionsMax < _options.Limits.MaxConnections) EngineLog.FewerConnections(_log, NodeId, Metrics.ClientConnectionsMax);
         NodeRecovery recovery = _storage.Recovery;
+        _storage.ReleaseRecovery();
         LogPosition last = recovery.Log.Last;
         if (recovery.Storage.Repairs > 0) EngineLog.Repaired(_log, NodeId, recovery.Storage.Repairs);
         if (recovery.Storage.Damage.Length > 0) EngineLog.Damaged(_log, NodeId, recovery.Storage.Damage);

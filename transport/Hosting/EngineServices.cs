@@ -47,6 +47,9 @@ public sealed record EngineServices
     /// <summary>Set with the node's own HTTP API, whose health checks show it; these are then answered on the node's port during the start too.</summary>
     internal StartProgress? Progress { get; init; }
 
+    /// <summary>Set by the server: no application shares the heap.</summary>
+    internal bool OwnsProcess { get; init; }
+
     /// <summary>The newest feature level that the node announces and reads; tests lower it to run the node as an older program.</summary>
     internal FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;
 

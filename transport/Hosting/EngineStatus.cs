@@ -11,7 +11,12 @@ public sealed record EngineStatus
     /// <summary>One for each of <see cref="NodeNumber.All"/>.</summary>
     internal IReadOnlyList<long> Numbers { get; init; } = [];
 
-    internal IEnumerable<(string Name, long Number)> NamedNumbers => NodeNumber.All.ToArray().Select(number => (number.Name, Numbers[number.Position]));
+    internal IEnumerable<(string Name, long Number)> NamedNumbers => Named(NodeNumber.All.ToArray());
+
+    /// <summary>Those that say how near the node is to refusing new data.</summary>
+    internal IEnumerable<(string Name, long Number)> MemoryNumbers => Named([NodeNumber.MemoryDataBytes, NodeNumber.MemoryDataLimitBytes]);
+
+    private IEnumerable<(string Name, long Number)> Named(NodeNumber[] numbers) => numbers.Select(number => (number.Name, Numbers[number.Position]));
 
     /// <summary>This node.</summary>
     public required uint NodeId { get; init; }

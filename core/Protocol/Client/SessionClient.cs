@@ -377,10 +377,10 @@ public sealed partial class SessionClient
                 RetryLater(operation);
                 break;
             case CommandStatus.Overloaded:
-                FinishUnlessApplied(operation, OperationOutcome.Overloaded);
+                FinishUnlessApplied(operation, OperationOutcome.Overloaded, default);
                 break;
             case CommandStatus.StorageFull:
-                FinishUnlessApplied(operation, OperationOutcome.StorageFull);
+                FinishUnlessApplied(operation, OperationOutcome.StorageFull, reply);
                 break;
             case CommandStatus.SessionExpired:
                 OnSessionExpired(operation);
@@ -394,10 +394,10 @@ public sealed partial class SessionClient
         }
     }
 
-    private void FinishUnlessApplied(Operation operation, OperationOutcome outcome)
+    private void FinishUnlessApplied(Operation operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         if (operation.MayBeApplied) RetryLater(operation);
-        else Finish(operation, outcome, default);
+        else Finish(operation, outcome, reply);
     }
 
     private void RetryLater(Operation operation)

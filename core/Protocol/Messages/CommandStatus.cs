@@ -30,6 +30,6 @@ public enum CommandStatus : byte
     /// <summary>The state machine could not read the command.</summary>
     Malformed = 7,
 
-    /// <summary>Certainly not proposed: no room on the leader's disk.</summary>
+    /// <summary>Certainly not proposed: no room on the leader's disk, or in a voter's memory.</summary>
     StorageFull = 8,
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using DEngine.Core.Log;
+using DEngine.Core.Memory;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 
@@ -30,6 +31,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
     /// <inheritdoc cref="IStateMachine.StateDigest"/>
     public ulong Digest => Keys.Digest + Leases.Digest + _header.Digest;
+
+    /// <summary>Of the keys and leases that exist.</summary>
+    public StoreSize Size => Keys.LiveSize + Leases.Size;
 
     /// <summary>The last entry that the quota has refused; 0: none. Not replicated: it is for operators.</summary>
     public long QuotaRefusalIndex { get; private set; }

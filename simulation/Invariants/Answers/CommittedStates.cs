@@ -116,6 +116,7 @@ internal sealed class CommittedStates
         if (status.ToString() != outcome.Status || !reply.SequenceEqual(outcome.Reply))
             throw new ViolationException($"STORE entry {entry.Index} comes to {status} {Convert.ToHexString(reply)}; the model says {outcome}");
         JudgeHeader();
+        MemoryChecker.OnCommitted(_records.State, _plan.Node.Memory);
         if (_applier.Access.State.Revision == entry.Index) AdmissionChecker.Judge(_applier.Access.State, Access);
         _digests.Add(_applier.Digest);
         CountSessions(entry, status);

@@ -18,7 +18,7 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
     public void OnWrite(ulong token, int bytes, TimeSpan now) => _open.Add(new Open(token, now)
     {
         LedTerm = _raft.IsLeader ? _raft.Term : null,
-        HasRoom = _raft.IsLeader && node.PendingWrites < options.PendingWritesMax
+        HasRoom = _raft.IsLeader && !node.IsOutgrown && !node.Memory.IsBursting && node.PendingWrites < options.PendingWritesMax
             && (node.PendingWrites == 0 || node.PendingWriteBytes + bytes <= options.PendingWriteBytesMax),
     });
 

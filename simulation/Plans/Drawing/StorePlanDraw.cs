@@ -1,3 +1,4 @@
+using DEngine.Core.Memory;
 using DEngine.Core.Nodes;
 using DEngine.Protocol.Primitives;
 
@@ -22,10 +23,24 @@ internal static class StorePlanDraw
 
         // A state that has gone wrong has another size, so it would refuse other puts.
         if (random.Chance(0.25) && plan.Faults.WeightOf(FaultKind.WrongEffect) == 0) bounds = bounds with { QuotaBytes = 32 << (int)random.Next(6) };
-        return With(plan, bounds) with
+        return WithMemory(With(plan, bounds) with
         {
             Workload = plan.Workload with { StoreShare = random.Between(4, 9) / 10.0, LockHolders = random.Chance(0.5) ? (int)random.Between(2, 3) : 0 },
             Faults = plan is { IsForming: false, Faults.Updates: Updates.None } ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults,
+        });
+    }
+
+    /// <summary>Room for a few keys, and for a burst of a few entries.</summary>
+    private static RunPlan WithMemory(RunPlan plan)
+    {
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.StorePlan, 2);
+        if (!random.Chance(0.2) || plan.Faults.WeightOf(FaultKind.WrongEffect) > 0) return plan;
+        return plan with
+        {
+            Node = plan.Node with { Memory = new MemoryBudget(2048 << (int)random.Next(6)) { DataBytes = random.Between(400, 3000) } },
+
+            // Appends and counts are commands of the simulator's own, which a leader cannot size.
+            Workload = plan.Workload.With(ClientFunction.Write, 8).With(ClientFunction.Append, 0).With(ClientFunction.Add, 0) with { CounterCount = 0 },
         };
     }
 

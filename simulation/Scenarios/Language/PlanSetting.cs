@@ -1,4 +1,5 @@
 using System.Globalization;
+using DEngine.Core.Memory;
 using DEngine.Core.Nodes;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
@@ -61,6 +62,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("history-bytes", p => (int)p.Node.Store.HistoryBytesMax, (p, n) => WithStore(p, p.Node.Store with { HistoryBytesMax = n }), 0),
         Count("history-revisions", p => (int)p.Node.Store.HistoryRevisionsMax, (p, n) => WithStore(p, p.Node.Store with { HistoryRevisionsMax = n }), 0),
         Count("quota", p => (int)p.Node.Store.QuotaBytes, (p, n) => WithStore(p, p.Node.Store with { QuotaBytes = n }), 0),
+        Count("budget", p => (int)(p.Node.Memory?.Bytes ?? 0), (p, n) => WithMemory(p, n, p.Node.Memory?.DataBytes ?? n), 0),
+        Count("budget-data", p => (int)(p.Node.Memory?.DataBytes ?? 0), (p, n) => WithMemory(p, p.Node.Memory?.Bytes ?? n, n), 0),
         new("mix", p => WriteMix(p.Workload), ReadMix),
         Range("election", p => (p.Node.Raft.ElectionTimeoutMin, p.Node.Raft.ElectionTimeoutMax),
             (p, min, max) => WithRaft(p, p.Node.Raft with { ElectionTimeoutMin = min, ElectionTimeoutMax = max })),
@@ -222,6 +225,9 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static RunPlan WithNative(RunPlan plan, NativeClientPlan native) => WithLoad(plan, plan.Workload with { Native = native });
 
     private static RunPlan WithNode(RunPlan plan, NodeOptions node) => plan with { Node = node };
+
+    private static RunPlan WithMemory(RunPlan plan, long bytes, long dataBytes) =>
+        plan with { Node = plan.Node with { Memory = bytes == 0 ? null : new MemoryBudget(bytes) { DataBytes = dataBytes } } };
 
     private static RunPlan WithStore(RunPlan plan, StoreBounds bounds) => plan with { Node = plan.Node with { Store = bounds } };
 

@@ -183,6 +183,10 @@ internal static class SampleGenerators
             from id in Id
             from address in Gen.Elements<string?>(null, "four:9081")
             select Sample.Of(new JoinProbe(id, address, id % 2 == 0, id % 3 == 0)),
+        [MessageKind.MemoryNotice] =
+            from term in Term
+            from bytes in Number
+            select Sample.Of(new MemoryNotice(term, bytes, bytes / 2, bytes % 2 == 0)),
         [MessageKind.StateRequest] =
             from index in Number
             from piece in Gen.Choose(0, int.MaxValue - 1)

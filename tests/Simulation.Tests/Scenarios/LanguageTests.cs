@@ -78,9 +78,10 @@ public sealed partial class LanguageTests
         Assert.Empty(kinds.Except(needed.Select(step => step.GetType())));
         Assert.Empty(FrameText.Fields.Keys.Except(needed.OfType<SendStep>().Select(send => send.Kind)));
 
-        // The transfer of a state machine's state cannot be made by hand.
+        // A budget and the transfer of a state machine's state cannot be made by hand.
         Assert.Equal(
-            [MessageKind.StateRequest, MessageKind.StateChunk], Enum.GetValues<MessageKind>().Where(kind => kind < MessageKind.ClientCommand).Except(FrameText.Fields.Keys));
+            [MessageKind.MemoryNotice, MessageKind.StateRequest, MessageKind.StateChunk],
+            Enum.GetValues<MessageKind>().Where(kind => kind < MessageKind.ClientCommand).Except(FrameText.Fields.Keys));
         Assert.Empty(Enum.GetValues<DirectoryPart>().Except(needed.OfType<PartLossStep>().Select(loss => loss.Part)));
     }
 

@@ -1,4 +1,5 @@
 using DEngine.Configuration;
+using DEngine.Engine;
 using DEngine.Network.Limits;
 using DEngine.Protocol.KeyValue;
 
@@ -88,8 +89,8 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
     public HeldConnections Held { get; } = new();
 
     public static RequestLimits Of(DEngineOptions options) =>
-        new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(2 * options.Backpressure.MaxPendingWriteBytes))
+        new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(2 * MemoryPlan.PendingWriteBytesOf(options)))
         {
-            WatchMemory = new ByteBudget(8 * options.Backpressure.MaxPendingWriteBytes),
+            WatchMemory = new ByteBudget(8 * MemoryPlan.PendingWriteBytesOf(options)),
         };
 }

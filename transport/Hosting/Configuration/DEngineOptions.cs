@@ -46,6 +46,9 @@ public sealed class DEngineOptions
     /// <summary><c>[store]</c></summary>
     public KeyValueStoreOptions Store { get; set; } = new();
 
+    /// <summary><c>[memory]</c></summary>
+    public MemoryOptions Memory { get; set; } = new();
+
     /// <summary><c>[storage]</c></summary>
     public StorageOptions Storage { get; set; } = new();
 

@@ -1,5 +1,6 @@
 using DEngine.Configuration;
 using DEngine.Core.Members;
+using DEngine.Core.Memory;
 using DEngine.Core.Nodes;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
@@ -70,12 +71,24 @@ internal static class EngineSettings
         OwnSession = new SessionClientOptions
         {
             OperationsMax = options.Backpressure.MaxPendingWrites,
-            OperationBytesMax = options.Backpressure.MaxPendingWriteBytes,
+            OperationBytesMax = MemoryPlan.PendingWriteBytesOf(options),
         },
         PendingWritesMax = options.Backpressure.MaxPendingWrites,
-        PendingWriteBytesMax = options.Backpressure.MaxPendingWriteBytes,
+        PendingWriteBytesMax = MemoryPlan.PendingWriteBytesOf(options),
         PendingReadsMax = options.Backpressure.MaxPendingReads,
     };
+
+    /// <summary>The same within a memory budget.</summary>
+    public static NodeOptions ToNode(DEngineOptions options, MemoryBudget budget)
+    {
+        NodeOptions node = ToNode(options);
+        return node with
+        {
+            Memory = budget,
+            Snapshots = node.Snapshots with { LogBytesMax = Math.Min(node.Snapshots.LogBytesMax, budget.LogBytes), LogBytesInTransferMax = budget.LogBytesInTransfer },
+            Store = node.Store with { YieldsToBudget = options.Store.KeepBytes == new KeyValueStoreOptions().KeepBytes },
+        };
+    }
 
     public static NodeLoopOptions ToLoop(DEngineOptions options) => new()
     {
@@ -84,7 +97,7 @@ internal static class EngineSettings
         Flush = ToFlush(options.Persistence),
         SyncsInBackground = true,
         Scrub = ToScrub(options.Storage),
-        InboxBytesMax = options.Backpressure.MaxPendingWriteBytes,
+        InboxBytesMax = MemoryPlan.PendingWriteBytesOf(options),
         InboxItemsMax = Math.Max(1024, (int)Math.Min(4_000_000L, (long)options.Backpressure.MaxPendingWrites + options.Backpressure.MaxPendingReads)),
     };
 
@@ -105,7 +118,7 @@ internal static class EngineSettings
             ConnectionsMax = DescriptorLimit.Connections(options.Limits.MaxConnections, files),
             PeerSilenceTimeout = TimeSpan.FromMilliseconds(Math.Max(5000, 2L * options.Election.ElectionTimeoutMaxMs)),
             SparePlaces = DescriptorLimit.Spare(files),
-            ClientBytesMax = 2 * options.Backpressure.MaxPendingWriteBytes,
+            ClientBytesMax = 2 * MemoryPlan.PendingWriteBytesOf(options),
         };
     }
 

@@ -85,6 +85,9 @@ internal sealed class EngineStorage : IDisposable
     /// <summary>What had been written before.</summary>
     public NodeRecovery Recovery { get; private set; } = null!;
 
+    /// <summary>It holds the state that the node began with, which would else stay in memory when a snapshot from the leader has replaced it.</summary>
+    public void ReleaseRecovery() => Recovery = null!;
+
     /// <param name="options">Which storage, and where.</param>
     /// <param name="services">The application's state machines, and the present run of the computer.</param>
     /// <exception cref="WrongDirectoryException">The directory is another node's or another cluster's. Nothing has been changed.</exception>
@@ -207,7 +210,7 @@ internal sealed class EngineStorage : IDisposable
     {
         var disk = new MemoryDisk();
         return new EngineStorage(
-            disk, BeginLife(disk, options, directory, services), new MemoryLog(), Describe(options, "log in memory"), MakeStore(options, directory), machines);
+            disk, BeginLife(disk, options, directory, services), new MemoryLog(), Describe(options, "log in memory"), MakeStore(options, services, directory), machines);
     }
 
     private static EngineStorage OnDisk(DEngineOptions options, string directory, EngineServices services, HostedMachines machines)
@@ -236,7 +239,7 @@ internal sealed class EngineStorage : IDisposable
                     MachineNote = new MachineNote(MachineNote.Memory, life.Directory),
                 });
             string description = $"{(isFaster ? "log on FASTER" : "log")} in {disk.DirectoryPath}";
-            return new EngineStorage(disk, life, log, Describe(options, description), MakeStore(options, directory), machines);
+            return new EngineStorage(disk, life, log, Describe(options, description), MakeStore(options, services, directory), machines);
         }
         catch
         {
@@ -258,7 +261,7 @@ internal sealed class EngineStorage : IDisposable
         ILogStorage own = services.LogStorage!(new LogStorageContext { NodeId = options.Cluster.NodeId, DataDirectory = directory, Life = life })
             ?? throw new InvalidOperationException("EngineServices.LogStorage returned null.");
         string description = $"log in {own.GetType().Name}, snapshots in {disk.DirectoryPath}";
-        return new EngineStorage(disk, life, new OwnLog(own, disk), Describe(options, description), MakeStore(options, directory), machines);
+        return new EngineStorage(disk, life, new OwnLog(own, disk), Describe(options, description), MakeStore(options, services, directory), machines);
     }
 
     /// <summary>MemFirst needs a log that can tell after a crash whether it has lost what it had not synced.</summary>
@@ -273,18 +276,19 @@ internal sealed class EngineStorage : IDisposable
         if (mistakes.Count > 0) throw new ConfigurationException(mistakes);
     }
 
-    private static IStateMachine? MakeStore(DEngineOptions options, string directory)
+    private static IStateMachine? MakeStore(DEngineOptions options, EngineServices services, string directory)
     {
         string state = Path.Combine(directory, StateDirectory);
-        if (options.Storage.StateMachine == StateMachineKind.Faster) return new FasterKeyValueStore(state, ToFaster(options.Storage));
+        if (options.Storage.StateMachine == StateMachineKind.Faster)
+            return new FasterKeyValueStore(state, ToFaster(options.Storage, new MemoryPlan(options, services.OwnsProcess)));
         if (Directory.Exists(state)) FasterKeyValueStore.DeleteFiles(state);
         return options.Storage.StateMachine == StateMachineKind.Memory ? new KeyValueStore() : null;
     }
 
-    private static FasterKeyValueOptions ToFaster(StorageOptions options) => new()
+    private static FasterKeyValueOptions ToFaster(StorageOptions options, MemoryPlan memory) => new()
     {
-        MemoryBytes = PowerOfTwoIn(options.FasterMemoryBytes),
-        IndexBytes = PowerOfTwoIn(options.FasterIndexBytes),
+        MemoryBytes = memory.FasterMemoryBytes,
+        IndexBytes = memory.FasterIndexBytes,
         GarbageBytes = options.FasterGarbageBytes,
 
         // Space comes back by whole files.

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>Warns that the store's quota refuses writes, at most once a minute. One thread at a time.</summary>
+/// <summary>Warns that the store's quota or a memory budget refuses writes, at most once a minute. One thread at a time.</summary>
 /// <param name="logger">The engine's.</param>
 /// <param name="node">This node.</param>
 /// <param name="startIndex">The end of the log at the start. Refusals up to there are only replayed.</param>
@@ -12,17 +12,24 @@ internal sealed partial class QuotaLog(ILogger logger, uint node, long startInde
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
 
     private long _toldIndex = startIndex;
+    private long _toldRefusals;
     private TimeSpan _silentUntil = TimeSpan.MinValue;
 
     public void Check(LoopCounters counters, TimeSpan now)
     {
-        long refused = counters[NodeNumber.StoreQuotaRefusalIndex];
-        if (refused <= _toldIndex) return;
-        _toldIndex = refused;
-        if (now < _silentUntil) return;
+        (long index, long refusals) = (counters[NodeNumber.StoreQuotaRefusalIndex], counters[NodeNumber.MemoryRefusals]);
+        (bool byQuota, bool byMemory) = (index > _toldIndex, refusals > _toldRefusals);
+        (_toldIndex, _toldRefusals) = (Math.Max(index, _toldIndex), refusals);
+        if (!(byQuota || byMemory) || now < _silentUntil) return;
         _silentUntil = now + Pause;
-        Refuses(logger, node, counters[NodeNumber.StoreQuotaBytes], counters[NodeNumber.StoreLiveBytes]);
+        if (byQuota) Refuses(logger, node, counters[NodeNumber.StoreQuotaBytes], counters[NodeNumber.StoreLiveBytes]);
+        if (byMemory) MemoryIsFull(logger, node, counters[NodeNumber.MemoryFullNode], counters[NodeNumber.MemoryDataBytes]);
     }
+
+    [LoggerMessage(361, LogLevel.Warning,
+        "[Node {Node}] New data is refused, because it would exceed the memory budget of node {FullNode}: the store takes {DataBytes} bytes. "
+        + "Delete keys or compact history, or give that node more memory (its container's limit, memory.max_bytes)")]
+    private static partial void MemoryIsFull(ILogger logger, uint node, long fullNode, long dataBytes);
 
     [LoggerMessage(360, LogLevel.Warning,
         "[Node {Node}] The store has refused a write that would exceed store.max_bytes ({QuotaBytes}): its keys and values take {LiveBytes} bytes. "

@@ -2,6 +2,7 @@ using DEngine.Core.EventLoop;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
 using DEngine.Store;
 using DEngine.Threads;
 using DEngine.Tracing;
@@ -27,6 +28,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     private static readonly TimeSpan CancelPatience = TimeSpan.FromSeconds(1);
 
     private OperationOutcome _outcome;
+    private bool _isOfMemory;
     private KeyValueReply _simple;
     private T _result = default!;
 
@@ -54,6 +56,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     void IOperationReceiver.OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         (_outcome, _result) = (outcome, form.Read(outcome == OperationOutcome.Applied ? reply : default));
+        _isOfMemory = FullCause.IsMemory(reply);
         EngineActivities.End(Span?.SetTag(EngineActivities.LeaderTag, (long)service.Loop.Counters.Leader.Value), outcome, OperationOutcome.Applied);
         if (form.Machine is null)
         {
@@ -88,7 +91,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         if (!Task.IsCompleted) Fail(ErrorOf(OperationOutcome.Unknown));
     }
 
-    private Exception ErrorOf(OperationOutcome outcome) => service.Errors.Of(outcome, form.Machine, context.Fence, CancellationToken);
+    private Exception ErrorOf(OperationOutcome outcome) => service.Errors.Of(outcome, form.Machine, context.Fence, _isOfMemory, CancellationToken);
 
     private async Call<bool> RepeatAsync(AccessVerdict verdict)
     {

@@ -35,8 +35,9 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
     /// <param name="outcome">Of a write that has no result.</param>
     /// <param name="machine">The state machine that it was for; null: the store.</param>
     /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>
+    /// <param name="isOfMemory">See <see cref="FullCause"/>.</param>
     /// <param name="cancellationToken">The caller's.</param>
-    public Exception Of(OperationOutcome outcome, string? machine, long fence, CancellationToken cancellationToken)
+    public Exception Of(OperationOutcome outcome, string? machine, long fence, bool isOfMemory, CancellationToken cancellationToken)
     {
         string target = machine is null ? "the key-value store" : $"the state machine \"{machine}\"";
         return outcome switch
@@ -49,8 +50,9 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
                 $"Nothing was written: this leader service belongs to term {fence}, in which its node no longer leads or reaches no majority. Let the service end.", leader()),
             OperationOutcome.NoLeader => NotTaken("write"),
             OperationOutcome.Overloaded => new OverloadedException(
-                $"Too many writes are waiting in the cluster: more than raft.backpressure allows, or than {target} can apply in time. Nothing was written; try again."),
-            OperationOutcome.StorageFull => new StorageFullException(StorageFullException.WhatToDo),
+                $"Too many writes are waiting in the cluster: more than raft.backpressure or the memory budget allows, or than {target} can apply in time. "
+                + "Nothing was written; try again."),
+            OperationOutcome.StorageFull => StorageFullException.Of(isOfMemory),
             OperationOutcome.Unknown when cancellationToken.IsCancellationRequested => new UnknownOutcomeException(
                 "The caller stopped waiting: the write may have happened, or may still.", new OperationCanceledException(cancellationToken)),
             OperationOutcome.Unknown when fence != 0 => new UnknownOutcomeException(

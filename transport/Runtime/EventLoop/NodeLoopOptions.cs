@@ -33,6 +33,9 @@ public sealed record NodeLoopOptions
     /// <summary>Whether the loop reads its sockets itself, where the system allows it. Else tasks of the pool do.</summary>
     internal bool PollsSockets { get; init; } = Environment.GetEnvironmentVariable("DENGINE_SOCKETS") != "portable";
 
+    /// <summary>Whether the node's room for data is what an application leaves of the heap.</summary>
+    internal bool SharesHeap { get; init; }
+
     /// <summary>How long a stop waits for what is under way before it is answered as it stands.</summary>
     public TimeSpan StopDrain { get; init; } = TimeSpan.FromMilliseconds(500);
 

@@ -107,6 +107,22 @@ public sealed class NodeNumber
         "timed_commit_us", "Time that the timed entries took from append to apply", static node => node.Commits.Total.Ticks / TimeSpan.TicksPerMicrosecond,
         unit: "s", metric: "timed_commit_seconds_total", counterScale: 1e-6);
 
+    internal static readonly NodeNumber MemoryBudgetBytes = new(
+        "memory_budget_bytes", "Memory that the node may use", static node => node.Memory.Budget?.Bytes ?? 0, unit: "By");
+
+    internal static readonly NodeNumber MemoryDataBytes = new(
+        "memory_data_bytes", "Memory of keys, values and leases, and of history beyond its share", static node => node.Memory.DataBytes, unit: "By");
+
+    internal static readonly NodeNumber MemoryDataLimitBytes = new(
+        "memory_data_limit_bytes", "Memory of data beyond which new data is refused", static node => node.Memory.Budget?.DataBytes ?? 0, unit: "By");
+
+    internal static readonly NodeNumber MemoryRefusals = new(
+        "memory_refusals", "Writes that this node has refused as leader, because a voter's memory was full", static node => node.Memory.Refusals,
+        metric: "memory_refusals_total", counterScale: 1);
+
+    internal static readonly NodeNumber MemoryFullNode = new(
+        "memory_full_node", "The voter whose memory had no room for the last of these writes", static node => node.Memory.FullNode.Value);
+
     private readonly Func<Node, long> _read;
 
     private NodeNumber(string name, string help, Func<Node, long> read, string? unit = null, string? metric = null, double? counterScale = null)

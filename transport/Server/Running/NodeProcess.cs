@@ -60,7 +60,15 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         await using NodeHttp http = await NodeHttp.StartAsync(options, loggers, log, OnFatal, EtcdApi.Create).ConfigureAwait(false);
         using UnhandledExceptions unhandled = new(OnFatal);
         using GarbageLimit garbage = new();
-        EngineServices services = new() { LoggerFactory = loggers, HttpConnections = http.Offer, HttpsConnections = http.Offer, Progress = http.Progress, OnFatal = OnFatal };
+        EngineServices services = new()
+        {
+            OwnsProcess = true,
+            LoggerFactory = loggers,
+            HttpConnections = http.Offer,
+            HttpsConnections = http.Offer,
+            Progress = http.Progress,
+            OnFatal = OnFatal,
+        };
 
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(configuration with { Notices = [] }, services).ConfigureAwait(false);
         http.Attach(engine);

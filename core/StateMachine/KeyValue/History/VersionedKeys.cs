@@ -1,3 +1,4 @@
+using DEngine.Core.Memory;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -12,6 +13,8 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     private const int ChangeOverheadBytes = 128;
 
     private ChangeList _changes;
+    private long _liveKeyBytes;
+    private long _historyValueBytes;
 
     public IValueStore Values => values;
 
@@ -36,6 +39,10 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     /// <summary>Different revisions among <see cref="Changes"/>.</summary>
     public long HistoryRevisions { get; private set; }
 
+    public StoreSize LiveSize => new(_liveKeyBytes + (Live.Count * StoreSize.KeyOverheadBytes), LiveBytes - _liveKeyBytes);
+
+    public StoreSize HistorySize => new(HistoryBytes - _historyValueBytes, _historyValueBytes);
+
     public long BytesOf(KeyValueRecord record) => record.Key.Length + values.LengthOf(record);
 
     public long BytesOf(in Change change) => ChangeOverheadBytes + (change.Replaced is { } replaced ? BytesOf(replaced) : change.Record.Key.Length);
@@ -51,7 +58,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     public KeyValueRecord? Delete(ReadOnlySpan<byte> key, long revision, int step)
     {
         if (Live.Remove(key) is not { } removed) return null;
-        LiveBytes -= BytesOf(removed);
+        Uncount(removed);
         Invariant.Holds(Live.Count == 0 ? LiveBytes == 0 : LiveBytes >= 0, "the live bytes are those of the keys that exist (V4)", LiveBytes, Live.Count);
         if (!KeepsHistory)
         {
@@ -73,7 +80,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts)
     {
         TreeSlot slot = Live.Seek(key);
-        if (slot.Record is { } twice) LiveBytes -= BytesOf(twice);
+        if (slot.Record is { } twice) Uncount(twice);
         Live.Set(slot, NewRecord(key, value, facts, step: 0, payload: default));
     }
 
@@ -125,7 +132,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         KeyValueRecord? previous = replaced ?? (Deleted.Count > 0 ? Deleted.Remove(key) : null);
         var change = new Change(NewRecord(key, value, facts, step, payload), replaced);
         Live.Set(slot, change.Record);
-        if (replaced is not null) LiveBytes -= BytesOf(replaced);
+        if (replaced is not null) Uncount(replaced);
         if (KeepsHistory)
         {
             change.Record.Previous = previous;
@@ -144,7 +151,21 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         ulong digest = facts.Digest(key, value);
         Digest += digest;
         LiveBytes += key.Length + value.Length;
+        _liveKeyBytes += key.Length;
         return new KeyValueRecord(values.Keep(key, value, digest, payload), key.Length, facts) { Step = step };
+    }
+
+    private void Uncount(KeyValueRecord record)
+    {
+        LiveBytes -= BytesOf(record);
+        _liveKeyBytes -= record.Key.Length;
+    }
+
+    private void Count(in Change change, int sign)
+    {
+        long bytes = BytesOf(change);
+        HistoryBytes += sign * bytes;
+        _historyValueBytes += sign * (bytes - ChangeOverheadBytes - change.Record.Key.Length);
     }
 
     private void Remember(in Change change)
@@ -152,14 +173,14 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         long newest = _changes.Count == 0 ? 0 : _changes[_changes.Count - 1].Revision;
         Invariant.Holds(change.Revision >= newest, "changes are kept in order of revision (V4)", change.Revision, newest);
         if (change.Revision != newest) HistoryRevisions++;
-        HistoryBytes += BytesOf(change);
+        Count(change, 1);
         _changes.Add(change);
     }
 
     private void Drop(in Change change)
     {
         KeyValueRecord record = change.Record;
-        HistoryBytes -= BytesOf(change);
+        Count(change, -1);
         if (record.Previous is not null) record.Previous = KeyValueRecord.Compacted;
         if (change.Replaced is { } replaced) Digest -= values.Release(replaced);
         if (!record.IsTombstone) return;

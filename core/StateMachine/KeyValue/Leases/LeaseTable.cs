@@ -1,3 +1,5 @@
+using DEngine.Core.Memory;
+
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>The leases, on the writer's side: by id, and by deadline.</summary>
@@ -6,6 +8,7 @@ internal sealed class LeaseTable
     private readonly SortedSet<(long DeadlineMs, long Id)> _deadlines = [];
     private LeaseSet _leases;
     private long _stamp;
+    private long _attachedBytes;
 
     public int Count => _deadlines.Count;
 
@@ -14,6 +17,8 @@ internal sealed class LeaseTable
 
     /// <summary>The sum of the leases' digests.</summary>
     public ulong Digest { get; private set; }
+
+    public StoreSize Size => new(_attachedBytes + ((long)Count * StoreSize.LeaseBytes), 0);
 
     /// <summary>The lease that ends first; null: there is none.</summary>
     public LeaseRecord? Earliest => _deadlines.Count == 0 ? null : Find(_deadlines.Min.Id);
@@ -62,6 +67,7 @@ internal sealed class LeaseTable
 
     public void Remove(LeaseRecord lease)
     {
+        foreach (byte[] key in lease.Keys) _attachedBytes -= key.Length + StoreSize.AttachmentOverheadBytes;
         _leases = _leases.Without(lease.Id, _stamp);
         _deadlines.Remove((lease.DeadlineMs, lease.Id));
         Digest -= lease.Digest();
@@ -71,6 +77,7 @@ internal sealed class LeaseTable
     public void Attach(KeyValueRecord record)
     {
         LeaseRecord lease = Find(record.Lease)!;
+        _attachedBytes += record.Key.Length + StoreSize.AttachmentOverheadBytes;
         _leases = _leases.With(lease with { Keys = lease.Keys.Add(record.KeyBytes.ToArray()) }, _stamp);
     }
 
@@ -78,6 +85,7 @@ internal sealed class LeaseTable
     public bool Detach(KeyValueRecord record)
     {
         LeaseRecord lease = Find(record.Lease)!;
+        _attachedBytes -= record.Key.Length + StoreSize.AttachmentOverheadBytes;
         _leases = _leases.With(lease with { Keys = lease.Keys.Remove(record.KeyBytes.ToArray()) }, _stamp);
         return lease is { IsImplicit: true, Keys.Count: 1 };
     }

@@ -40,6 +40,7 @@ export function showCluster(state) {
   show(byId('store'), facts({
     Keys: whole(state.store_keys),
     Size: size(state.store_live_bytes) + (state.store_quota_bytes ? ` of ${size(state.store_quota_bytes)}` : ''),
+    Memory: `${size(state.memory_data_bytes)} of ${size(state.memory_data_limit_bytes)}`,
     Leases: whole(state.store_leases),
     Revision: whole(state.store_revision),
     History: size(state.store_history_bytes),

@@ -38,6 +38,9 @@ function* warningsOf(state) {
   if (state.store_quota_bytes && state.store_live_bytes >= 0.9 * state.store_quota_bytes) {
     yield `The store has used ${size(state.store_live_bytes)} of its ${size(state.store_quota_bytes)}`;
   }
+  if (state.memory_data_bytes > 0.9 * state.memory_data_limit_bytes) {
+    yield `The store takes ${size(state.memory_data_bytes)} of the ${size(state.memory_data_limit_bytes)} that this node's memory has for it`;
+  }
 }
 
 export function judge(state) {

@@ -32,12 +32,20 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         CheckOwnAddress();
         CheckPortZero();
         CheckPorts();
+        CheckMemory();
         CheckDirectory(FieldPaths.DbRootDir, options.Cluster.DbRootDir);
         if (isServer)
             CheckDirectory(FieldPaths.LogDir, options.Cluster.LogDir);
         TlsChecks.Run(options.Tls, ledger);
         NoticeMemoryLog();
         NoticeFieldsWithoutEffect();
+    }
+
+    private void CheckMemory()
+    {
+        const long least = 16 << 20;
+        if (ledger.AreUsable(FieldPaths.MemoryMaxBytes) && options.Memory.MaxBytes is > 0 and < least)
+            ledger.ReportAcross(FieldPaths.MemoryMaxBytes, $"{options.Memory.MaxBytes}", $"0, or at least {least}: it counts bytes");
     }
 
     private void CheckTimes()

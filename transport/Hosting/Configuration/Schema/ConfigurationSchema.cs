@@ -188,6 +188,8 @@ internal static class ConfigurationSchema
             o => o.Store.KeepRevisions, (o, v) => o.Store.KeepRevisions = v, "The most history, by count."),
         new ConfigurationField<DEngineOptions, long>("store.max_bytes", new IntegerType<long>(0, 1L << 50, "bytes"),
             o => o.Store.MaxBytes, (o, v) => o.Store.MaxBytes = v, "The quota of live keys and values. Beyond it, only deletions pass."),
+        new ConfigurationField<DEngineOptions, long>(FieldPaths.MemoryMaxBytes, new IntegerType<long>(0, 1L << 50, "bytes"),
+            o => o.Memory.MaxBytes, (o, v) => o.Memory.MaxBytes = v, "The node's [memory budget](limits.md#the-memory-budget), at least 16 MiB. 0: derived from the heap limit."),
     ];
 
     private static IEnumerable<ConfigurationField<DEngineOptions>> Surroundings() =>

@@ -14,6 +14,7 @@ internal static class FieldPaths
     public const string LeaseDuration = "raft.read_consistency.lease_duration_ms";
     public const string Strategy = "raft.persistence.strategy";
     public const string FlushPolicy = "raft.persistence.flush_policy";
+    public const string MemoryMaxBytes = "memory.max_bytes";
     public const string StorageLog = "storage.log";
     public const string StorageStateMachine = "storage.state_machine";
     public const string PrometheusPort = "monitoring.prometheus_port";

@@ -1,0 +1,26 @@
+namespace DEngine.Core.Memory;
+
+/// <summary>The memory that a node may use, and each part's share of it. The rest is left for queues and answers, which have limits of their own.</summary>
+/// <param name="Bytes">All of it.</param>
+internal sealed record MemoryBudget(long Bytes)
+{
+    private const int Sixteenths = 16;
+
+    /// <summary>For keys, values and leases. With history it is under half of the budget, because a snapshot from the leader is built beside the old state.</summary>
+    public long DataBytes { get; init; } = Bytes / Sixteenths * 6;
+
+    /// <summary>False: values lie on a disk, and do not count.</summary>
+    public bool CountsValues { get; init; } = true;
+
+    public long HistoryBytes => Bytes / Sixteenths;
+
+    public long LogBytes => Bytes / Sixteenths * 2;
+
+    /// <summary>While a snapshot is on its way to a peer, the log borrows from the room of the second state, which a leader does not need.</summary>
+    public long LogBytesInTransfer => Bytes / Sixteenths * 6;
+
+    /// <summary>What may gather while a snapshot is written, or while history is too young to be compacted.</summary>
+    public long BurstBytes => Bytes / Sixteenths * 2;
+
+    public long BytesOf(StoreSize size) => size.IndexBytes + (CountsValues ? size.ValueBytes : 0);
+}

@@ -1,0 +1,176 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Memory;
+
+/// <summary>
+/// Keeps the store within the memory of every voter that the leader hears from. A committed entry must be applied, so what does not fit is refused before it
+/// enters the log (S5). Followers tell their budgets and not their room: the leader has the state that they will have.
+/// </summary>
+internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, NodeOptions options, MessageSender sender)
+{
+    /// <summary>A voter that has missed so many notices no longer counts, or a dead one would limit the cluster for ever.</summary>
+    private const int MissedNoticesMax = 5;
+
+    private readonly List<(NodeId Peer, MemoryBudget Budget, TimeSpan HeardAt)> _voters = [];
+    private (long Term, MemoryBudget? Budget, TimeSpan At) _told;
+
+    /// <summary>Of the commands that are proposed and not applied.</summary>
+    private StoreSize _promised;
+    private StoreSize _admitted;
+
+    /// <summary>Of the commands that earlier leaders have left, until they are applied.</summary>
+    private (long Term, StoreSize Growth) _inherited;
+
+    /// <summary>Null: none.</summary>
+    public MemoryBudget? Budget { get; set; } = options.Memory;
+
+    /// <summary>Commands that this node has refused as leader, because a voter had no room for them.</summary>
+    public long Refusals { get; private set; }
+
+    /// <summary>The voter that had no room for the last of them.</summary>
+    public NodeId FullNode { get; private set; }
+
+    /// <summary>What counts against this node's <see cref="MemoryBudget.DataBytes"/>.</summary>
+    public long DataBytes => Budget is { } budget && store() is { } engine ? DataBytesIn(budget, engine) : 0;
+
+    /// <summary>Whether history has outgrown its bound by more than a voter has room for. Compaction ends that, as soon as the changes are old enough.</summary>
+    public bool IsBursting => store() is { } engine && IsHistoryBursting(engine);
+
+    /// <summary>The bound of history that a leader keeps to; 0: none.</summary>
+    public long HistoryBytesMax
+    {
+        get
+        {
+            long bound = options.Store.HistoryBytesMax;
+            if (!options.Store.YieldsToBudget) return bound;
+            foreach ((_, MemoryBudget budget, _) in _voters) bound = Math.Min(bound, budget.HistoryBytes);
+            return Math.Max(1, Math.Min(bound, Budget?.HistoryBytes ?? bound));
+        }
+    }
+
+    private TimeSpan NoticeInterval => options.Raft.ElectionTimeoutMin;
+
+    /// <summary>At the end of a pass.</summary>
+    public void Tick(TimeSpan now)
+    {
+        for (int i = _voters.Count - 1; i >= 0; i--)
+        {
+            if (now - _voters[i].HeardAt > NoticeInterval * MissedNoticesMax || !HasSay(_voters[i].Peer)) _voters.RemoveAt(i);
+        }
+
+        if (Budget is not { } budget || raft.IsLeader || raft.Leader.IsNone) return;
+        if (_told.Term == raft.Term && ReferenceEquals(_told.Budget, budget) && now - _told.At < NoticeInterval) return;
+        if (raft.Membership.Level < FeatureLevel.Third || !HasSay(raft.Id)) return;
+        _told = (raft.Term, budget, now);
+        sender.Send(raft.Leader, new MemoryNotice(raft.Term, budget.Bytes, budget.DataBytes, budget.CountsValues));
+    }
+
+    public void OnNotice(NodeId from, in MemoryNotice notice, TimeSpan now)
+    {
+        if (!raft.IsLeader || notice.Term != raft.Term || !HasSay(from)) return;
+        _voters.RemoveAll(voter => voter.Peer == from);
+        _voters.Add((from, new MemoryBudget(notice.Bytes) { DataBytes = notice.DataBytes, CountsValues = notice.CountsValues }, now));
+    }
+
+    /// <summary>Why the leader does not take a command; null: it fits, and <see cref="Promise"/> may follow.</summary>
+    /// <param name="payload">Of the entry.</param>
+    /// <param name="isOutgrown">The log grows faster than a snapshot shortens it.</param>
+    /// <param name="applied">The newest entry that the store has.</param>
+    public CommandStatus? RefusalOf(ReadOnlySpan<byte> payload, bool isOutgrown, LogPosition applied)
+    {
+        _admitted = default;
+        if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return null;
+
+        // Far from every limit, a command is not worth reading.
+        long worstCase = StoreGrowth.FactorMax * (options.PendingWriteBytesMax + payload.Length);
+        bool isBursting = isOutgrown || IsHistoryBursting(engine);
+        if (!isBursting && FirstWithoutRoom(engine, new StoreSize(worstCase, 0), isNet: false).IsNone) return null;
+        ReadOnlySpan<byte> command = CommandIn(payload);
+        _admitted = StoreGrowth.Gross(command);
+        if (_admitted == default) return null;
+        if (isBursting) return CommandStatus.Overloaded;
+        CountInherited(applied);
+        if (FirstWithoutRoom(engine, _admitted, isNet: false).IsNone) return null;
+        if (FirstWithoutRoom(engine, StoreGrowth.Net(command, engine), isNet: true) is not { IsNone: false } full) return null;
+        (Refusals, FullNode) = (Refusals + 1, full);
+        return CommandStatus.StorageFull;
+    }
+
+    /// <summary>The command that was judged last is proposed. Its room is held until <see cref="Release"/>.</summary>
+    public StoreSize Promise()
+    {
+        _promised += _admitted;
+        return _admitted;
+    }
+
+    public void Release(StoreSize promised) => _promised -= promised;
+
+    private static ReadOnlySpan<byte> CommandIn(ReadOnlySpan<byte> payload)
+    {
+        ReadOnlySpan<byte> command = SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) ? envelope.Command : default;
+        _ = CallerMark.Take(ref command);
+        return command;
+    }
+
+    private void CountInherited(LogPosition applied)
+    {
+        if (applied.Term == raft.Term) _inherited = default;
+        if (applied.Term == raft.Term || _inherited.Term == raft.Term) return;
+        _inherited = (raft.Term, default);
+        for (long index = applied.Index + 1; index <= raft.Log.LastIndex && raft.Log[index].Position.Term < raft.Term; index++)
+        {
+            if (raft.Log[index].Kind == EntryKind.Command) _inherited.Growth += StoreGrowth.Gross(CommandIn(raft.Log[index].Payload.Span));
+        }
+    }
+
+    private bool HasSay(NodeId node) => raft.Membership.IsVoter(node) && !raft.Membership.IsWitness(node);
+
+    /// <summary>The newest revision is never compacted, so only a further write can end what one large deletion has begun.</summary>
+    private bool IsHistoryBursting(StoreEngine engine)
+    {
+        long bound = HistoryBytesMax;
+        if (bound == 0 || engine.Keys.HistoryBytes <= bound || engine.Keys.HistoryRevisions <= 1) return false;
+        StoreSize history = engine.Keys.HistorySize;
+        foreach ((_, MemoryBudget budget, _) in _voters)
+        {
+            if (budget.BytesOf(history) - bound > budget.BurstBytes) return true;
+        }
+
+        return Budget is { } own && own.BytesOf(history) - bound > own.BurstBytes;
+    }
+
+    private NodeId FirstWithoutRoom(StoreEngine engine, StoreSize growth, bool isNet)
+    {
+        if (Budget is { } own && !HasRoom(own, engine, growth, isNet)) return raft.Id;
+        foreach ((NodeId peer, MemoryBudget budget, _) in _voters)
+        {
+            if (!HasRoom(budget, engine, growth, isNet)) return peer;
+        }
+
+        return NodeId.None;
+    }
+
+    /// <summary>A write that only replaces needs no room, unless what it leaves in history and log is kept too.</summary>
+    private bool HasRoom(MemoryBudget budget, StoreEngine engine, StoreSize growth, bool isNet) =>
+        (isNet && budget.BytesOf(growth) == 0 && KeptBytesIn(budget, engine) == 0)
+        || DataBytesIn(budget, engine) + budget.BytesOf(_promised + _inherited.Growth + growth) <= budget.DataBytes;
+
+    private long DataBytesIn(MemoryBudget budget, StoreEngine engine) => budget.BytesOf(engine.Size) + KeptBytesIn(budget, engine);
+
+    /// <summary>History and log beyond their shares, as far as the settings keep them. They take the room of data.</summary>
+    private long KeptBytesIn(MemoryBudget budget, StoreEngine engine)
+    {
+        long bound = HistoryBytesMax, history = budget.BytesOf(engine.Keys.HistorySize);
+        return Math.Max(0, (bound == 0 ? history : Math.Min(history, bound)) - budget.HistoryBytes)
+            + (options.Snapshots.IsEnabled ? 0 : Math.Max(0, raft.Log.Bytes - budget.LogBytes));
+    }
+}

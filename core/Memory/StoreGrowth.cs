@@ -1,0 +1,61 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Core.Memory;
+
+/// <summary>
+/// The most that a command can add to the store. Conditions are not looked at and deletions earn nothing, because entries before it may still change the state.
+/// </summary>
+internal readonly struct StoreGrowth
+{
+    /// <summary>No command adds more than so many times its length: a put of 5 bytes with a time to live takes a key, a lease and an attachment.</summary>
+    public const int FactorMax = 128;
+
+    private readonly StoreEngine? _present;
+
+    private StoreGrowth(StoreEngine? present) => _present = present;
+
+    /// <summary>As if each of its keys were new.</summary>
+    /// <param name="command">Without its caller's mark.</param>
+    public static StoreSize Gross(ReadOnlySpan<byte> command) => new StoreGrowth(null).Of(command);
+
+    /// <summary>Beyond what its keys take now.</summary>
+    public static StoreSize Net(ReadOnlySpan<byte> command, StoreEngine present) => new StoreGrowth(present).Of(command);
+
+    private StoreSize Of(ReadOnlySpan<byte> command)
+    {
+        if (KeyValueCommand.TryRead(command, out KeyValueCommand simple))
+            return simple.Operation == KeyValueOperation.Delete ? default : OfPut(simple.Key, simple.Value.Length, PutOptions.Default);
+        return StoreCommand.TryRead(command) switch
+        {
+            StoreCommand.Transact transact => Of(transact.Transaction),
+            StoreCommand.Grant => new StoreSize(StoreSize.LeaseBytes, 0),
+            _ => default,
+        };
+    }
+
+    private StoreSize Of(TxnOperation operation)
+    {
+        if (operation is PutOperation put) return OfPut(put.Key.Span, put.Value.Length, put.Options);
+        if (operation is not Txn transaction) return default;
+        (StoreSize success, StoreSize failure) = (Sum(transaction.Success), Sum(transaction.Failure));
+        return new StoreSize(Math.Max(success.IndexBytes, failure.IndexBytes), Math.Max(success.ValueBytes, failure.ValueBytes));
+    }
+
+    private StoreSize Sum(IEnumerable<TxnOperation> operations)
+    {
+        StoreSize sum = default;
+        foreach (TxnOperation operation in operations) sum += Of(operation);
+        return sum;
+    }
+
+    private StoreSize OfPut(ReadOnlySpan<byte> key, int valueBytes, PutOptions options)
+    {
+        KeyValueRecord? current = _present?.Keys.Live.Find(key);
+        LeaseRecord? lease = current is { Lease: not 0 } ? _present!.Leases.Find(current.Lease) : null;
+        long index = current is null ? key.Length + StoreSize.KeyOverheadBytes : 0;
+        if (lease is null && (options.Lease != 0 || options.TimeToLive is not null)) index += key.Length + StoreSize.AttachmentOverheadBytes;
+        if (options.TimeToLive is not null && lease is not { IsImplicit: true, Keys.Count: 1 }) index += StoreSize.LeaseBytes;
+        return new StoreSize(index, current is null ? valueBytes : Math.Max(0, valueBytes - _present!.Keys.Values.LengthOf(current)));
+    }
+}

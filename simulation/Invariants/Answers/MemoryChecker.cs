@@ -1,0 +1,27 @@
+using DEngine.Core.Memory;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.KeyValue;
+using DEngine.Simulation.Model;
+
+namespace DEngine.Simulation.Invariants.Answers;
+
+/// <summary>The committed data never outgrows the budget that all nodes have, and a full store can still be emptied (S5).</summary>
+internal static class MemoryChecker
+{
+    /// <summary>By the formula that the manual gives.</summary>
+    public static void OnCommitted(ModelState state, MemoryBudget? budget)
+    {
+        if (budget is null) return;
+        long bytes = (256L * state.Leases.Count)
+            + state.Records.Values.Sum(record => 176L + record.Key.Length + record.Value.Length + (record.Lease == 0 ? 0 : 80 + record.Key.Length));
+        if (bytes > budget.DataBytes) throw new ViolationException($"HEAP at index {state.Index} the store takes {bytes} bytes, and has {budget.DataBytes}");
+    }
+
+    public static void OnRefused(ReadOnlySpan<byte> command)
+    {
+        _ = CallerMark.Take(ref command);
+        bool addsNothing = KeyValueCommand.TryRead(command, out KeyValueCommand simple) ? simple.Operation == KeyValueOperation.Delete
+            : StoreCommand.TryRead(command) is StoreCommand.Renew or StoreCommand.Revoke or StoreCommand.Compact;
+        if (addsNothing) throw new ViolationException("HEAP a command that adds nothing is refused for want of memory");
+    }
+}

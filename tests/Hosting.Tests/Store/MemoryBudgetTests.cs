@@ -1,0 +1,171 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using DEngine.Configuration;
+using DEngine.Configuration.Loading;
+using DEngine.Hosting.Tests.Engine;
+
+namespace DEngine.Hosting.Tests.Store;
+
+/// <summary>A budget of 16 MiB has 6 MiB for data.</summary>
+public sealed class MemoryBudgetTests
+{
+    private const long Small = 16 << 20;
+
+    private static readonly string Value = new('x', 100_000);
+
+    [Fact]
+    public async Task A_full_store_refuses_new_data_and_nothing_else()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Memory.MaxBytes = Small);
+        IKeyValueClient store = cluster.Any.Client;
+        long lease = (await store.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
+
+        Assert.Equal(62, await FillAsync(store));
+
+        await cluster.UntilLoggedAsync("exceed the memory budget of node 1");
+        await Assert.ThrowsAsync<StorageFullException>(() => store.PutAsync("k0", Value + Value).AsTask());
+        await Assert.ThrowsAsync<StorageFullException>(() => store.CommitAsync(Txn.If(Txn.Absent("k0")).Else(Txn.Put("new", Value))).AsTask());
+        Assert.Equal(Value, (await store.GetAsync("k0"))?.ValueText);
+        Assert.NotNull(await store.RenewLeaseAsync(lease));
+        await store.PutAsync("k0", Value.ToUpperInvariant());
+        await store.DeleteAsync("k1");
+        await store.PutAsync("new", Value);
+    }
+
+    [Fact]
+    public async Task Keys_without_values_and_their_leases_fill_it_too()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Memory.MaxBytes = Small);
+        var expiring = new PutOptions { TimeToLive = TimeSpan.FromHours(1) };
+
+        await FillAsync(batch => cluster.Any.Client.CommitAsync(Txn.Do([.. Enumerable.Range(0, 100).Select(key => Txn.Put($"{batch:000}/{key:00}", "", expiring))])).AsTask());
+
+        Assert.Equal(12_000, (await cluster.Any.GetStatusAsync()).Store.Keys);
+    }
+
+    [Fact]
+    public async Task The_smallest_voter_limits_the_cluster_for_as_long_as_it_runs()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
+        EmbeddedEngine leader = await cluster.LeaderAsync();
+        int small = (int)cluster.Running.First(engine => engine != leader).NodeId;
+        await cluster.StopNodeAsync(small);
+        await using DEngineClient remote = DEngineClient.Connect(cluster.EndpointOf(6 - small - (int)leader.NodeId));
+        for (int key = 0; key < 70; key++) await remote.PutAsync($"k{key}", Value);
+
+        await cluster.StartNodeAsync(small, options => options.Memory.MaxBytes = Small);
+
+        await FillAsync(key => remote.PutAsync($"more{key}", "1").AsTask());
+        await cluster.UntilLoggedAsync($"exceed the memory budget of node {small}");
+        await cluster.StopNodeAsync(small);
+        await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => remote.PutAsync("again", Value).AsTask()) is null);
+    }
+
+    [Fact]
+    public async Task A_store_above_a_lowered_budget_opens_and_can_be_emptied_at_once()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        for (int key = 0; key < 100; key++) await cluster.Any.Client.PutAsync($"k{key}", Value);
+        await cluster.StopNodeAsync(1);
+        IKeyValueClient store = (await cluster.StartNodeAsync(1, options => options.Memory.MaxBytes = Small)).Client;
+
+        await Assert.ThrowsAsync<StorageFullException>(() => store.PutAsync("new", "1").AsTask());
+        Assert.Equal(100, (await store.DeleteRangeAsync(KeyRange.All)).Deleted);
+
+        Assert.Equal(62, await FillAsync(store));
+    }
+
+    [Fact]
+    public async Task History_that_the_settings_keep_takes_the_room_of_data_until_it_is_compacted()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Store.KeepBytes) = (Small, 0));
+        IKeyValueClient store = cluster.Any.Client;
+        long newest = 0;
+
+        Assert.InRange(await FillAsync(async _ => newest = await store.PutAsync("key", Value)), 70, 75);
+
+        await store.CompactAsync(newest);
+        await store.PutAsync("key", Value);
+    }
+
+    [Fact]
+    public async Task Values_on_disk_do_not_count()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(
+            1, options => (options.Memory.MaxBytes, options.Storage.StateMachine) = (Small, StateMachineKind.Faster));
+
+        for (int key = 0; key < 200; key++) await UntilTakenAsync(() => cluster.Any.Client.PutAsync($"k{key}", Value).AsTask());
+
+        Assert.Equal(200, (await cluster.Any.GetStatusAsync()).Store.Keys);
+    }
+
+    [Fact]
+    public async Task The_state_that_a_node_started_with_is_freed_when_a_snapshot_replaces_it()
+    {
+        static void Short(DEngineOptions options) => (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries) = (10, 1);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, Short);
+        EmbeddedEngine leader = await cluster.LeaderAsync();
+        EmbeddedEngine follower = cluster.Running.First(engine => engine != leader);
+        int id = (int)follower.NodeId;
+        await WriteUntilSavedAsync(follower, await leader.Client.PutAsync("old", Value));
+        await cluster.StopNodeAsync(id);
+        await WriteUntilSavedAsync(leader, await leader.Client.PutAsync("old", "replaced") + 20);
+        int[] others = [.. cluster.Running.Select(engine => (int)engine.NodeId)];
+        foreach (int other in others) await cluster.StopNodeAsync(other);
+        WeakReference value = await ValueAtAsync(await cluster.StartNodeAsync(id));
+
+        foreach (int other in others) await cluster.StartNodeAsync(other);
+
+        await EngineCluster.UntilAsync(() =>
+        {
+            GC.Collect();
+            return !value.IsAlive;
+        });
+
+        Task WriteUntilSavedAsync(EmbeddedEngine engine, long index) => EngineCluster.UntilAsync(async () =>
+            await leader.Client.PutAsync("other", "1") > 0 && (await engine.GetStatusAsync()).SnapshotIndex >= index);
+    }
+
+    [Fact]
+    public void A_budget_that_was_meant_in_megabytes_is_a_mistake()
+    {
+        var options = new DEngineOptions { Memory = { MaxBytes = 512 } };
+
+        Assert.Contains(ConfigurationLoader.Check(options).Mistakes, mistake => mistake.ToString().Contains("counts bytes", StringComparison.Ordinal));
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static async Task<WeakReference> ValueAtAsync(EmbeddedEngine engine)
+    {
+        KeyValueEntry? entry = await engine.Client.GetAsync("old", Protocol.Messages.ReadConsistency.Eventual);
+        Assert.True(MemoryMarshal.TryGetArray(entry!.Value.Value, out ArraySegment<byte> stored));
+        return new WeakReference(stored.Array);
+    }
+
+    private static Task<int> FillAsync(IKeyValueClient store) => FillAsync(key => store.PutAsync($"k{key}", Value).AsTask());
+
+    /// <returns>How many writes were taken.</returns>
+    private static async Task<int> FillAsync(Func<int, Task> write)
+    {
+        int taken = 0;
+        StorageFullException full = await Assert.ThrowsAsync<StorageFullException>(async () =>
+        {
+            for (; taken < 20_000; taken++) await UntilTakenAsync(() => write(taken));
+        });
+        Assert.Contains("memory budget", full.Message, StringComparison.Ordinal);
+        return taken;
+    }
+
+    private static Task UntilTakenAsync(Func<Task> write) => EngineCluster.UntilAsync(async () =>
+    {
+        try
+        {
+            await write();
+            return true;
+        }
+        catch (OverloadedException)
+        {
+            return false;
+        }
+    });
+}

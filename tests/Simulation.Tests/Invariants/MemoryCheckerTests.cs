@@ -1,0 +1,25 @@
+using DEngine.Core.Memory;
+using DEngine.Protocol.KeyValue;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Model;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+public sealed class MemoryCheckerTests
+{
+    [Fact]
+    public void The_store_stays_within_its_budget()
+    {
+        var state = new ModelState { Records = new ModelState().Records.Add("k", new ModelRecord("k", "value", 1, 1, 1)) };
+        MemoryChecker.OnCommitted(state, new MemoryBudget(1000) { DataBytes = 182 });
+        Red("HEAP", "takes 182 bytes", () => MemoryChecker.OnCommitted(state, new MemoryBudget(1000) { DataBytes = 181 }));
+    }
+
+    [Fact]
+    public void A_full_store_refuses_only_what_adds_to_it()
+    {
+        MemoryChecker.OnRefused(new StoreCommand.Grant(0, 1000).Encode().Span);
+        Red("HEAP", "adds nothing", () => MemoryChecker.OnRefused(new StoreCommand.Renew([7]).Encode().Span));
+    }
+}
