@@ -83,7 +83,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
 
     /// <summary>Why the leader does not take a command; null: it fits, and <see cref="Promise"/> may follow.</summary>
     /// <param name="payload">Of the entry.</param>
-    /// <param name="isOutgrown">The log grows faster than a snapshot shortens it.</param>
+    /// <param name="isOutgrown">Writers have outrun a snapshot, or a compaction that the disk needs.</param>
     /// <param name="applied">The newest entry that the store has.</param>
     public CommandStatus? RefusalOf(ReadOnlySpan<byte> payload, bool isOutgrown, LogPosition applied)
     {

@@ -132,8 +132,8 @@ public sealed partial class Node
         if (NeedsUpgrade(payload) || !_timer.CanApply(_applier, payload)) return CommandStatus.Malformed;
         if (!_raft.TakesProposals || !IsConnectedToQuorum) return CommandStatus.NoLeader;
         if (kind != EntryKind.Command) return null;
-        if (IsOutgrown && _timer.CostOf(payload) is not null) return CommandStatus.Overloaded;
-        return Memory.RefusalOf(payload, IsOutgrown, _applier.Applied) is { } byMemory ? new Refusal(byMemory, IsOfMemory: true) : null;
+        if (IsOutgrown && _timer.CostOf(payload) is not null) return new Refusal(CommandStatus.Overloaded, IsOfMemory: true);
+        return Memory.RefusalOf(payload, IsOutgrown || IsHistoryInTheWay, _applier.Applied) is { } byMemory ? new Refusal(byMemory, IsOfMemory: true) : null;
     }
 
     private bool IsFull(ReadOnlySpan<byte> payload) => RenewalReserve.IsFull(
@@ -167,7 +167,7 @@ public sealed partial class Node
     private void Refuse(ReplyTarget target, Refusal refusal)
     {
         CountRefusal(refusal.Status);
-        Answer(target, refusal.Status, refusal is { Status: CommandStatus.StorageFull, IsOfMemory: true } ? FullCause.Memory : default);
+        Answer(target, refusal.Status, refusal.IsOfMemory ? RefusalCause.Memory : default);
     }
 
     private void CountRefusal(CommandStatus refusal)

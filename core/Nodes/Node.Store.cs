@@ -13,6 +13,8 @@ public sealed partial class Node
     /// <summary>A pass applies no further entry after so much <see cref="StoreEngine.Work"/>, so that heartbeats are not late.</summary>
     private const long StoreWorkMax = 50_000;
 
+    private const long HistoryBytesMin = 1 << 20, HistoryShareOfDisk = 16;
+
     /// <summary>Null: the node has no key-value store.</summary>
     private readonly StoreKeeper? _storeKeeper;
 
@@ -20,6 +22,12 @@ public sealed partial class Node
     internal StoreEngine? Store => _storeKeeper?.Engine;
 
     internal MemoryKeeper Memory { get; }
+
+    /// <summary>Snapshots hold history too. On a short disk it gives way, or a small store could be left without room for good.</summary>
+    private long HistoryBytesOnDisk => _options.Store.YieldsToBudget && _raft.IsRoomShort ? Math.Max(HistoryBytesMin, _freeBytes / HistoryShareOfDisk) : long.MaxValue;
+
+    /// <summary>Puts wait for the compaction, because its entries need room in the log too. The newest revision is never compacted.</summary>
+    private bool IsHistoryInTheWay => Store?.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > HistoryBytesOnDisk;
 
     /// <summary>A command of feature level 0.2 stays out of a log that older programs may read.</summary>
     private bool NeedsUpgrade(ReadOnlySpan<byte> payload) => _raft.Membership.Level < FeatureLevel.Second && _storeKeeper is not null
@@ -32,6 +40,6 @@ public sealed partial class Node
         bool mayPropose = !_stopping && !IsInDoubt && !_applier.LacksData && !HasNoRoomFor(0);
         Logins.Tick(mayPropose, now);
         Memory.Tick(now);
-        _storeKeeper?.Tick(_applier.Applied, mayPropose, now);
+        _storeKeeper?.Tick(_applier.Applied, mayPropose, Math.Min(Memory.HistoryBytesMax, HistoryBytesOnDisk), now);
     }
 }

@@ -94,7 +94,7 @@ public sealed partial class Node
         _promotion = new LearnerPromotion(_raft, _options.Raft);
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
         Memory = new MemoryKeeper(_raft, () => Store, _options, _sender);
-        if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store, Memory);
+        if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
         Logins = new LoginKeeper(_raft, _applier);
         Gate = new ReadGate(ports.Permit ?? new PlainPermit());
         if (_raft.IsRecovering) _pieces = [.. (start.Pieces ?? []).Select(piece => new LogPiece(piece))];

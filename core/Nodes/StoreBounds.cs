@@ -9,7 +9,7 @@ internal sealed record StoreBounds
     /// <summary>Bytes of memory that old versions may take; 0: no bound.</summary>
     public long HistoryBytesMax { get; init; } = 64 << 20;
 
-    /// <summary>Whether <see cref="HistoryBytesMax"/> is only a default, which a voter's memory budget may lower.</summary>
+    /// <summary>Whether <see cref="HistoryBytesMax"/> is only a default, which a voter's memory budget or a short disk may lower.</summary>
     public bool YieldsToBudget { get; init; }
 
     /// <summary>Revisions with a change that are kept; 0: no bound.</summary>

@@ -1,4 +1,3 @@
-using DEngine.Core.Memory;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
@@ -11,7 +10,7 @@ namespace DEngine.Core.Nodes;
 /// Makes time pass for the store. As leader it proposes the entries that end leases, compact history and set the quota, one round at a time. They pass the limits of
 /// waiting commands, or an overloaded cluster would expire and compact nothing (V3).
 /// </summary>
-internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bounds, MemoryKeeper memory)
+internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bounds)
 {
     /// <summary>
     /// A leader that fails takes the time since its last entry along. So it writes one after a twentieth of what the first lease has left, within these bounds.
@@ -57,8 +56,9 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     /// <summary>At the end of a pass.</summary>
     /// <param name="applied">The newest entry that the store has.</param>
     /// <param name="mayPropose">The node is not stopping, trusts its state, and has room on its disk.</param>
+    /// <param name="historyBytesMax">Takes the place of the setting, for which memory or disk may have no room.</param>
     /// <param name="now">The instant of the pass.</param>
-    public void Tick(LogPosition applied, bool mayPropose, TimeSpan now)
+    public void Tick(LogPosition applied, bool mayPropose, long historyBytesMax, TimeSpan now)
     {
         NextDeadline = null;
         StoreEngine engine = store.Engine;
@@ -66,7 +66,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         Mark(engine.Header, now);
         if (!mayPropose || !raft.TakesProposals || applied.Term != raft.Term || (_proposed.Term == raft.Term && _proposed.Index > applied.Index)) return;
 
-        long compactRevision = CompactionTarget(engine);
+        long compactRevision = CompactionTarget(engine, historyBytesMax);
         TimeSpan? leasesAt = LeasesDueAt(engine, now);
         if (leasesAt <= now || compactRevision > engine.Header.CompactRevision || engine.HasChangesToDrop || engine.Header.QuotaBytes != bounds.QuotaBytes)
             ProposeRound(engine, new StoreCommand.Maintain(compactRevision, bounds.QuotaBytes), now);
@@ -121,14 +121,14 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     }
 
     /// <summary>The revision to compact to now; the store's compact revision if the bounds hold.</summary>
-    private long CompactionTarget(StoreEngine engine)
+    private long CompactionTarget(StoreEngine engine, long historyBytesMax)
     {
         VersionedKeys keys = engine.Keys;
         long target = Math.Max(engine.Header.CompactRevision, Math.Min(_agedRevision, engine.Header.Revision));
 
         // What is compacted already goes first, so that no change is looked at twice here.
         if (engine.HasChangesToDrop) return target;
-        long excessBytes = ExcessOf(keys.HistoryBytes, memory.HistoryBytesMax), excessRevisions = ExcessOf(keys.HistoryRevisions, bounds.HistoryRevisionsMax);
+        long excessBytes = ExcessOf(keys.HistoryBytes, historyBytesMax), excessRevisions = ExcessOf(keys.HistoryRevisions, bounds.HistoryRevisionsMax);
         ChangeList changes = keys.Changes;
         for (int i = 0; (excessBytes > 0 || excessRevisions > 0) && i < changes.Count; i++)
         {

@@ -373,7 +373,7 @@ internal sealed class SimulatedClient : ISessionPort
     private void Complete(ClientOperation operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         TimeSpan now = _world.Queue.Now;
-        if (outcome == OperationOutcome.StorageFull && FullCause.IsMemory(reply))
+        if (outcome == OperationOutcome.StorageFull && RefusalCause.IsMemory(reply))
         {
             MemoryChecker.OnRefused(operation.Command);
             _world.Contents.Add(Quantity.MemoryRefusals);

@@ -47,6 +47,9 @@ public sealed partial class SessionClient
         /// <summary>Whether an earlier attempt may have been applied, or may yet be.</summary>
         public bool MayBeApplied { get; set; }
 
+        /// <summary>The last answer has told it to wait for room.</summary>
+        public bool IsPutOff { get; set; }
+
         /// <summary>As if it had never been attempted.</summary>
         public void Reset() => (Session, Sequence, Attempts, Unknowns) = (0, 0, 0, 0);
     }

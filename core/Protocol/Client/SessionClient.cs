@@ -357,6 +357,9 @@ public sealed partial class SessionClient
     private void OnOperationResult(Operation operation, CommandStatus status, ReadOnlySpan<byte> reply)
     {
         operation.Attempt = 0;
+
+        // A writer that has only outrun a snapshot waits, unless it would hold up the window for renewals and deletions.
+        operation.IsPutOff = status == CommandStatus.Overloaded && RefusalCause.IsMemory(reply) && (long)(_nextSequence - operation.Sequence) <= _options.WindowMax / 2;
         switch (status)
         {
             case CommandStatus.Applied:
@@ -374,6 +377,7 @@ public sealed partial class SessionClient
                 break;
             case CommandStatus.NoLeader:
             case CommandStatus.SessionWindowExceeded:
+            case CommandStatus.Overloaded when operation.IsPutOff:
                 RetryLater(operation);
                 break;
             case CommandStatus.Overloaded:
@@ -418,7 +422,8 @@ public sealed partial class SessionClient
     private void GiveUp(Operation operation)
     {
         bool unknown = operation.MayBeApplied || operation.Attempt != 0;
-        Finish(operation, unknown ? OperationOutcome.Unknown : OperationOutcome.NoLeader, default);
+        bool isOverloaded = operation.IsPutOff && !_cancelled.Contains(operation.Id);
+        Finish(operation, unknown ? OperationOutcome.Unknown : isOverloaded ? OperationOutcome.Overloaded : OperationOutcome.NoLeader, default);
     }
 
     private void Finish(Operation operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)

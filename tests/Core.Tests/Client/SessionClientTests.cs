@@ -128,6 +128,21 @@ public sealed class SessionClientTests
     }
 
     [Fact]
+    public void An_operation_that_is_told_to_wait_for_room_is_repeated_and_overloaded_only_at_its_deadline()
+    {
+        Open();
+        Submit(1, TimeSpan.FromSeconds(1));
+        while (_port.Completed.Count == 0)
+        {
+            _client.OnResult(_port.Sent[^1].Attempt, CommandStatus.Overloaded, RefusalCause.Memory, _port.Now);
+            Tick(_client.NextDeadline!.Value - _port.Now);
+        }
+
+        Assert.Equal([(1UL, OperationOutcome.Overloaded)], _port.Completed);
+        Assert.Equal(TimeSpan.FromSeconds(1), _port.Now);
+    }
+
+    [Fact]
     public void A_refused_first_attempt_of_an_evicted_session_begins_anew_in_the_next_one()
     {
         Open();

@@ -19,7 +19,10 @@ public sealed class FasterStateTests
         cluster.Start(1, new SmallDisk(cluster.MakeDataOf(1), megabytes: 667).Around());
         await using DEngineClient client = await cluster.ConnectAsync();
         for (int i = 0; i < 800; i++) await client.PutAsync("hot"u8.ToArray(), Value);
-        Assert.InRange(FilesOfValues($"/proc/{cluster[1].Id}/root{cluster.DataOf(1)}").Length, 0, 3);
+
+        // The history of the last second is as large as the writer was fast.
+        await RealCluster.UntilAsync(async () =>
+            await client.PutAsync("hot"u8.ToArray(), Value) > 0 && FilesOfValues($"/proc/{cluster[1].Id}/root{cluster.DataOf(1)}").Length <= 3);
         Assert.False(cluster.HasLogged(1, "The disk is full"));
     }
 

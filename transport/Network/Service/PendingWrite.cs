@@ -56,7 +56,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     void IOperationReceiver.OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         (_outcome, _result) = (outcome, form.Read(outcome == OperationOutcome.Applied ? reply : default));
-        _isOfMemory = FullCause.IsMemory(reply);
+        _isOfMemory = RefusalCause.IsMemory(reply);
         EngineActivities.End(Span?.SetTag(EngineActivities.LeaderTag, (long)service.Loop.Counters.Leader.Value), outcome, OperationOutcome.Applied);
         if (form.Machine is null)
         {

@@ -35,7 +35,7 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
     /// <param name="outcome">Of a write that has no result.</param>
     /// <param name="machine">The state machine that it was for; null: the store.</param>
     /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>
-    /// <param name="isOfMemory">See <see cref="FullCause"/>.</param>
+    /// <param name="isOfMemory">See <see cref="RefusalCause"/>.</param>
     /// <param name="cancellationToken">The caller's.</param>
     public Exception Of(OperationOutcome outcome, string? machine, long fence, bool isOfMemory, CancellationToken cancellationToken)
     {
