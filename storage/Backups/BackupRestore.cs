@@ -49,7 +49,8 @@ internal static class BackupRestore
         using SnapshotRestore restore = new Applier(machine, new SessionOptions()).BeginRestore();
         if (bump != 0)
         {
-            if (RevisionBump.Write(source, snapshot, bump, files) is not { } bumped) return Changed;
+            using var values = new ScratchValues(disk);
+            if (RevisionBump.Write(source, snapshot, bump, files, values) is not { } bumped) return Changed;
             _ = files.Load(bumped, restore);
             return restore.LacksData ? OfWitness : restore.Membership is null ? null : OfNode;
         }

@@ -22,12 +22,13 @@ internal sealed class RevisionBump : IDisposable
     public const long IndexMax = 1L << 47;
 
     private readonly SnapshotFiles _target;
+    private readonly IValueStore _values;
     private readonly long _index;
     private readonly ArrayBufferWriter<byte> _piece = new();
     private StoreRestore? _store;
     private ulong _digestChange;
 
-    private RevisionBump(SnapshotFiles target, long index) => (_target, _index) = (target, index);
+    private RevisionBump(SnapshotFiles target, IValueStore values, long index) => (_target, _values, _index) = (target, values, index);
 
     /// <summary>Why a backup that ends at an index cannot be bumped by so much; null: it can.</summary>
     public static string? RefusalOf(long bump, long index) => bump == 0 || (bump > 0 && bump <= IndexMax - index) ? null
@@ -37,10 +38,11 @@ internal sealed class RevisionBump : IDisposable
     /// <param name="backup">What a first reading has found it to be.</param>
     /// <param name="bump">Added to its index; <see cref="RefusalOf"/> has allowed it.</param>
     /// <param name="target">Opened.</param>
+    /// <param name="values">Keeps the store's values until they are written in their new order.</param>
     /// <returns>The snapshot, which is durable; null: the source is not that backup any more.</returns>
-    public static SnapshotId? Write(Stream source, SnapshotId backup, long bump, SnapshotFiles target)
+    public static SnapshotId? Write(Stream source, SnapshotId backup, long bump, SnapshotFiles target, IValueStore values)
     {
-        using var bumped = new RevisionBump(target, backup.Last.Index + bump);
+        using var bumped = new RevisionBump(target, values, backup.Last.Index + bump);
         byte[] buffer = new byte[64 << 10];
         int count = source.ReadAtLeast(buffer, SnapshotFormat.HeaderBytes, throwOnEndOfStream: false);
         OldContent? old = OldSnapshot.TryReadHeader(buffer.AsSpan(0, count), out _, out _) ? new OldContent() : null;
@@ -62,7 +64,7 @@ internal sealed class RevisionBump : IDisposable
     {
         if (section == SnapshotSection.State && piece.StartsWith(StoreCapture.Mark))
         {
-            (_store ??= new StoreRestore(new StoreEngine(NodeFill.Default, MemoryValues.Instance))).Read(piece);
+            (_store ??= new StoreRestore(new StoreEngine(NodeFill.Default, _values))).Read(piece);
             return;
         }
 

@@ -140,7 +140,7 @@ public sealed partial class EmbeddedEngine
         if (!verifier.IsWhole) throw new InvalidDataException($"The backup is damaged, and nothing was restored: {verifier.Damage[0]}");
         if (RevisionBump.RefusalOf(bumpRevision, verifier.Last.Index) is { } refusal) throw new ArgumentOutOfRangeException(nameof(bumpRevision), refusal);
         copy.Position = 0;
-        using StateMachineSet machines = new HostedMachines(services).Beside(new KeyValueStore());
+        using StateMachineSet machines = new HostedMachines(services).Beside(StoppedDirectory.StoreForJudging());
         await Task.Run(() => StoppedDirectory.Restore(copy, verifier.Id, directory, machines, bumpRevision), cancellationToken).ConfigureAwait(false);
         return verifier.Last.Index + bumpRevision;
     }

@@ -19,6 +19,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     private readonly PublishedRootCell<NoSteps> _published = new();
     private readonly int _pieceBytes;
     private readonly NodeFill _fill;
+    private readonly IValueStore _values;
     private StoreEngine _engine;
     private Action? _onChanged;
 
@@ -29,7 +30,12 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
 
     /// <param name="pieceBytes">Bytes of a snapshot's pieces, about; small ones let a small state have many.</param>
     /// <param name="fill">Of the nodes of the tree. It changes no reply, digest or snapshot.</param>
-    internal KeyValueStore(int pieceBytes, NodeFill fill) => (_pieceBytes, _fill, _engine) = (pieceBytes, fill, new StoreEngine(fill, MemoryValues.Instance));
+    /// <param name="values">Null: in memory. Others are for tools, which restore, count and save a store, and serve no gets.</param>
+    internal KeyValueStore(int pieceBytes, NodeFill fill, IValueStore? values = null)
+    {
+        (_pieceBytes, _fill, _values) = (pieceBytes, fill, values ?? MemoryValues.Instance);
+        _engine = new StoreEngine(fill, _values);
+    }
 
     /// <inheritdoc/>
     public ulong StateDigest => _engine.Digest;
@@ -80,7 +86,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     public IStateCapture Capture() => new StoreCapture(_published.Hold(), _pieceBytes);
 
     /// <inheritdoc/>
-    public IStateRestore BeginRestore() => new StoreRestore(new StoreEngine(_fill, MemoryValues.Instance));
+    public IStateRestore BeginRestore() => new StoreRestore(new StoreEngine(_fill, _values));
 
     /// <inheritdoc/>
     public void Restore(IStateRestore restore, long appliedIndex)

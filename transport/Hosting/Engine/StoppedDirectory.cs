@@ -22,10 +22,12 @@ namespace DEngine.Engine;
 /// </summary>
 internal static class StoppedDirectory
 {
+    private const string State = "state";
+
     private static readonly string[] Prefixes = ["identity", HardStateFile.Name, "wal-", "snapshot-", "faster-log.", StagedFiles.Prefix, LostLogNote.Name];
 
     /// <summary>Whether a node makes files or directories of such a name in its directory.</summary>
-    public static bool IsOfNode(string name) => name == "state" || Prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
+    public static bool IsOfNode(string name) => name == State || Prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>Reads the newest snapshot and the whole log behind it. The last entries may not have been committed: no other node is left to say so.</summary>
     /// <param name="directory">The node's: db_root_dir and its id.</param>
@@ -61,13 +63,19 @@ internal static class StoppedDirectory
             }
 
             OldDirectory.Migrate(copy, new DirectoryOwner("", NodeId.None), new WriteAheadLogOptions { BootId = MachineRun.Id }, NullLogger.Instance);
-            return Read(copy, receive, services, rootPassword is null ? null : StoreAuth.Hash(rootPassword, PasswordHash.DefaultIterations));
+
+            // The values of a node on FASTER may not fit into memory.
+            using ScratchValues? values = Directory.Exists(Path.Combine(directory, State)) ? new ScratchValues(copy) : null;
+            return Read(copy, new KeyValueStore(KeyValueStore.PieceBytes, NodeFill.Default, values), receive, services, rootPassword is null ? null : StoreAuth.Hash(rootPassword, PasswordHash.DefaultIterations));
         }
         finally
         {
             Directory.Delete(scratch, recursive: true);
         }
     }
+
+    /// <summary>It can be restored and counted in the memory of its keys, and neither read nor saved.</summary>
+    public static KeyValueStore StoreForJudging() => new(KeyValueStore.PieceBytes, NodeFill.Default, CheckedValues.Instance);
 
     /// <summary>Makes a directory from a backup, see <see cref="BackupRestore"/>. It is empty or absent before.</summary>
     public static void Restore(Stream source, SnapshotId snapshot, string directory, IStateMachine machine, long bump)
@@ -76,9 +84,9 @@ internal static class StoppedDirectory
         BackupRestore.Restore(source, snapshot, disk, directory, machine, bump);
     }
 
-    private static string Read(RealDisk disk, Action<ReadOnlyMemory<byte>> receive, EngineServices? services, PasswordHash? rootPassword)
+    private static string Read(RealDisk disk, KeyValueStore empty, Action<ReadOnlyMemory<byte>> receive, EngineServices? services, PasswordHash? rootPassword)
     {
-        using StateMachineSet store = new HostedMachines(services).Beside(new KeyValueStore());
+        using StateMachineSet store = new HostedMachines(services).Beside(empty);
         var backup = new DirectoryBackup(disk, MachineRun.Id)
         {
             OtherLog = FasterLogStorage.IsIn(disk) ? life => new FasterLogStorage(disk, new FasterLogOptions { LifeKnown = life }) : null,

@@ -2,6 +2,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Engine;
 using DEngine.Storage.Backups;
 using DEngine.Storage.Migration;
 using DEngine.Storage.Snapshots;
@@ -37,12 +38,12 @@ internal sealed class SnapshotContent
     /// <summary>Of everything applied up to its end; null when it is damaged.</summary>
     public ulong? Digest { get; private set; }
 
-    /// <summary>Reads a file; takes as much memory as a node that starts from it.</summary>
+    /// <summary>Reads a file; takes the memory of its keys.</summary>
     /// <exception cref="IOException">It cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">It may not be read.</exception>
     public static SnapshotContent Read(string path)
     {
-        var store = new KeyValueStore();
+        KeyValueStore store = StoppedDirectory.StoreForJudging();
         var applier = new Applier(new StateMachineSet(store), new Core.StateMachine.Sessions.SessionOptions());
         using SnapshotRestore restore = applier.BeginRestore();
         List<SnapshotChunkFound> chunks = [];

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Engine;
 using DEngine.Protocol.Log;
 using DEngine.Server.CommandLine.Directories;
@@ -81,7 +80,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
     internal static void Restore(string file, string directory, SnapshotId snapshot, long bump = 0)
     {
         using FileStream source = new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
-        StoppedDirectory.Restore(source, snapshot, directory, new KeyValueStore(), bump);
+        StoppedDirectory.Restore(source, snapshot, directory, StoppedDirectory.StoreForJudging(), bump);
     }
 
     /// <summary>etcd's snapshot is a bbolt database, whose magic number follows the header of its first page.</summary>

@@ -1,0 +1,66 @@
+using System.Text;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Limits;
+
+/// <summary>Nodes and commands with default settings on the heap of a container of 256 MiB.</summary>
+[Collection(nameof(Flood))]
+[Trait("Size", "Long")]
+public sealed class ContainerTests
+{
+    private static readonly string[] Limited = ["env", $"DOTNET_GCHeapHardLimit={192 << 20:x}"];
+    private static readonly byte[] Value = new byte[20_000];
+
+    [Fact]
+    public async Task Full_nodes_refuse_new_data_and_outlive_overwrites_and_a_transfer_of_the_state()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, "", Limited);
+        int away = (await cluster.LeaderAsync() % 3) + 1;
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        int keys = 0;
+        await Assert.ThrowsAsync<StorageFullException>(async () =>
+        {
+            for (; keys < 10_000; keys++) await client.PutAsync(Encoding.UTF8.GetBytes($"k{keys}"), Value);
+        });
+        Assert.InRange(keys * Value.Length, 50 << 20, 54 << 20);
+
+        await cluster[away].KillAsync();
+        await OverwriteAsync(client, keys);
+        cluster.Start(away, Limited);
+        await OverwriteAsync(client, keys);
+
+        await using DEngineClient returned = DEngineClient.Connect(cluster.Addresses[away - 1]);
+        await client.PutAsync("k0", "last");
+        await RealCluster.UntilAsync(async () => (await returned.GetAsync("k0", Protocol.Messages.ReadConsistency.Eventual))?.ValueText == "last");
+        Assert.All([1, 2, 3], node => Assert.DoesNotContain("OutOfMemory", cluster.LogOf(node), StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_store_larger_than_the_heap_is_saved_inspected_and_restored_in_that_heap()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "[storage]\nstate_machine = 'faster'", Limited);
+        await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience }))
+        {
+            for (int key = 0; key < 220; key++) await client.PutAsync(Encoding.UTF8.GetBytes($"k{key}"), new byte[1 << 20]);
+        }
+
+        await cluster[1].KillAsync();
+        string backup = $"{cluster.DataOf(1)}.backup";
+
+        await RunAsync("saved", "save", backup, "--data-dir", cluster.DataOf(1));
+        await RunAsync("220", "inspect", backup);
+        await RunAsync("220 keys", "restore", backup, "--data-dir", cluster.DataOf(2));
+        await RunAsync("220 keys", "restore", backup, "--data-dir", cluster.DataOf(3), "--bump-revision", "1000");
+    }
+
+    private static async Task RunAsync(string said, params string[] arguments)
+    {
+        using RealNode command = RealNode.Run([.. Limited, RealNode.Executable, "snapshot", .. arguments]);
+        Assert.True(await command.WaitForExitAsync() == 0, command.Said);
+        Assert.Contains(said, command.Said, StringComparison.Ordinal);
+    }
+
+    /// <summary>Each key twice, by 16 writers.</summary>
+    private static Task OverwriteAsync(DEngineClient client, int keys) => Parallel.ForAsync(
+        0, 2 * keys, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (write, token) => await client.PutAsync(Encoding.UTF8.GetBytes($"k{write % keys}"), Value, token));
+}
