@@ -20,8 +20,8 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     /// <summary>A voter that has missed so many notices no longer counts, or a dead one would limit the cluster for ever.</summary>
     private const int MissedNoticesMax = 5;
 
-    private readonly List<(NodeId Peer, MemoryBudget Budget, TimeSpan HeardAt)> _voters = [];
-    private (long Term, MemoryBudget? Budget, TimeSpan At) _told;
+    private readonly List<Voter> _voters = [];
+    private (long Term, MemoryBudget? Budget, bool IsOutgrown, TimeSpan At) _told;
 
     /// <summary>Of the commands that are proposed and not applied.</summary>
     private StoreSize _promised;
@@ -42,8 +42,11 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     /// <summary>What counts against this node's <see cref="MemoryBudget.DataBytes"/>.</summary>
     public long DataBytes => Budget is { } budget && store() is { } engine ? DataBytesIn(budget, engine) : 0;
 
-    /// <summary>Whether history has outgrown its bound by more than a voter has room for. Compaction ends that, as soon as the changes are old enough.</summary>
-    public bool IsBursting => store() is { } engine && IsHistoryBursting(engine);
+    /// <summary>
+    /// Whether writers have outrun a compaction, or the snapshots of followers that a commit needs. That ends by itself. A leader that held back no puts then
+    /// would have renewals wait behind them.
+    /// </summary>
+    public bool IsBursting => store() is { } engine && (IsHistoryBursting(engine) || AreFollowersOutgrown);
 
     /// <summary>The bound of history that a leader keeps to; 0: none.</summary>
     public long HistoryBytesMax
@@ -51,16 +54,22 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         get
         {
             long bound = options.Store.HistoryBytesMax;
-            if (!options.Store.YieldsToBudget) return bound;
-            foreach ((_, MemoryBudget budget, _) in _voters) bound = Math.Min(bound, budget.HistoryBytes);
-            return Math.Max(1, Math.Min(bound, Budget?.HistoryBytes ?? bound));
+            if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return bound;
+            if (bound == 0) bound = long.MaxValue;
+            foreach (Voter voter in _voters) bound = Math.Min(bound, HistoryBytesIn(voter.Budget, engine));
+            return Math.Max(1, Budget is { } own ? Math.Min(bound, HistoryBytesIn(own, engine)) : bound);
         }
     }
+
+    private bool AreFollowersOutgrown => _voters.Exists(static voter => voter.IsOutgrown)
+        && !raft.Membership.IsQuorum(node => node == raft.Id || raft.Membership.IsWitness(node) || _voters.Exists(voter => voter.Peer == node && !voter.IsOutgrown));
 
     private TimeSpan NoticeInterval => options.Raft.ElectionTimeoutMin;
 
     /// <summary>At the end of a pass.</summary>
-    public void Tick(TimeSpan now)
+    /// <param name="isOutgrown">See <see cref="Node.IsOutgrown"/>.</param>
+    /// <param name="now">The instant of the pass.</param>
+    public void Tick(bool isOutgrown, TimeSpan now)
     {
         for (int i = _voters.Count - 1; i >= 0; i--)
         {
@@ -68,17 +77,17 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         }
 
         if (Budget is not { } budget || raft.IsLeader || raft.Leader.IsNone) return;
-        if (_told.Term == raft.Term && ReferenceEquals(_told.Budget, budget) && now - _told.At < NoticeInterval) return;
+        if (_told.Term == raft.Term && ReferenceEquals(_told.Budget, budget) && _told.IsOutgrown == isOutgrown && now - _told.At < NoticeInterval) return;
         if (raft.Membership.Level < FeatureLevel.Third || !HasSay(raft.Id)) return;
-        _told = (raft.Term, budget, now);
-        sender.Send(raft.Leader, new MemoryNotice(raft.Term, budget.Bytes, budget.DataBytes, budget.CountsValues));
+        _told = (raft.Term, budget, isOutgrown, now);
+        sender.Send(raft.Leader, new MemoryNotice(raft.Term, budget.Bytes, budget.DataBytes, budget.CountsValues, isOutgrown));
     }
 
     public void OnNotice(NodeId from, in MemoryNotice notice, TimeSpan now)
     {
         if (!raft.IsLeader || notice.Term != raft.Term || !HasSay(from)) return;
         _voters.RemoveAll(voter => voter.Peer == from);
-        _voters.Add((from, new MemoryBudget(notice.Bytes) { DataBytes = notice.DataBytes, CountsValues = notice.CountsValues }, now));
+        _voters.Add(new Voter(from, new MemoryBudget(notice.Bytes) { DataBytes = notice.DataBytes, CountsValues = notice.CountsValues }, notice.IsOutgrown, now));
     }
 
     /// <summary>Why the leader does not take a command; null: it fits, and <see cref="Promise"/> may follow.</summary>
@@ -92,15 +101,15 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
 
         // Far from every limit, a command is not worth reading.
         long worstCase = StoreGrowth.FactorMax * (options.PendingWriteBytesMax + payload.Length);
-        bool isBursting = isOutgrown || IsHistoryBursting(engine);
-        if (!isBursting && FirstWithoutRoom(engine, new StoreSize(worstCase, 0), isNet: false).IsNone) return null;
+        bool isBursting = isOutgrown || IsBursting;
+        if (!isBursting && FirstWithoutRoom(engine, new StoreSize(worstCase, 0)).IsNone) return null;
         ReadOnlySpan<byte> command = CommandIn(payload);
-        _admitted = StoreGrowth.Gross(command);
+        _admitted = StoreGrowth.Gross(command, engine);
         if (_admitted == default) return null;
         if (isBursting) return CommandStatus.Overloaded;
-        CountInherited(applied);
-        if (FirstWithoutRoom(engine, _admitted, isNet: false).IsNone) return null;
-        if (FirstWithoutRoom(engine, StoreGrowth.Net(command, engine), isNet: true) is not { IsNone: false } full) return null;
+        CountInherited(engine, applied);
+        if (FirstWithoutRoom(engine, _admitted).IsNone) return null;
+        if (FirstWithoutRoom(engine, StoreGrowth.Net(command, engine)) is not { IsNone: false } full) return null;
         (Refusals, FullNode) = (Refusals + 1, full);
         return CommandStatus.StorageFull;
     }
@@ -121,56 +130,56 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         return command;
     }
 
-    private void CountInherited(LogPosition applied)
+    private void CountInherited(StoreEngine engine, LogPosition applied)
     {
         if (applied.Term == raft.Term) _inherited = default;
         if (applied.Term == raft.Term || _inherited.Term == raft.Term) return;
         _inherited = (raft.Term, default);
         for (long index = applied.Index + 1; index <= raft.Log.LastIndex && raft.Log[index].Position.Term < raft.Term; index++)
         {
-            if (raft.Log[index].Kind == EntryKind.Command) _inherited.Growth += StoreGrowth.Gross(CommandIn(raft.Log[index].Payload.Span));
+            if (raft.Log[index].Kind == EntryKind.Command) _inherited.Growth += StoreGrowth.Gross(CommandIn(raft.Log[index].Payload.Span), engine);
         }
     }
 
     private bool HasSay(NodeId node) => raft.Membership.IsVoter(node) && !raft.Membership.IsWitness(node);
 
+    /// <summary>History that an operator has asked for also gets the room that data leaves, and gives way when data needs it.</summary>
+    private long HistoryBytesIn(MemoryBudget budget, StoreEngine engine) => options.Store.YieldsToBudget ? budget.HistoryBytes
+        : budget.HistoryBytes + Math.Max(0, budget.DataBytes - DataBytesIn(budget, engine)) + (budget.CountsValues ? 0 : engine.Keys.HistorySize.ValueBytes);
+
     /// <summary>The newest revision is never compacted, so only a further write can end what one large deletion has begun.</summary>
     private bool IsHistoryBursting(StoreEngine engine)
     {
+        StoreSize history = engine.Keys.HistoryRevisions <= 1 ? default : engine.Keys.HistorySize;
+        history += new StoreSize(0, _promised.ValueBytes);
         long bound = HistoryBytesMax;
-        if (bound == 0 || engine.Keys.HistoryBytes <= bound || engine.Keys.HistoryRevisions <= 1) return false;
-        StoreSize history = engine.Keys.HistorySize;
-        foreach ((_, MemoryBudget budget, _) in _voters)
+        foreach (Voter voter in _voters)
         {
-            if (budget.BytesOf(history) - bound > budget.BurstBytes) return true;
+            if (voter.Budget.BytesOf(history) - bound > voter.Budget.BurstBytes) return true;
         }
 
         return Budget is { } own && own.BytesOf(history) - bound > own.BurstBytes;
     }
 
-    private NodeId FirstWithoutRoom(StoreEngine engine, StoreSize growth, bool isNet)
+    private NodeId FirstWithoutRoom(StoreEngine engine, StoreSize growth)
     {
-        if (Budget is { } own && !HasRoom(own, engine, growth, isNet)) return raft.Id;
-        foreach ((NodeId peer, MemoryBudget budget, _) in _voters)
+        if (Budget is { } own && !HasRoom(own, engine, growth)) return raft.Id;
+        foreach (Voter voter in _voters)
         {
-            if (!HasRoom(budget, engine, growth, isNet)) return peer;
+            if (!HasRoom(voter.Budget, engine, growth)) return voter.Peer;
         }
 
         return NodeId.None;
     }
 
-    /// <summary>A write that only replaces needs no room, unless what it leaves in history and log is kept too.</summary>
-    private bool HasRoom(MemoryBudget budget, StoreEngine engine, StoreSize growth, bool isNet) =>
-        (isNet && budget.BytesOf(growth) == 0 && KeptBytesIn(budget, engine) == 0)
+    /// <summary>A write that only replaces needs no room, unless its entry is kept for good.</summary>
+    private bool HasRoom(MemoryBudget budget, StoreEngine engine, StoreSize growth) =>
+        (budget.BytesOf(growth) == 0 && options.Snapshots.IsEnabled)
         || DataBytesIn(budget, engine) + budget.BytesOf(_promised + _inherited.Growth + growth) <= budget.DataBytes;
 
-    private long DataBytesIn(MemoryBudget budget, StoreEngine engine) => budget.BytesOf(engine.Size) + KeptBytesIn(budget, engine);
+    /// <summary>Without snapshots, the log beyond its share takes the room of data.</summary>
+    private long DataBytesIn(MemoryBudget budget, StoreEngine engine) =>
+        budget.BytesOf(engine.Size) + (options.Snapshots.IsEnabled ? 0 : Math.Max(0, raft.Log.Bytes - budget.LogBytes));
 
-    /// <summary>History and log beyond their shares, as far as the settings keep them. They take the room of data.</summary>
-    private long KeptBytesIn(MemoryBudget budget, StoreEngine engine)
-    {
-        long bound = HistoryBytesMax, history = budget.BytesOf(engine.Keys.HistorySize);
-        return Math.Max(0, (bound == 0 ? history : Math.Min(history, bound)) - budget.HistoryBytes)
-            + (options.Snapshots.IsEnabled ? 0 : Math.Max(0, raft.Log.Bytes - budget.LogBytes));
-    }
+    private readonly record struct Voter(NodeId Peer, MemoryBudget Budget, bool IsOutgrown, TimeSpan HeardAt);
 }

@@ -8,19 +8,21 @@ namespace DEngine.Core.Memory;
 /// </summary>
 internal readonly struct StoreGrowth
 {
-    /// <summary>No command adds more than so many times its length: a put of 5 bytes with a time to live takes a key, a lease and an attachment.</summary>
+    /// <summary>No command adds more data than so many times its length: a put of 5 bytes with a time to live takes a key, a lease and an attachment.</summary>
     public const int FactorMax = 128;
 
-    private readonly StoreEngine? _present;
+    private readonly StoreEngine _present;
+    private readonly bool _isNet;
 
-    private StoreGrowth(StoreEngine? present) => _present = present;
+    private StoreGrowth(StoreEngine present, bool isNet) => (_present, _isNet) = (present, isNet);
 
     /// <summary>As if each of its keys were new.</summary>
     /// <param name="command">Without its caller's mark.</param>
-    public static StoreSize Gross(ReadOnlySpan<byte> command) => new StoreGrowth(null).Of(command);
+    /// <param name="present">Has the values that puts keep.</param>
+    public static StoreSize Gross(ReadOnlySpan<byte> command, StoreEngine present) => new StoreGrowth(present, isNet: false).Of(command);
 
     /// <summary>Beyond what its keys take now.</summary>
-    public static StoreSize Net(ReadOnlySpan<byte> command, StoreEngine present) => new StoreGrowth(present).Of(command);
+    public static StoreSize Net(ReadOnlySpan<byte> command, StoreEngine present) => new StoreGrowth(present, isNet: true).Of(command);
 
     private StoreSize Of(ReadOnlySpan<byte> command)
     {
@@ -51,11 +53,12 @@ internal readonly struct StoreGrowth
 
     private StoreSize OfPut(ReadOnlySpan<byte> key, int valueBytes, PutOptions options)
     {
-        KeyValueRecord? current = _present?.Keys.Live.Find(key);
-        LeaseRecord? lease = current is { Lease: not 0 } ? _present!.Leases.Find(current.Lease) : null;
+        if (options.KeepValue && _present.Keys.Live.Find(key) is { } kept) valueBytes = _present.Keys.Values.LengthOf(kept);
+        KeyValueRecord? current = _isNet ? _present.Keys.Live.Find(key) : null;
+        LeaseRecord? lease = current is { Lease: not 0 } ? _present.Leases.Find(current.Lease) : null;
         long index = current is null ? key.Length + StoreSize.KeyOverheadBytes : 0;
         if (lease is null && (options.Lease != 0 || options.TimeToLive is not null)) index += key.Length + StoreSize.AttachmentOverheadBytes;
         if (options.TimeToLive is not null && lease is not { IsImplicit: true, Keys.Count: 1 }) index += StoreSize.LeaseBytes;
-        return new StoreSize(index, current is null ? valueBytes : Math.Max(0, valueBytes - _present!.Keys.Values.LengthOf(current)));
+        return new StoreSize(index, current is null ? valueBytes : Math.Max(0, valueBytes - _present.Keys.Values.LengthOf(current)));
     }
 }

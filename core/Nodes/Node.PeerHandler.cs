@@ -15,7 +15,7 @@ public sealed partial class Node
             switch (message)
             {
                 // The leader is heard, and sends the entries again as if they had been lost.
-                case AppendRequest { EntryCount: > 0 } m when node.IsOutgrown: node._raft.OnHeartbeat(from, new Heartbeat(m.Term, 0, 0), now); break;
+                case AppendRequest { EntryCount: > 0 } m when node.PausesAppends: node._raft.OnHeartbeat(from, new Heartbeat(m.Term, 0, 0), now); break;
                 case AppendRequest m: node._raft.OnAppendRequest(from, m, attachment.Entries, now); break;
                 case AppendAccepted m: node._raft.OnAppendAccepted(from, m, now); break;
                 case AppendRejected m: node._raft.OnAppendRejected(from, m, now); break;

@@ -38,9 +38,12 @@ public sealed partial class Node
 
     /// <summary>
     /// The snapshot that is being written holds on to the log and to all that was overwritten since, and that has used up the room for a burst. Until it is
-    /// written a leader refuses new data, and a follower takes no entries.
+    /// written a leader holds puts back.
     /// </summary>
     internal bool IsOutgrown => _isSaving && _appliedBytes - _bytesInCapture > Memory.Budget?.BurstBytes;
+
+    /// <summary>A follower that the leader can do without goes on getting entries. It takes no more when they have used that room twice.</summary>
+    internal bool PausesAppends => _isSaving && (_appliedBytes - _bytesInCapture) / 2 > Memory.Budget?.BurstBytes;
 
     /// <summary>Begins an empty state to build a snapshot's in. Any thread.</summary>
     public SnapshotRestore BeginRestore() => _applier.BeginRestore();

@@ -39,7 +39,7 @@ public sealed partial class Node
     {
         bool mayPropose = !_stopping && !IsInDoubt && !_applier.LacksData && !HasNoRoomFor(0);
         Logins.Tick(mayPropose, now);
-        Memory.Tick(now);
+        Memory.Tick(IsOutgrown, now);
         _storeKeeper?.Tick(_applier.Applied, mayPropose, Math.Min(Memory.HistoryBytesMax, HistoryBytesOnDisk), now);
     }
 }

@@ -1,10 +1,10 @@
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
-using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Engine;
 using DEngine.Network.Access;
 using DEngine.Protocol.Messages;
+using DEngine.Runtime.EventLoop;
 using DEngine.StateMachines;
 using DEngine.Storage.Backups;
 using DEngine.Storage.Snapshots;
@@ -31,7 +31,7 @@ public sealed partial class EmbeddedEngine
     /// <returns>Index of the last entry whose effect is in it.</returns>
     /// <exception cref="NoLeaderException">No leader could confirm what is up to date.</exception>
     /// <exception cref="NotReadyException">The node is stopping or has stopped, its state is in doubt, or it has applied nothing.</exception>
-    /// <exception cref="OverloadedException">Two backups are being written already.</exception>
+    /// <exception cref="OverloadedException">Two backups are being written already, or one of a store that fills the memory.</exception>
     public Task<long> WriteSnapshotAsync(
         Stream destination, ReadConsistency consistency = ReadConsistency.Linearizable, CancellationToken cancellationToken = default) =>
         WriteSnapshotAsync(by: null, destination, consistency, cancellationToken);
@@ -41,8 +41,12 @@ public sealed partial class EmbeddedEngine
         ArgumentNullException.ThrowIfNull(destination);
         try
         {
-            if (Interlocked.Increment(ref _backups) > BackupsMax)
-                throw new OverloadedException($"This node is writing {BackupsMax} backups already. Ask again later, or another node.");
+            int backups = Interlocked.Increment(ref _backups);
+            if (backups > BackupsMax) throw new OverloadedException($"This node is writing {BackupsMax} backups already. Ask again later, or another node.");
+
+            // Under overwrites each backup comes to hold a state of its own.
+            if (backups > 1 && 2 * _loop.Counters[NodeNumber.MemoryDataBytes] > _loop.Counters[NodeNumber.MemoryDataLimitBytes])
+                throw new OverloadedException("This node is writing a backup already, and its memory has no room for another. Ask again later, or another node.");
             return await WriteCaptureAsync(by, destination, consistency, cancellationToken).ConfigureAwait(false);
         }
         finally

@@ -358,8 +358,10 @@ public sealed partial class SessionClient
     {
         operation.Attempt = 0;
 
-        // A writer that has only outrun a snapshot waits, unless it would hold up the window for renewals and deletions.
-        operation.IsPutOff = status == CommandStatus.Overloaded && RefusalCause.IsMemory(reply) && (long)(_nextSequence - operation.Sequence) <= _options.WindowMax / 2;
+        // What memory has no room for must not hold up the window, for renewals and deletions still pass.
+        bool isOfMemory = status is CommandStatus.Overloaded or CommandStatus.StorageFull && RefusalCause.IsMemory(reply);
+        bool isInTheWay = isOfMemory && (long)(_nextSequence - operation.Sequence) > _options.WindowMax / 2;
+        operation.IsPutOff = status == CommandStatus.Overloaded && isOfMemory && !isInTheWay;
         switch (status)
         {
             case CommandStatus.Applied:
@@ -374,6 +376,9 @@ public sealed partial class SessionClient
                 operation.MayBeApplied = true;
                 operation.Unknowns++;
                 RetryLater(operation);
+                break;
+            case CommandStatus.Overloaded or CommandStatus.StorageFull when isInTheWay && operation.MayBeApplied:
+                GiveUp(operation);
                 break;
             case CommandStatus.NoLeader:
             case CommandStatus.SessionWindowExceeded:

@@ -38,6 +38,9 @@ public sealed class KeyValueRecord
 
     internal ReadOnlySpan<byte> KeyBytes => Key.Span;
 
+    /// <summary>The key and then the value.</summary>
+    internal ReadOnlyMemory<byte> Bytes => _bytes;
+
     internal RecordFacts Facts { get; }
 
     /// <summary>The key was deleted at <see cref="ModifyRevision"/>. Only history holds such records.</summary>

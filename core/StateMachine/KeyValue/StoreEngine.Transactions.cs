@@ -63,7 +63,10 @@ internal sealed partial class StoreEngine
         KeyValueRecord? kept = options.KeepValue || options.KeepLease ? Keys.Live.Find(put.Key.Span) : null;
         long made = options.TimeToLive is { } timeToLive ? AddLease(Leases.NewId(context, step), TxnCodec.Milliseconds(timeToLive), isImplicit: true) : 0;
         long lease = options.KeepLease ? kept!.Lease : made != 0 ? made : options.Lease;
-        Put(put.Key.Span, options.KeepValue ? values.Load(kept!).Value.Span : put.Value.Span, lease, step);
+
+        // A value that is kept is shared, or a few bytes of a command could cost a megabyte of memory.
+        if (options.KeepValue && values.Load(kept!) is var whole) Put(whole.KeyBytes, whole.Value.Span, lease, step, whole.Bytes);
+        else Put(put.Key.Span, put.Value.Span, lease, step, _payload);
         return made;
     }
 }

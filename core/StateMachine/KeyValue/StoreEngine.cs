@@ -122,7 +122,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
             return new(KeyValueStatus.Ok, false, _lastApplied);
         if (ExceedsQuota(command.Key.Length + command.Value.Length - (current is null ? 0 : Keys.BytesOf(current))))
             return new(KeyValueStatus.QuotaExceeded, false, _lastApplied);
-        Put(command.Key, command.Value, lease: 0, step: 0);
+        Put(command.Key, command.Value, lease: 0, step: 0, _payload);
         return new(KeyValueStatus.Ok, true, _lastApplied);
     }
 
@@ -175,9 +175,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         return exceeds;
     }
 
-    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, int step)
+    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, int step, ReadOnlyMemory<byte> payload)
     {
-        Change change = Keys.Put(key, value, lease, _lastApplied, step, _payload);
+        Change change = Keys.Put(key, value, lease, _lastApplied, step, payload);
         OnChanged();
         if (lease == (change.Replaced?.Lease ?? 0)) return;
         if (change.Replaced is { } replaced) Detach(replaced);

@@ -112,7 +112,7 @@ internal sealed class ConductChecker
         if (heard.Kind == MessageKind.RecoveryNotice) OnNotice(heard);
         Advance();
         bool isRefused = Told<RefusedWord>() is not null || Told<WitnessEvent>() is { Stage: WitnessStage.NotAgreed };
-        bool isPutOff = heard.Kind == MessageKind.AppendRequest && _node.IsOutgrown;
+        bool isPutOff = heard.Kind == MessageKind.AppendRequest && _node.PausesAppends;
         if (heard.IsValid && !isRefused && !isPutOff) _replies.OnFrame(heard, before, vote);
         _follower.OnFrame(heard, before, isRefused, _now);
         for (int i = _eventsBefore; i < _raft.Effects.Events.Count; i++)

@@ -143,6 +143,19 @@ public sealed class SessionClientTests
     }
 
     [Fact]
+    public void An_unknown_put_that_a_full_store_refuses_does_not_hold_up_the_window()
+    {
+        Open();
+        for (ulong id = 1; id <= 3; id++) Submit(id);
+        _port.Answer(_port.Sent[1].Attempt, CommandStatus.Unknown);
+        Tick(Options.RetryInterval);
+
+        _client.OnResult(_port.Sent[^1].Attempt, CommandStatus.StorageFull, RefusalCause.Memory, _port.Now);
+
+        Assert.Equal([(1UL, OperationOutcome.Unknown)], _port.Completed);
+    }
+
+    [Fact]
     public void A_refused_first_attempt_of_an_evicted_session_begins_anew_in_the_next_one()
     {
         Open();

@@ -76,16 +76,37 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public async Task History_that_the_settings_keep_takes_the_room_of_data_until_it_is_compacted()
+    public async Task History_without_a_bound_has_the_room_that_data_leaves()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Store.KeepBytes) = (Small, 0));
         IKeyValueClient store = cluster.Any.Client;
-        long newest = 0;
+        long first = await store.PutAsync("k0", Value);
+        for (int write = 0; write < 50; write++) await store.PutAsync("k0", Value);
+        Assert.NotNull(await store.GetAtAsync("k0", first));
 
-        Assert.InRange(await FillAsync(async _ => newest = await store.PutAsync("key", Value)), 70, 75);
+        Assert.Equal(62, await FillAsync(store));
 
-        await store.CompactAsync(newest);
+        await EngineCluster.UntilAsync(async () => (await cluster.Any.GetStatusAsync()).Store.HistoryBytes < 2 << 20);
+        await store.PutAsync("k0", Value);
+    }
+
+    [Fact]
+    public async Task Puts_that_keep_a_large_value_cost_its_size_in_history_and_are_paced()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Memory.MaxBytes = Small);
+        IKeyValueClient store = cluster.Any.Client;
         await store.PutAsync("key", Value);
+        long most = 0;
+
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(async _ =>
+        {
+            await store.CommitAsync(Txn.Do(Txn.Put("key", "", new PutOptions { KeepValue = true })));
+            long history = (await cluster.Any.GetStatusAsync()).Store.HistoryBytes;
+            lock (store) most = Math.Max(most, history);
+        }));
+
+        Assert.InRange(most, 1, 4 << 20);
+        Assert.Equal(Value, (await store.GetAsync("key"))?.ValueText);
     }
 
     [Fact]

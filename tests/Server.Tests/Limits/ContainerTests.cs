@@ -41,14 +41,15 @@ public sealed class ContainerTests
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "[storage]\nstate_machine = 'faster'", Limited);
         await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience }))
         {
-            for (int key = 0; key < 220; key++) await client.PutAsync(Encoding.UTF8.GetBytes($"k{key}"), new byte[1 << 20]);
+            for (int key = 0; key < 219; key++) await client.PutAsync(Encoding.UTF8.GetBytes($"k{key}"), new byte[1 << 20]);
         }
 
+        // With the key by which the cluster was found ready, there are 220.
         await cluster[1].KillAsync();
         string backup = $"{cluster.DataOf(1)}.backup";
 
         await RunAsync("saved", "save", backup, "--data-dir", cluster.DataOf(1));
-        await RunAsync("220", "inspect", backup);
+        await RunAsync("220 keys", "inspect", backup);
         await RunAsync("220 keys", "restore", backup, "--data-dir", cluster.DataOf(2));
         await RunAsync("220 keys", "restore", backup, "--data-dir", cluster.DataOf(3), "--bump-revision", "1000");
     }
@@ -57,7 +58,7 @@ public sealed class ContainerTests
     {
         using RealNode command = RealNode.Run([.. Limited, RealNode.Executable, "snapshot", .. arguments]);
         Assert.True(await command.WaitForExitAsync() == 0, command.Said);
-        Assert.Contains(said, command.Said, StringComparison.Ordinal);
+        Assert.True(command.Said.Contains(said, StringComparison.Ordinal), command.Said);
     }
 
     /// <summary>Each key twice, by 16 writers.</summary>

@@ -28,7 +28,7 @@ internal sealed partial class QuotaLog(ILogger logger, uint node, long startInde
 
     [LoggerMessage(361, LogLevel.Warning,
         "[Node {Node}] New data is refused, because it would exceed the memory budget of node {FullNode}: the store takes {DataBytes} bytes. "
-        + "Delete keys or compact history, or give that node more memory (its container's limit, memory.max_bytes)")]
+        + "Delete keys, or give that node more memory (its container's limit, memory.max_bytes)")]
     private static partial void MemoryIsFull(ILogger logger, uint node, long fullNode, long dataBytes);
 
     [LoggerMessage(360, LogLevel.Warning,

@@ -111,7 +111,7 @@ public sealed class NodeNumber
         "memory_budget_bytes", "Memory that the node may use", static node => node.Memory.Budget?.Bytes ?? 0, unit: "By");
 
     internal static readonly NodeNumber MemoryDataBytes = new(
-        "memory_data_bytes", "Memory of keys, values and leases, and of history beyond its share", static node => node.Memory.DataBytes, unit: "By");
+        "memory_data_bytes", "Memory of keys, values and leases", static node => node.Memory.DataBytes, unit: "By");
 
     internal static readonly NodeNumber MemoryDataLimitBytes = new(
         "memory_data_limit_bytes", "Memory of data beyond which new data is refused", static node => node.Memory.Budget?.DataBytes ?? 0, unit: "By");

@@ -8,22 +8,29 @@ namespace DEngine.Runtime.EventLoop;
 /// </summary>
 internal sealed class SharedHeap : IDisposable
 {
-    /// <summary>The rest is for the collector, and for what gathers between two collections.</summary>
-    private const double UsableShare = 0.8;
+    /// <summary>Data may fill the heap up to the first share. What gathers beside it is held within the second.</summary>
+    private const double DataShare = 0.8, UsableShare = 0.95;
 
     /// <summary>With less, a write of a usual size may be refused.</summary>
     private const long RoomBytesMin = 2 << 20;
 
+    private const long BudgetBytesMin = 16 << 20;
     private const int Oldest = 2;
 
-    private static readonly TimeSpan CollectionPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ResultInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(10), PauseMax = TimeSpan.FromMinutes(10);
     private static int _nodes;
 
     private readonly MemoryKeeper _memory;
     private readonly MemoryBudget _whole;
     private int _collections;
     private long _lastFull;
-    private TimeSpan _nextCollectionAt;
+    private long _refusals;
+    private TimeSpan _forcedAt;
+    private TimeSpan _pause = PauseMin;
+
+    /// <summary>A collection in the background is counted when it begins, and has its result when it ends.</summary>
+    private (long DataBytes, TimeSpan LookAt)? _awaited;
 
     public SharedHeap(MemoryKeeper memory, MemoryBudget whole)
     {
@@ -37,19 +44,29 @@ internal sealed class SharedHeap : IDisposable
 
     public void OnPass(TimeSpan now)
     {
-        // The application may have let go of its memory, and only a collection shows that.
-        if (now >= _nextCollectionAt && IsCrowdedOut)
-        {
-            _nextCollectionAt = now + CollectionPause;
-            ThreadPool.UnsafeQueueUserWorkItem(static _ => GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false), null);
-        }
+        if (_collections != (_collections = GC.CollectionCount(Oldest))) _awaited = (_memory.DataBytes, now);
+        if (_awaited is { } awaited && now >= awaited.LookAt) _awaited = TryMeasure(awaited.DataBytes) ? null : awaited with { LookAt = now + ResultInterval };
+        if (_refusals != (_refusals = _memory.Refusals) || !IsCrowdedOut) _pause = PauseMin;
+        if (now - _forcedAt < _pause || !IsCrowdedOut) return;
 
-        if (_collections == (_collections = GC.CollectionCount(0))) return;
+        // The application may have let go of its memory, and only a collection shows that. Without refusals there is less and less hurry.
+        (_forcedAt, _pause) = (now, _pause * 2 < PauseMax ? _pause * 2 : PauseMax);
+        ThreadPool.UnsafeQueueUserWorkItem(static _ => GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false), null);
+    }
+
+    private bool TryMeasure(long dataBytes)
+    {
         GCMemoryInfo blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking), background = GC.GetGCMemoryInfo(GCKind.Background);
         GCMemoryInfo full = blocking.Index > background.Index ? blocking : background;
-        if (_lastFull == (_lastFull = full.Index)) return;
-        long room = ((long)(full.TotalAvailableMemoryBytes * UsableShare) - full.PromotedBytes) / Volatile.Read(ref _nodes);
-        long dataBytes = Math.Clamp(_memory.DataBytes + room, 0, _whole.DataBytes);
-        if (dataBytes != _memory.Budget!.DataBytes) _memory.Budget = _whole with { DataBytes = dataBytes };
+        if (_lastFull == (_lastFull = full.Index)) return false;
+        MemoryBudget measured = _whole with
+        {
+            Bytes = Math.Min(_whole.Bytes, Math.Max(BudgetBytesMin, 2 * RoomUpTo(UsableShare))),
+            DataBytes = Math.Clamp(dataBytes + RoomUpTo(DataShare), 0, _whole.DataBytes),
+        };
+        if (measured != _memory.Budget) _memory.Budget = measured;
+        return true;
+
+        long RoomUpTo(double share) => ((long)(full.TotalAvailableMemoryBytes * share) - full.PromotedBytes) / Volatile.Read(ref _nodes);
     }
 }

@@ -134,7 +134,7 @@ internal static class ConfigurationSchema
         new ConfigurationField<DEngineOptions, long>("raft.snapshot.max_log_bytes_before_snapshot", new IntegerType<long>(1 << 20, 1L << 40, "bytes"),
             o => o.Snapshot.MaxLogBytesBeforeSnapshot, (o, v) => o.Snapshot.MaxLogBytesBeforeSnapshot = v,
             "Log size that triggers a snapshot and drops the retained entries. If the last snapshot is smaller, its size is the limit (twice that, unless the entries are set), but at least a quarter of this. "
-            + "A leader that is sending a snapshot allows four times this, then restarts the transfer."),
+            + "A leader that is sending a snapshot allows four times this, then restarts the transfer. The memory budget caps both."),
         Integer("raft.snapshot.retained_log_entries", 0, 100_000_000, "entries",
             o => o.Snapshot.RetainedLogEntries, (o, v) => o.Snapshot.RetainedLogEntries = v,
             "Entries kept before the snapshot, for slow followers."),
