@@ -62,8 +62,10 @@ internal static class Requests
     public static IEnumerable<RangeRequest> RangesIn(TxnRequest request) =>
         request.Success.Concat(request.Failure).SelectMany(static op => op.RequestRange is { } range ? [range] : op.RequestTxn is { } nested ? RangesIn(nested) : []);
 
-    public static Txn TxnOf(TxnRequest request) =>
-        new([.. request.Compare.Select(ConditionOf)], [.. request.Success.Select(OperationOf)], [.. request.Failure.Select(OperationOf)]);
+    /// <summary>etcd counts the parts before it looks at them.</summary>
+    public static Txn TxnOf(TxnRequest request) => Math.Max(request.Compare.Count, Math.Max(request.Success.Count, request.Failure.Count)) > StoreLimits.OperationsMax
+        ? throw EtcdErrors.TooManyOperations()
+        : new([.. request.Compare.Select(ConditionOf)], [.. request.Success.Select(OperationOf)], [.. request.Failure.Select(OperationOf)]);
 
     private static TxnOperation OperationOf(RequestOp op) => op.RequestCase switch
     {
