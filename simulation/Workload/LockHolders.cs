@@ -1,4 +1,3 @@
-using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants.Answers;

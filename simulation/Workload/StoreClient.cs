@@ -1,9 +1,7 @@
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
-using DEngine.Protocol.Log;
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Model;
 using DEngine.Simulation.Plans;
