@@ -34,7 +34,8 @@ internal static class StorePlanDraw
     private static RunPlan WithMemory(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.StorePlan, 2);
-        if (!random.Chance(0.2) || plan.Faults.WeightOf(FaultKind.WrongEffect) > 0) return plan;
+        bool isAboutSize = plan.Workload is { KeyCount: > 50 } or { ValueLengthMax: > 100_000 };
+        if (!random.Chance(0.2) || isAboutSize || plan.Faults.WeightOf(FaultKind.WrongEffect) > 0) return plan;
         return plan with
         {
             Node = plan.Node with { Memory = new MemoryBudget(2048 << (int)random.Next(6)) { DataBytes = random.Between(400, 3000) } },
