@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
 using DEngine.Hosting.Tests.Engine;
+using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Store;
 
@@ -133,12 +134,16 @@ public sealed class MemoryBudgetTests
         await WriteUntilSavedAsync(leader, await leader.Client.PutAsync("old", "replaced") + 20);
         int[] others = [.. cluster.Running.Select(engine => (int)engine.NodeId)];
         foreach (int other in others) await cluster.StopNodeAsync(other);
-        WeakReference value = await ValueAtAsync(await cluster.StartNodeAsync(id));
+        follower = await cluster.StartNodeAsync(id);
+        WeakReference value = await ValueAtAsync(follower);
 
         foreach (int other in others) await cluster.StartNodeAsync(other);
 
-        await EngineCluster.UntilAsync(() =>
+        await EngineCluster.UntilAsync(async () => (await follower.Client.GetAsync("old", ReadConsistency.Eventual))?.ValueText == "replaced");
+        await EngineCluster.UntilAsync(async () =>
         {
+            // Seldom, for each collection holds up the tests beside this one.
+            await Task.Delay(500);
             GC.Collect();
             return !value.IsAlive;
         });
@@ -158,7 +163,7 @@ public sealed class MemoryBudgetTests
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static async Task<WeakReference> ValueAtAsync(EmbeddedEngine engine)
     {
-        KeyValueEntry? entry = await engine.Client.GetAsync("old", Protocol.Messages.ReadConsistency.Eventual);
+        KeyValueEntry? entry = await engine.Client.GetAsync("old", ReadConsistency.Eventual);
         Assert.True(MemoryMarshal.TryGetArray(entry!.Value.Value, out ArraySegment<byte> stored));
         return new WeakReference(stored.Array);
     }
