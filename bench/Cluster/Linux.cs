@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text;
 using Microsoft.Win32.SafeHandles;
 
 namespace DEngine.Bench.Cluster;
@@ -24,6 +25,29 @@ internal static class Linux
     public static TimeSpan ProcessorTime(int processId) => clock_getcpuclockid(processId, out int clock) == 0 && clock_gettime(clock, out TimeSpec time) == 0
         ? TimeSpan.FromTicks((time.Seconds * TimeSpan.TicksPerSecond) + (time.Nanoseconds / TimeSpan.NanosecondsPerTick))
         : throw new IOException($"Process {processId} has ended while it was measured.");
+
+    /// <summary>The number behind <paramref name="name"/> in a file of /proc/PID, in that file's unit. Null: the process has ended.</summary>
+    public static long? ProcessFigure(int processId, string file, string name)
+    {
+        try
+        {
+            string? line = File.ReadLines($"/proc/{processId}/{file}").FirstOrDefault(line => line.StartsWith(name, StringComparison.Ordinal));
+            return line is null ? null : long.Parse(line[name.Length..].Trim().Split(' ')[0], CultureInfo.InvariantCulture);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>What a file takes on the disk, which its length does not say if it has holes or reserved space. 0 if it is gone.</summary>
+    public static long AllocatedBytes(string path)
+    {
+        const int WorkingDirectory = -100, BlocksMask = 0x400, BlocksOffset = 48, BlockBytes = 512;
+        byte[] status = new byte[256];
+        bool exists = statx(WorkingDirectory, Encoding.UTF8.GetBytes(path + '\0'), 0, BlocksMask, status) == 0;
+        return exists ? BitConverter.ToInt64(status, BlocksOffset) * BlockBytes : 0;
+    }
 
     /// <summary>Thread.Sleep knows only whole milliseconds.</summary>
     public static void Sleep(TimeSpan time)
@@ -53,6 +77,9 @@ internal static class Linux
 
     [DllImport("libc", SetLastError = true)]
     private static extern int fdatasync(int descriptor);
+
+    [DllImport("libc")]
+    private static extern int statx(int directory, byte[] path, int flags, uint mask, [Out] byte[] status);
 
     private readonly record struct TimeSpec(nint Seconds, nint Nanoseconds);
 }

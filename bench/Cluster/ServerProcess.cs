@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Threading.Channels;
 
 namespace DEngine.Bench.Cluster;
@@ -76,6 +75,13 @@ internal sealed class ServerProcess : IDisposable
         return await _answers.Reader.ReadAsync(cancellationToken);
     }
 
+    /// <summary>For a program that ends by itself. Throws with its last lines unless its exit code is 0.</summary>
+    public async Task WaitForSuccessAsync(CancellationToken cancellationToken)
+    {
+        await _process.WaitForExitAsync(cancellationToken);
+        if (_process.ExitCode != 0) ThrowIfEnded();
+    }
+
     public void ThrowIfEnded()
     {
         if (!_process.HasExited) return;
@@ -96,8 +102,7 @@ internal sealed class ServerProcess : IDisposable
     private long Memory(string name)
     {
         ThrowIfEnded();
-        string line = File.ReadLines($"/proc/{_process.Id}/status").First(line => line.StartsWith(name, StringComparison.Ordinal));
-        return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[^2], CultureInfo.InvariantCulture) * 1024;
+        return Linux.ProcessFigure(Id, "status", name) * 1024 ?? throw new IOException($"The process of {Endpoint} has ended while it was measured.");
     }
 
     private void Signal(string name)

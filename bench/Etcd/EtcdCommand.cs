@@ -1,7 +1,7 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using DEngine.Bench.Etcd.Measuring;
 using DEngine.Bench.Etcd.Reporting;
+using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Etcd;
 
@@ -19,7 +19,7 @@ internal static class EtcdCommand
             if (!OperatingSystem.IsLinux()) throw new ArgumentException("The bench beside etcd runs on Linux only: it reads /proc.");
             options = EtcdOptions.Parse(executable, directory, arguments);
             Directory.CreateDirectory(options.Output);
-            machine = MachineInfo.Read(options.Etcd is null ? "not run" : EtcdVersion(options.Etcd), Directory.CreateDirectory(options.Data).FullName);
+            machine = MachineInfo.Read(EtcdProduct.VersionOf(options.Etcd, "make bench-etcd ETCD_BENCH"), Directory.CreateDirectory(options.Data).FullName);
             data = Directory.CreateDirectory(Path.Combine(options.Data, $"data-{Guid.NewGuid():N}"));
         }
         catch (Exception error) when (error is ArgumentException or IOException or UnauthorizedAccessException)
@@ -58,24 +58,5 @@ internal static class EtcdCommand
         Terminal.WriteRatios(results);
         Console.WriteLine($"The plots are in {page}, beside ratios.json and results.json.");
         return results.Failed == 0 && !results.BesideRelease.Any(line => line.IsWorse is true) ? 0 : 1;
-    }
-
-    private static string EtcdVersion(string etcd)
-    {
-        const string Prefix = "etcd Version: ";
-        const string Advice = "Install it (Debian and Ubuntu: `sudo apt-get install etcd-server`), or name it: make bench-etcd ETCD_BENCH=\"--etcd PATH\".";
-        try
-        {
-            using Process process = Process.Start(new ProcessStartInfo(etcd, "--version") { RedirectStandardOutput = true })!;
-            string first = process.StandardOutput.ReadToEnd().Split('\n')[0];
-            process.WaitForExit();
-            return first.StartsWith(Prefix, StringComparison.Ordinal)
-                ? first[Prefix.Length..]
-                : throw new ArgumentException($"`{etcd} --version` does not answer as etcd does. {Advice}");
-        }
-        catch (Win32Exception error)
-        {
-            throw new ArgumentException($"`{etcd}` cannot be started: {new Win32Exception(error.NativeErrorCode).Message}. {Advice}", error);
-        }
     }
 }

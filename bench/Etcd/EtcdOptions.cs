@@ -57,7 +57,8 @@ internal sealed record EtcdOptions(string DEngine, string Output, string Data)
         return File.Exists(executable) ? options : throw new ArgumentException($"There is no server at {executable}. `make build` makes dist/dengine.");
     }
 
-    private static T Number<T>(string option, string text, T min, T max)
+    /// <exception cref="ArgumentException">The text is not a number in that range.</exception>
+    public static T Number<T>(string option, string text, T min, T max)
         where T : struct, IParsable<T>, IComparable<T> =>
         T.TryParse(text, CultureInfo.InvariantCulture, out T value) && value.CompareTo(min) >= 0 && value.CompareTo(max) <= 0
             ? value

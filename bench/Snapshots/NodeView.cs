@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace DEngine.Bench.Snapshots;
 
 /// <summary>What <c>GET /cluster</c> of a node says of itself.</summary>
-internal sealed record NodeView(long FirstIndex, long CommitIndex, long AppliedIndex, long SnapshotIndex, bool Leads, long Voters)
+internal sealed record NodeView(long FirstIndex, long CommitIndex, long AppliedIndex, long SnapshotIndex, bool Leads, long Voters, long Term)
 {
     /// <summary>Null: it does not answer.</summary>
     public static async Task<NodeView?> AskAsync(HttpClient http, string endpoint, CancellationToken cancellationToken)
@@ -14,7 +14,7 @@ internal sealed record NodeView(long FirstIndex, long CommitIndex, long AppliedI
             JsonElement root = answer.RootElement;
             return new NodeView(
                 Number(root, "first_index"), Number(root, "commit_index"), Number(root, "applied_index"), Number(root, "snapshot_index"),
-                root.GetProperty("role").GetString() == "leader", Number(root, "voters"));
+                root.GetProperty("role").GetString() == "leader", Number(root, "voters"), Number(root, "term"));
         }
         catch (Exception error) when (error is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
         {

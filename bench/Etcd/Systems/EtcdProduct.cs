@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Etcd.Rpc;
@@ -14,6 +15,29 @@ internal sealed class EtcdProduct(string executable) : Product
 
     private static DateTime Deadline => DateTime.UtcNow.AddSeconds(2);
 
+    /// <param name="etcd">Null: etcd is left out.</param>
+    /// <param name="makeVariable">The command and variable that take the option --etcd, for the advice.</param>
+    /// <exception cref="ArgumentException">The program cannot be started, or is not etcd.</exception>
+    public static string VersionOf(string? etcd, string makeVariable)
+    {
+        if (etcd is null) return "not run";
+        const string Prefix = "etcd Version: ";
+        string advice = $"Install it (Debian and Ubuntu: `sudo apt-get install etcd-server`), or name it: {makeVariable}=\"--etcd PATH\".";
+        try
+        {
+            using Process process = Process.Start(new ProcessStartInfo(etcd, "--version") { RedirectStandardOutput = true })!;
+            string first = process.StandardOutput.ReadToEnd().Split('\n')[0];
+            process.WaitForExit();
+            return first.StartsWith(Prefix, StringComparison.Ordinal)
+                ? first[Prefix.Length..]
+                : throw new ArgumentException($"`{etcd} --version` does not answer as etcd does. {advice}");
+        }
+        catch (Win32Exception error)
+        {
+            throw new ArgumentException($"`{etcd}` cannot be started: {new Win32Exception(error.NativeErrorCode).Message}. {advice}", error);
+        }
+    }
+
     public override ServerProcess Start(ClusterLayout layout, int node)
     {
         string client = $"{Scheme}://{layout.Endpoints[node]}", peer = $"{Scheme}://{layout.PeerEndpoints[node]}";
@@ -28,6 +52,7 @@ internal sealed class EtcdProduct(string executable) : Product
             "--name", $"n{node}", "--data-dir", Path.Combine(layout.Directory, $"n{node}"), "--logger", "zap", "--log-level", "error",
             "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
             "--initial-cluster", string.Join(',', layout.PeerEndpoints.Select((endpoint, i) => $"n{i}={Scheme}://{endpoint}")), .. timeouts, .. tls,
+            .. Arguments,
         ];
         return new ServerProcess(new ProcessStartInfo(executable, arguments), layout.Endpoints[node]);
     }

@@ -8,8 +8,6 @@ namespace DEngine.Bench.Etcd.Systems;
 /// <summary>The processes of one cluster, on free ports and with a directory of their own. Disposing of it kills them and removes the directory.</summary>
 internal sealed class NodeGroup : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private readonly ClusterLayout _layout;
     private readonly ServerProcess?[] _nodes;
 
@@ -23,15 +21,27 @@ internal sealed class NodeGroup : IDisposable
 
     public Product Product { get; }
 
+    /// <summary>For a start or an election.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>Holds the files of all nodes.</summary>
+    public string Root => _layout.Directory;
+
     public IReadOnlyList<string> Endpoints => _layout.Endpoints;
 
     /// <summary>Those that run.</summary>
     public IReadOnlyList<ServerProcess> Nodes => [.. _nodes.OfType<ServerProcess>()];
 
+    /// <summary>Starts the nodes that do not run, and does not wait for them.</summary>
+    public void Launch()
+    {
+        for (int node = 0; node < _nodes.Length; node++) _nodes[node] ??= Product.Start(_layout, node);
+    }
+
     /// <summary>Starts the nodes that do not run, and waits until they listen, so that no client backs off from a closed port.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        for (int node = 0; node < _nodes.Length; node++) _nodes[node] ??= Product.Start(_layout, node);
+        Launch();
         foreach (string endpoint in Endpoints)
             await UntilAsync($"listen at {endpoint}", () => ListensAsync(endpoint), TimeSpan.FromMilliseconds(5), cancellationToken);
     }
@@ -77,6 +87,18 @@ internal sealed class NodeGroup : IDisposable
         TimeSpan.FromMilliseconds(50),
         cancellationToken);
 
+    /// <summary>Throws if a node ends meanwhile, or after <see cref="Patience"/>. <paramref name="what"/> continues "dengine did not".</summary>
+    public async Task UntilAsync(string what, Func<Task<bool>> isDone, TimeSpan interval, CancellationToken cancellationToken)
+    {
+        long begun = Stopwatch.GetTimestamp();
+        while (!await isDone())
+        {
+            await Task.Delay(interval, cancellationToken);
+            ThrowIfEnded();
+            if (Stopwatch.GetElapsedTime(begun) > Patience) throw new TimeoutException($"{Product.Label(Product.Name)} did not {what} in {Patience.TotalSeconds} s.");
+        }
+    }
+
     public void Dispose()
     {
         for (int node = 0; node < _nodes.Length; node++) Kill(node);
@@ -92,17 +114,6 @@ internal sealed class NodeGroup : IDisposable
         }
 
         return -1;
-    }
-
-    private async Task UntilAsync(string what, Func<Task<bool>> isDone, TimeSpan interval, CancellationToken cancellationToken)
-    {
-        long begun = Stopwatch.GetTimestamp();
-        while (!await isDone())
-        {
-            await Task.Delay(interval, cancellationToken);
-            ThrowIfEnded();
-            if (Stopwatch.GetElapsedTime(begun) > Patience) throw new TimeoutException($"{Product.Label(Product.Name)} did not {what} in {Patience.TotalSeconds} s.");
-        }
     }
 
     private static async Task<bool> ListensAsync(string endpoint)

@@ -18,6 +18,9 @@ internal abstract class Product
     /// <summary>Null: peers and clients speak clear text.</summary>
     public TlsFiles? Tls { get; init; }
 
+    /// <summary>Go at the end of each node's command line.</summary>
+    public IReadOnlyList<string> Arguments { get; init; } = [];
+
     protected string Scheme => Tls is null ? "http" : "https";
 
     /// <inheritdoc cref="Build.Label"/>

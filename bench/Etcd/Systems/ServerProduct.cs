@@ -12,6 +12,11 @@ internal sealed class ServerProduct(Build build) : Product
 
     public override Build Build => build;
 
+    /// <summary>Of the managed heap, for nodes and for every other <see cref="Command"/>. Null: none.</summary>
+    public int? HeapLimitMib { get; init; }
+
+    public string LogLevel { get; init; } = "error";
+
     public override Task SetUpAsync(ServerProcess leader, CancellationToken cancellationToken) =>
         Tls is null ? Task.CompletedTask : Login.RequireAsync(leader.Endpoint, Tls, cancellationToken);
 
@@ -33,13 +38,16 @@ internal sealed class ServerProduct(Build build) : Product
             server_private_key_path = '{Tls.NodeKey}'
             """;
         string config = ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, settings + tls);
+        return new ServerProcess(Command(layout.Directory, ["start", "--config", config, .. Arguments]), layout.Endpoints[node]);
+    }
 
+    /// <summary>How to run `dengine` with these arguments for the cluster in that directory.</summary>
+    public ProcessStartInfo Command(string directory, IEnumerable<string> arguments)
+    {
         // A killed runtime leaves its diagnostic socket and pipes in TMPDIR. Turning them off would shorten the start that is measured.
-        var start = new ProcessStartInfo(build.Server, ["start", "--config", config])
-        {
-            Environment = { ["LOG_LEVEL"] = "error", ["TMPDIR"] = layout.Directory },
-        };
-        return new ServerProcess(start, layout.Endpoints[node]);
+        var start = new ProcessStartInfo(build.Server, arguments) { Environment = { ["LOG_LEVEL"] = LogLevel, ["TMPDIR"] = directory } };
+        if (HeapLimitMib is { } limit) start.Environment["DOTNET_GCHeapHardLimit"] = $"0x{(long)limit << 20:X}";
+        return start;
     }
 
     public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken)
