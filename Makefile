@@ -33,7 +33,7 @@ export DOTNET_NOLOGO := 1
 export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/tools/conda/bin
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test release-check test-long test-store test-etcd test-update coverage tidy api format bench bench-etcd bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
+.PHONY: build packages test release-check test-long test-store test-etcd test-update coverage tidy api format bench bench-etcd bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
@@ -146,6 +146,9 @@ bench-etcd: build ## three nodes beside three of etcd, by turns: artifacts/bench
 	@$(if $(RELEASE),releases=$$(.ci/build-released.sh --bench $(RELEASE)) &&) \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- etcd dist/dengine artifacts/bench \
 		$(if $(RELEASE),--release "$$releases/$(RELEASE)-bench") $(ETCD_BENCH)
+
+bench-large: build ## 1 GB on one node: memory, disk, start; LARGE="--data-mb 4000 --heap-mib 384", "--etcd etcd" or "--cluster"
+	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- large dist/dengine artifacts/bench $(LARGE)
 
 bench-flat: build ## puts at full speed over 20,000 keys; fails if memory or disk of a node grows; FLAT_SECONDS=600
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- flat dist/dengine $(FLAT_SECONDS)

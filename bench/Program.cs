@@ -3,6 +3,7 @@ using DEngine.Bench.Budget;
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Commands;
 using DEngine.Bench.Etcd;
+using DEngine.Bench.Large;
 using DEngine.Bench.Micro;
 using DEngine.Bench.Snapshots;
 
@@ -22,6 +23,8 @@ switch (args)
         return await ClusterCommand.RunStalledAsync(executable, TimeSpan.FromSeconds(duration));
     case ["etcd", string executable, string directory, .. string[] options]:
         return await ClusterCommand.UntilInterruptedAsync(stop => EtcdCommand.RunAsync(executable, directory, options, stop));
+    case ["large", string executable, string directory, .. string[] options]:
+        return await ClusterCommand.UntilInterruptedAsync(stop => LargeCommand.RunAsync(executable, directory, options, stop));
     case [Worker.Command, .. string[] configPath] when configPath.Length <= 1:
         return Worker.Serve(configPath.FirstOrDefault());
     case ["flat", string executable, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration >= 3:
@@ -51,6 +54,10 @@ switch (args)
             stalled EXECUTABLE [SECONDS]  of those only: writers with and without a follower that stands still, and its catching up
             etcd EXECUTABLE DIRECTORY [--rounds N] [--window SECONDS] [--warm-up SECONDS] [--cases A,B] [--etcd PATH|none] [--release DIRECTORY] [--data DIRECTORY]
                                           three nodes beside three of etcd and of a release, by turns; writes ratios.json, results.json and index.html
+            large EXECUTABLE DIRECTORY [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--etcd PATH|none] [--small-keys N]
+                                          one node is filled, overwritten, killed and verified: memory, bytes written, disk, start and put rates
+            large EXECUTABLE DIRECTORY --cluster [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--puts-per-second N] [--down-seconds N]
+                                          three nodes under steady writes: a follower is killed, one is replaced, a backup is restored
             flat EXECUTABLE SECONDS       puts at full speed over 20,000 keys, for 3 s or more; fails if memory or disk of a node grows
             snapshot EXECUTABLE [--keys N] [--value-bytes N] [--writes-per-second N] [--seconds N]
                                           writers, memory and bytes while 1 GiB is saved, and installed on a follower; fails beyond its bounds

@@ -1,0 +1,50 @@
+using Google.Protobuf;
+
+namespace DEngine.Bench.Large;
+
+/// <summary>Writes and reads many keys as fast as a node takes them.</summary>
+internal sealed class BulkLoad(StoreClient client, Ledger ledger)
+{
+    private const int TransactionPuts = 50, Writers = 4, Readers = 32;
+
+    /// <summary>Seeded, so that both systems get the same writes.</summary>
+    private readonly Random[] _randoms = [.. Enumerable.Range(1, Writers).Select(seed => new Random(seed))];
+
+    /// <summary>Puts the keys from <paramref name="first"/> up to, but without, <paramref name="end"/>, in their order.</summary>
+    public Task FillAsync(int first, int end, CancellationToken cancellationToken) => Parallel.ForEachAsync(
+        Enumerable.Range(first, end - first).Chunk(TransactionPuts),
+        new ParallelOptions { MaxDegreeOfParallelism = Writers, CancellationToken = cancellationToken },
+        async (keys, stop) => await client.PutAsync(ledger, keys, stop));
+
+    /// <summary>At least so many puts of random keys.</summary>
+    public Task OverwriteAsync(int puts, CancellationToken cancellationToken) => Parallel.ForAsync(
+        0,
+        Writers,
+        new ParallelOptions { MaxDegreeOfParallelism = Writers, CancellationToken = cancellationToken },
+        async (writer, stop) =>
+        {
+            for (int done = writer * TransactionPuts; done < puts; done += Writers * TransactionPuts)
+            {
+                // etcd refuses a transaction that puts a key twice.
+                var keys = new HashSet<int>();
+                while (keys.Count < TransactionPuts) keys.Add(ledger.DrawKey(_randoms[writer], writer, Writers));
+                await client.PutAsync(ledger, keys, stop);
+            }
+        });
+
+    /// <summary>Reads every key from the node's own state, and compares every byte. The node must have applied all acknowledged writes.</summary>
+    /// <exception cref="InvalidDataException">A key does not have a value that the ledger allows.</exception>
+    public Task VerifyAsync(CancellationToken cancellationToken) => Parallel.ForAsync(
+        0,
+        ledger.Keys,
+        new ParallelOptions { MaxDegreeOfParallelism = Readers, CancellationToken = cancellationToken },
+        async (key, stop) =>
+        {
+            ByteString? value = await client.GetAsync(key, isLocal: true, stop);
+            int? version = value is null ? 0 : Records.VersionOf(key, value, ledger.ValueBytes);
+            if (version >= ledger.Acknowledged[key] && version <= ledger.Sent[key]) return;
+            string found = version switch { null => "bytes that were never put there", 0 => "no value", _ => $"version {version}" };
+            throw new InvalidDataException(
+                $"{Records.Key(key).ToStringUtf8()} has {found}; version {ledger.Acknowledged[key]} was acknowledged, {ledger.Sent[key]} last sent.");
+        });
+}

@@ -1,0 +1,67 @@
+using DEngine.Bench.Etcd.Reporting;
+using DEngine.Bench.Etcd.Systems;
+
+namespace DEngine.Bench.Large;
+
+/// <summary>Data beyond memory, seen from outside the processes: the figures of one node, or the operations of three.</summary>
+internal static class LargeCommand
+{
+    /// <summary>etcd's default of 2 GiB would end the overwrites of 1 GB.</summary>
+    private const long EtcdQuotaBytesMin = 8L << 30;
+
+    /// <summary>0 if all went well; 1 after a refusal, a lost write or a failed step; 2 if the run could not begin.</summary>
+    public static async Task<int> RunAsync(string executable, string directory, string[] arguments, CancellationToken cancellationToken)
+    {
+        LargeOptions options;
+        DirectoryInfo data;
+        try
+        {
+            if (!OperatingSystem.IsLinux()) throw new ArgumentException("The bench of large data runs on Linux only: it reads /proc.");
+            options = LargeOptions.Parse(executable, directory, arguments);
+            string etcdVersion = EtcdProduct.VersionOf(options.Etcd, "make bench-large LARGE");
+            Console.WriteLine(MachineInfo.Read(etcdVersion, Directory.CreateDirectory(options.Data).FullName));
+            data = Directory.CreateDirectory(Path.Combine(options.Data, $"data-{Guid.NewGuid():N}"));
+        }
+        catch (Exception error) when (error is ArgumentException or IOException or UnauthorizedAccessException)
+        {
+            Console.Error.WriteLine(error.Message);
+            return 2;
+        }
+
+        try
+        {
+            string limit = options.HeapLimitMib is { } mib ? $"a heap limit of {mib} MiB" : "no heap limit";
+            string settings = options.Settings.Count == 0 ? "default settings" : string.Join(' ', options.Settings);
+            Console.WriteLine($"{options.DataMb:N0} MB on {(options.IsCluster ? "three nodes" : "one node")}; DEngine has {limit} and {settings}.");
+            IReadOnlyList<string> failures = options.IsCluster
+                ? await ClusterRun.RunAsync(options, data, cancellationToken)
+                : await MeasureAsync(options, data, cancellationToken);
+            Console.WriteLine();
+            foreach (string failure in failures) Console.WriteLine($"FAILED: {failure}");
+            if (failures.Count == 0)
+                Console.WriteLine($"Passed: no refusal, no lost write{(options.IsCluster ? ", no election, no transfer to catch up" : "")}.");
+            return failures.Count == 0 ? 0 : 1;
+        }
+        finally
+        {
+            data.Delete(recursive: true);
+        }
+    }
+
+    private static async Task<IReadOnlyList<string>> MeasureAsync(LargeOptions options, DirectoryInfo data, CancellationToken cancellationToken)
+    {
+        string[] quota = ["--quota-backend-bytes", $"{Math.Max(EtcdQuotaBytesMin, 10_000_000L * options.DataMb)}"];
+        Product[] products = options.Etcd is null ? [options.Server] : [options.Server, new EtcdProduct(options.Etcd) { Arguments = quota }];
+        var columns = new List<NodeFigures>();
+        foreach (Product product in products)
+        {
+            var figures = new NodeFigures(product.Name);
+            columns.Add(figures);
+            await SingleNodeRun.RunAsync(product, options.DataMb, data, figures, cancellationToken);
+            if (options.SmallKeys > 0) await KeyMemoryRun.RunAsync(product, options.SmallKeys, data, figures, cancellationToken);
+        }
+
+        FigureTable.Write(columns, options.SmallKeys);
+        return [.. columns.SelectMany(figures => figures.Failures.Select(failure => $"{figures.Product}: {failure}"))];
+    }
+}

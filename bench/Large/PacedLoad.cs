@@ -1,0 +1,47 @@
+using System.Diagnostics;
+
+namespace DEngine.Bench.Large;
+
+/// <summary>Single puts of random keys at a steady rate, each entered in the ledger. A writer that was held up makes up for it.</summary>
+internal sealed class PacedLoad(StoreClient client, Ledger ledger, int putsPerSecond)
+{
+    private const int Writers = 16;
+
+    private readonly Lock _gate = new();
+    private long _puts;
+    private TimeSpan _longest;
+    private volatile bool _isStopping;
+
+    /// <summary>Until <see cref="Stop"/>, or the first put that fails.</summary>
+    public Task RunAsync(CancellationToken cancellationToken) => Parallel.ForAsync(
+        0, Writers, new ParallelOptions { MaxDegreeOfParallelism = Writers, CancellationToken = cancellationToken }, WriteAsync);
+
+    /// <summary>Puts that are under way still get their answers.</summary>
+    public void Stop() => _isStopping = true;
+
+    /// <summary>The acknowledged puts since the last call, and the longest time that one of them took.</summary>
+    public (long Puts, TimeSpan Longest) Take()
+    {
+        lock (_gate)
+        {
+            (long, TimeSpan) taken = (_puts, _longest);
+            (_puts, _longest) = (0, TimeSpan.Zero);
+            return taken;
+        }
+    }
+
+    private async ValueTask WriteAsync(int writer, CancellationToken cancellationToken)
+    {
+        var random = new Random(writer);
+        var clock = Stopwatch.StartNew();
+        for (long put = writer; !_isStopping; put += Writers)
+        {
+            TimeSpan early = TimeSpan.FromSeconds((double)put / putsPerSecond) - clock.Elapsed;
+            if (early > TimeSpan.Zero) await Task.Delay(early, cancellationToken);
+            TimeSpan sent = clock.Elapsed;
+            await client.PutAsync(ledger, [ledger.DrawKey(random, writer, Writers)], cancellationToken);
+            TimeSpan took = clock.Elapsed - sent;
+            lock (_gate) (_puts, _longest) = (_puts + 1, took > _longest ? took : _longest);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using System.Diagnostics;
+using System.Text;
+using DEngine.Bench.Etcd.Rpc;
+using DEngine.Bench.Etcd.Systems;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+
+namespace DEngine.Bench.Large;
+
+/// <summary>One connection to one node by etcd's API, which both systems serve. It repeats what is refused as overloaded, and nothing else.</summary>
+internal sealed class StoreClient : IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), RetryPause = TimeSpan.FromMilliseconds(20);
+
+    private readonly GrpcChannel _channel;
+    private readonly KV.KVClient _store;
+    private long _retries;
+
+    public StoreClient(string endpoint)
+    {
+        _channel = Callers.OpenChannel(endpoint);
+        _store = new KV.KVClient(_channel);
+    }
+
+    /// <summary>Answers "overloaded" so far.</summary>
+    public long Retries => Interlocked.Read(ref _retries);
+
+    /// <summary>DEngine gives etcd's text as the status, and its own reason in a trailer.</summary>
+    public static string Describe(RpcException error) => $"{error.StatusCode}: {error.Status.Detail}"
+        + string.Concat(error.Trailers.Where(entry => entry.IsBinary).Select(entry => $" ({Encoding.UTF8.GetString(entry.ValueBytes)})"));
+
+    /// <summary>Starts the nodes that do not run, and waits until the first one answers a linearizable read.</summary>
+    public static async Task StartAndReadAsync(NodeGroup group, CancellationToken cancellationToken)
+    {
+        await group.StartAsync(cancellationToken);
+        await group.UntilAsync("answer a read", ReadsAsync, TimeSpan.FromMilliseconds(5), cancellationToken);
+
+        async Task<bool> ReadsAsync()
+        {
+            // A connection of its own for each attempt, so that no back-off of a channel is in the time.
+            using var client = new StoreClient(group.Endpoints[0]);
+            try
+            {
+                await client.GetAsync(0, isLocal: false, cancellationToken);
+                return true;
+            }
+            catch (RpcException error) when (error.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
+            {
+                return false;
+            }
+        }
+    }
+
+    /// <summary>Puts the next version of each of these different keys in one transaction.</summary>
+    public async Task PutAsync(Ledger ledger, IReadOnlyCollection<int> keys, CancellationToken cancellationToken)
+    {
+        var request = new TxnRequest();
+        foreach (int key in keys)
+        {
+            ByteString value = Records.Value(key, ++ledger.Sent[key], ledger.ValueBytes);
+            request.Success.Add(new Step { Put = new PutRequest { Key = Records.Key(key), Value = value } });
+        }
+
+        await CallAsync(options => _store.TxnAsync(request, options), cancellationToken);
+        foreach (int key in keys) ledger.Acknowledged[key] = ledger.Sent[key];
+    }
+
+    /// <summary>Null: no value. A read that <paramref name="isLocal"/> shows this node's own state.</summary>
+    public async Task<ByteString?> GetAsync(int key, bool isLocal, CancellationToken cancellationToken)
+    {
+        var request = new RangeRequest { Key = Records.Key(key), Serializable = isLocal };
+        return (await CallAsync(options => _store.RangeAsync(request, options), cancellationToken)).Records.FirstOrDefault()?.Value;
+    }
+
+    /// <summary>Drops all history.</summary>
+    public async Task CompactAsync(CancellationToken cancellationToken)
+    {
+        StatusResponse status = await CallAsync(options => new Maintenance.MaintenanceClient(_channel).StatusAsync(new Ignored(), options), cancellationToken);
+        try
+        {
+            await CallAsync(options => _store.CompactAsync(new CompactionRequest { Revision = status.Header.Revision }, options), cancellationToken);
+        }
+        catch (RpcException error) when (error.Status.Detail.EndsWith("has been compacted", StringComparison.Ordinal))
+        {
+            // DEngine also compacts by itself.
+        }
+    }
+
+    public void Dispose() => _channel.Dispose();
+
+    private async Task<T> CallAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancellationToken)
+    {
+        long begun = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await call(new CallOptions(deadline: DateTime.UtcNow + Patience, cancellationToken: cancellationToken));
+            }
+            catch (RpcException error) when (error.Status.Detail == "etcdserver: too many requests" && Stopwatch.GetElapsedTime(begun) < Patience)
+            {
+                // Told by its text: a full store has the same status code.
+                Interlocked.Increment(ref _retries);
+                await Task.Delay(RetryPause, cancellationToken);
+            }
+            catch (RpcException) when (cancellationToken.IsCancellationRequested)
+            {
+                throw new OperationCanceledException(cancellationToken);
+            }
+        }
+    }
+}
