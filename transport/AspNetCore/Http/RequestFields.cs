@@ -2,6 +2,7 @@ using DEngine.Configuration;
 using DEngine.Engine;
 using DEngine.Network.Limits;
 using DEngine.Protocol.KeyValue;
+using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
@@ -86,11 +87,15 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
     /// <summary>For the events of watches. Their readers may stall for long, and must not take the room of requests.</summary>
     public ByteBudget WatchMemory { get; init; } = Memory;
 
+    /// <summary>Of one answer that cannot be sent in pages.</summary>
+    public long AnswerBytesMax { get; init; } = AnswerLimit.MessageBytesMax;
+
     public HeldConnections Held { get; } = new();
 
     public static RequestLimits Of(DEngineOptions options) =>
         new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(2 * MemoryPlan.PendingWriteBytesOf(options)))
         {
             WatchMemory = new ByteBudget(8 * MemoryPlan.PendingWriteBytesOf(options)),
+            AnswerBytesMax = AnswerLimit.BytesOf(options),
         };
 }

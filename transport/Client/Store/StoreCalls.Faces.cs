@@ -14,8 +14,4 @@ internal sealed partial class StoreCalls
     /// <summary>The revision of the store's last change.</summary>
     public async ValueTask<long> GetRevisionAsync(ReadConsistency consistency, CancellationToken cancellationToken) =>
         (await QueryAsync(Nothing, consistency, cancellationToken)).StoreRevision;
-
-    /// <summary>Reads a page of a range that names its revision, and so needs no quorum.</summary>
-    public async ValueTask<RangeResult> ReadPageAsync(RangeQuery query, CancellationToken cancellationToken) =>
-        (await QueryAsync(new StoreQuery.Ranges([query]), ReadConsistency.Eventual, cancellationToken)).Pages[0];
 }

@@ -136,11 +136,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         _ => throw new InvalidRequestException($"There is no consistency policy {request.ConsistencyPolicy}; there are 0, 1 and 2."),
     };
 
-    private static Pair ToPair(in KeyValueEntry entry, AnswerMemory memory)
-    {
-        memory.Add(AnswerMemory.BytesOf(entry));
-        return new Pair { Key = UnsafeByteOperations.UnsafeWrap(entry.Key), Value = UnsafeByteOperations.UnsafeWrap(entry.Value) };
-    }
+    private static Pair ToPair(KeyValueEntry entry) => new() { Key = UnsafeByteOperations.UnsafeWrap(entry.Key), Value = UnsafeByteOperations.UnsafeWrap(entry.Value) };
 
     private static WatchResponse ToResponse(in KeyEvent change) => new()
     {
@@ -162,7 +158,9 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
             Txn reads = Txn.Do(keys.Select(key => Txn.Get(key, options)));
             TxnResult result = await client.CommitAsync(reads, consistency, context.CancellationToken).ConfigureAwait(false);
             if (result.AreValuesUnavailable) throw EtcdErrors.Own(StatusCode.ResourceExhausted, "the values are too long for one answer; ask for fewer keys");
-            foreach (KeyValueEntry entry in result.Responses.SelectMany(read => read.Entries)) response.ReadData.Results.Add(ToPair(entry, memory));
+            KeyValueEntry[] entries = [.. result.Responses.SelectMany(static read => read.Entries)];
+            memory.Add(entries);
+            response.ReadData.Results.AddRange(entries.Select(ToPair));
             options = options with { Revision = options.Revision > 0 ? options.Revision : result.Revision };
         }
 
@@ -171,17 +169,14 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
 
     private async Task<ScanResponse> ScanAsync(ScanRequest request, AnswerMemory memory, ServerCallContext context)
     {
-        IKeyValueClient client = node.Enter(context, insistsOnConsistency: false).Client;
-        ScanResponse response = new();
+        EtcdCall call = node.Enter(context, insistsOnConsistency: false);
         KeyRange keys = KeyRange.Prefix(request.Prefix.Memory);
         RangeOptions options = new() { Limit = StoreLimits.PageEntriesMax };
-        while (true)
-        {
-            RangeResult page = await client.GetRangeAsync(keys, options, context.CancellationToken).ConfigureAwait(false);
-            response.Revision = (ulong)page.Revision;
-            foreach (KeyValueEntry entry in page.Entries) response.Entries.Add(ToPair(entry, memory));
-            if (!page.More) return response;
-            (keys, options) = (keys.Behind(page.Entries[^1].Key, descending: false), options with { Revision = page.Revision, Consistency = Consistency.Eventual });
-        }
+        RangeResult page = await call.Client.GetRangeAsync(keys, options, context.CancellationToken).ConfigureAwait(false);
+        IReadOnlyList<KeyValueEntry> entries = page.Entries;
+        memory.Add(entries);
+        RangeQuery query = new(keys, options with { Revision = page.Revision });
+        if (page.More) (entries, _) = new WholeRange(call.Engine, memory, context.CancellationToken).Read(query, entries, long.MaxValue);
+        return new ScanResponse { Revision = (ulong)page.Revision, Entries = { entries.Select(ToPair) } };
     }
 }

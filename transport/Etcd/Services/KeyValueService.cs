@@ -103,7 +103,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         {
             RangeResult page = await call.Store.GetRangeAsync(keys, options, context.CancellationToken).ConfigureAwait(false);
             if (options.Revision > page.StoreRevision) await ThrowIfFutureAsync(call, options.Revision, context).ConfigureAwait(false);
-            RangeResponse response = await new Answers(call.Store, memory, context.CancellationToken).RangeAsync(request, keys, options, page).ConfigureAwait(false);
+            RangeResponse response = new Answers(call.Engine, memory, context.CancellationToken).Range(request, keys, options, page);
             response.Header = call.Header(Math.Max(page.StoreRevision, options.Revision));
             return response;
         }
@@ -132,7 +132,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         if (result.AreValuesUnavailable) throw EtcdErrors.TimedOut();
         try
         {
-            Rpc.TxnResponse response = await new Answers(call.Store, memory, cancellationToken).TxnAsync(request, result).ConfigureAwait(false);
+            Rpc.TxnResponse response = new Answers(call.Engine, memory, cancellationToken).Txn(request, result);
             response.Header = call.WriteHeader(result.StoreRevision);
             return response;
         }

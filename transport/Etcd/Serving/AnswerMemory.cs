@@ -11,9 +11,6 @@ namespace DEngine.Etcd.Serving;
 [SuppressMessage("Design", "CA1001", Justification = "The response disposes of the share.")]
 internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
 {
-    /// <summary>A message is one block of memory, at the node and at the client.</summary>
-    public const long BytesMax = 512 << 20;
-
     /// <summary>What an entry takes beside its key and value, as objects and on the wire.</summary>
     private const int EntryBytes = 256;
 
@@ -23,20 +20,20 @@ internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
     public static long BytesOf(in KeyValueEntry entry) => EntryBytes + entry.Key.Length + entry.Value.Length;
 
     /// <exception cref="RpcException">There is no room.</exception>
-    public void Add(IReadOnlyList<KeyValueEntry> entries)
-    {
-        long bytes = 0;
-        for (int i = 0; i < entries.Count; i++) bytes += BytesOf(entries[i]);
-        Add(bytes);
-    }
+    public void Add(IReadOnlyList<KeyValueEntry> entries) => Add(BytesOf(entries));
+
+    /// <summary>Takes room for so many entries, and for so many bytes of keys and values.</summary>
+    /// <exception cref="RpcException">There is no room.</exception>
+    public void Add(long entries, long bytes) => Add((entries * EntryBytes) + bytes);
 
     /// <inheritdoc cref="Add(IReadOnlyList{KeyValueEntry})"/>
     public void Add(long bytes)
     {
         _bytes += bytes;
         if (_bytes <= ByteBudget.FreeBytes) return;
-        if (_bytes > BytesMax)
-            throw EtcdErrors.Own(StatusCode.ResourceExhausted, $"the answer would exceed {BytesMax >> 20} MiB; ask for fewer keys, by a lower limit or a narrower range");
+        long bytesMax = node.Limits.AnswerBytesMax;
+        if (_bytes > bytesMax)
+            throw EtcdErrors.Own(StatusCode.ResourceExhausted, $"the answer would exceed {bytesMax >> 20} MiB; ask for fewer keys, by a lower limit or a narrower range");
         if (_share is null)
         {
             HttpContext http = context.GetHttpContext();
@@ -47,10 +44,20 @@ internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
         if (!_share.TryHold(_bytes)) throw EtcdErrors.TooManyRequests();
     }
 
+    /// <summary>Entries that were added are left out of the answer. Their room serves the next ones.</summary>
+    public void Remove(IReadOnlyList<KeyValueEntry> entries) => _bytes -= BytesOf(entries);
+
     /// <summary>The answer is begun again.</summary>
     public void Clear()
     {
         _bytes = 0;
         _share?.TryHold(0);
+    }
+
+    private static long BytesOf(IReadOnlyList<KeyValueEntry> entries)
+    {
+        long bytes = 0;
+        for (int i = 0; i < entries.Count; i++) bytes += BytesOf(entries[i]);
+        return bytes;
     }
 }

@@ -1,5 +1,6 @@
 using DEngine.Etcd.Rpc;
 using Grpc.Core;
+using static DEngine.Etcd.Rpc.RangeRequest.Types;
 using static DEngine.Server.Tests.Etcd.Services.GrpcNode;
 
 namespace DEngine.Server.Tests.Etcd.Services;
@@ -54,6 +55,34 @@ public sealed class KeyValueServiceTests(GrpcNode node) : IClassFixture<GrpcNode
         Assert.Equal((false, 6L, true, 6L), (all.More, all.Count, sorted.More, sorted.Count));
         Assert.Equal(all.Kvs, done.Responses[0].ResponseRange.Kvs);
         Assert.Equal(all.Kvs, done.Responses[1].ResponseDeleteRange.PrevKvs);
+    }
+
+    [Fact]
+    public async Task A_range_beyond_one_page_is_filtered_then_sorted_then_cut()
+    {
+        foreach (int[] some in Enumerable.Range(0, 10_300).Chunk(100))
+            await node.Engine.Client.CommitAsync(Txn.Do(some.Select(static number => Txn.Put($"sorted/{number * 7 % 10_300}", $"{number % 1000}"))));
+        RangeResponse all = await node.Keys.RangeAsync(Prefix("sorted/"));
+        long second = all.Kvs.Min(static entry => entry.ModRevision) + 1;
+        KeyValue[] passing = [.. all.Kvs.Where(entry => entry.ModRevision >= second)];
+        await node.Engine.Client.CommitAsync(Txn.Do(Txn.Delete(KeyRange.Prefix("sorted/1"))));
+
+        await ExpectAsync(new() { SortOrder = SortOrder.Descend, Limit = 10_100 }, Enumerable.Reverse(passing));
+        await ExpectAsync(new() { SortTarget = SortTarget.Mod, SortOrder = SortOrder.Descend, Limit = 10_001 }, passing.OrderByDescending(static entry => entry.ModRevision));
+        await ExpectAsync(new() { SortTarget = SortTarget.Create, Limit = 10_200 }, passing.OrderBy(static entry => entry.CreateRevision));
+        await ExpectAsync(new() { SortTarget = SortTarget.Value, Limit = long.MaxValue }, passing.OrderBy(static entry => entry.Value.ToStringUtf8(), StringComparer.Ordinal));
+        await ExpectAsync(
+            new() { SortTarget = SortTarget.Value, KeysOnly = true, Limit = 10_050 },
+            passing.OrderBy(static entry => entry.Value.ToStringUtf8(), StringComparer.Ordinal).Select(static entry => new KeyValue(entry) { Value = Utf8("") }));
+
+        async Task ExpectAsync(RangeRequest range, IEnumerable<KeyValue> inOrder)
+        {
+            range.MergeFrom(Prefix("sorted/"));
+            (range.Revision, range.MinModRevision) = (all.Header.Revision, second);
+            RangeResponse answer = await node.Keys.RangeAsync(range);
+            Assert.Equal(inOrder.Take((int)Math.Min(range.Limit, passing.Length)), answer.Kvs);
+            Assert.Equal((range.Limit < 10_200, 10_300), (answer.More, answer.Count));
+        }
     }
 
     [Fact]

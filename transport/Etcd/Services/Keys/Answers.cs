@@ -1,13 +1,12 @@
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Serving;
 using DEngine.Protocol.KeyValue;
-using DEngine.Store;
 using Google.Protobuf;
 
 namespace DEngine.Etcd.Services.Keys;
 
 /// <summary>Turns the store's results into the answer to one call.</summary>
-internal sealed class Answers(StoreCalls store, AnswerMemory memory, CancellationToken cancellationToken)
+internal sealed class Answers(EmbeddedEngine engine, AnswerMemory memory, CancellationToken cancellationToken)
 {
     /// <summary>What the next operation of a transaction has in its header.</summary>
     private long _revision;
@@ -32,20 +31,20 @@ internal sealed class Answers(StoreCalls store, AnswerMemory memory, Cancellatio
     }
 
     /// <returns>The answer without its header.</returns>
-    public async ValueTask<RangeResponse> RangeAsync(RangeRequest request, KeyRange keys, RangeOptions options, RangeResult page)
+    public RangeResponse Range(RangeRequest request, KeyRange keys, RangeOptions options, RangeResult page)
     {
         memory.Add(page.Entries);
         return IsCut(page.Entries, page.More, request)
-            ? await WholeAsync(request, new RangeQuery(keys, options with { Revision = page.Revision }), page.Entries, page.Count).ConfigureAwait(false)
+            ? Whole(request, new RangeQuery(keys, options with { Revision = page.Revision }), page.Entries, page.Count)
             : RangeOf(page.Entries, page.More, page.Count);
     }
 
     /// <returns>The answer without its header.</returns>
-    public ValueTask<Rpc.TxnResponse> TxnAsync(TxnRequest request, TxnResult result)
+    public Rpc.TxnResponse Txn(TxnRequest request, TxnResult result)
     {
         // The reply does not name the store's revision before the transaction. The one just below its own shows the same state.
         _revision = Changes(result) ? result.StoreRevision - 1 : result.StoreRevision;
-        return BranchAsync(request, result);
+        return Branch(request, result);
     }
 
     private static bool Changes(TxnResult result) =>
@@ -53,14 +52,13 @@ internal sealed class Answers(StoreCalls store, AnswerMemory memory, Cancellatio
 
     private static bool IsCut(IReadOnlyList<KeyValueEntry> entries, bool more, RangeRequest request) => more && entries.Count < Requests.LimitOf(request);
 
-    private async Task<RangeResponse> WholeAsync(RangeRequest request, RangeQuery query, IReadOnlyList<KeyValueEntry> first, long? count)
+    private RangeResponse Whole(RangeRequest request, RangeQuery query, IReadOnlyList<KeyValueEntry> first, long? count)
     {
-        (IReadOnlyList<KeyValueEntry> entries, bool more) =
-            await new WholeRange(store, memory, cancellationToken).ReadAsync(query, first, Requests.LimitOf(request)).ConfigureAwait(false);
+        (IReadOnlyList<KeyValueEntry> entries, bool more) = new WholeRange(engine, memory, cancellationToken).Read(query, first, Requests.LimitOf(request));
         return RangeOf(entries, more, count);
     }
 
-    private async ValueTask<Rpc.TxnResponse> BranchAsync(TxnRequest request, TxnResult result)
+    private Rpc.TxnResponse Branch(TxnRequest request, TxnResult result)
     {
         Rpc.TxnResponse answer = new() { Header = new ResponseHeader(), Succeeded = result.Succeeded };
         for (int i = 0; i < result.Responses.Count; i++)
@@ -71,28 +69,28 @@ internal sealed class Answers(StoreCalls store, AnswerMemory memory, Cancellatio
             answer.Responses.Add(response.Kind switch
             {
                 TxnResponseKind.Put => new ResponseOp { ResponsePut = new() { Header = Header(), PrevKv = response.Entry is { } old ? KeyValueOf(old) : null } },
-                TxnResponseKind.Delete => new ResponseOp { ResponseDeleteRange = await DeleteAsync(response).ConfigureAwait(false) },
-                TxnResponseKind.Get => new ResponseOp { ResponseRange = await GetAsync(op.RequestRange, response).ConfigureAwait(false) },
-                _ => new ResponseOp { ResponseTxn = await BranchAsync(op.RequestTxn, response.Nested!).ConfigureAwait(false) },
+                TxnResponseKind.Delete => new ResponseOp { ResponseDeleteRange = Delete(response) },
+                TxnResponseKind.Get => new ResponseOp { ResponseRange = Get(op.RequestRange, response) },
+                _ => new ResponseOp { ResponseTxn = Branch(op.RequestTxn, response.Nested!) },
             });
         }
 
         return answer;
     }
 
-    private async ValueTask<RangeResponse> GetAsync(RangeRequest request, TxnResponse response)
+    private RangeResponse Get(RangeRequest request, TxnResponse response)
     {
         RangeResponse answer = IsCut(response.Entries, response.More, request)
-            ? await WholeAsync(request, response.Query!, response.Entries, response.Count).ConfigureAwait(false)
+            ? Whole(request, response.Query!, response.Entries, response.Count)
             : RangeOf(response.Entries, response.More, response.Count);
         answer.Header = Header();
         return answer;
     }
 
-    private async ValueTask<DeleteRangeResponse> DeleteAsync(TxnResponse response)
+    private DeleteRangeResponse Delete(TxnResponse response)
     {
         IReadOnlyList<KeyValueEntry> deleted = response.Entries;
-        if (response.More) (deleted, _) = await new WholeRange(store, memory, cancellationToken).ReadAsync(response.Query!, deleted, long.MaxValue).ConfigureAwait(false);
+        if (response.More) (deleted, _) = new WholeRange(engine, memory, cancellationToken).Read(response.Query!, deleted, long.MaxValue);
         return new DeleteRangeResponse { Header = Header(), Deleted = response.Deleted, PrevKvs = { deleted.Select(KeyValueOf) } };
     }
 

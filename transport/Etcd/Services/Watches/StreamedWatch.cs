@@ -2,6 +2,7 @@ using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Services.Keys;
 using DEngine.Etcd.Serving;
 using DEngine.Protocol.KeyValue;
+using DEngine.Store;
 using FilterType = DEngine.Etcd.Rpc.WatchCreateRequest.Types.FilterType;
 
 namespace DEngine.Etcd.Services.Watches;
@@ -148,8 +149,8 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         do
         {
             bytes += batches.Current.Events.Sum(BytesOf);
-            if (bytes > AnswerMemory.BytesMax)
-                throw new InvalidRequestException($"The events of revision {revision} exceed {AnswerMemory.BytesMax >> 20} MiB. Watch without prev_kv.", ErrorCodes.TooLarge);
+            if (bytes > AnswerLimit.MessageBytesMax)
+                throw new InvalidRequestException($"The events of revision {revision} exceed {AnswerLimit.MessageBytesMax >> 20} MiB. Watch without prev_kv.", ErrorCodes.TooLarge);
             if (fragments.Count == 0) await output.HoldAsync(bytes).ConfigureAwait(false);
             else output.GrowTo(bytes);
             foreach (KeyEvent change in batches.Current.Events)

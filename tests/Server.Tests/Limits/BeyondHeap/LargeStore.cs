@@ -1,0 +1,48 @@
+using DEngine.Etcd.Rpc;
+using DEngine.Server.Tests.Processes;
+using Grpc.Net.Client;
+
+namespace DEngine.Server.Tests.Limits.BeyondHeap;
+
+/// <summary>A real node whose values lie on the disk, and are more than its heap. They were put in order of their keys.</summary>
+public sealed class LargeStore : IAsyncLifetime
+{
+    internal const string Prefix = "large/";
+    internal const int Keys = 220, ValueBytes = 1 << 20;
+
+    internal RealCluster Cluster { get; private set; } = null!;
+
+    internal GrpcChannel Channel { get; private set; } = null!;
+
+    internal KV.KVClient Client => new(Channel);
+
+    internal static string KeyOf(int number) => $"{Prefix}{number:D3}";
+
+    internal static string ValueOf(int number) => $"{number:D3}".PadRight(ValueBytes, 'v');
+
+    internal static string[] WithHeapOf(int megabytes) => ["env", $"DOTNET_GCHeapHardLimit={megabytes << 20:x}"];
+
+    /// <summary>Runs a program that has to succeed; what it has said.</summary>
+    internal static async Task<string> RunAsync(params string[] command)
+    {
+        using RealNode program = RealNode.Run(command);
+        Assert.True(await program.WaitForExitAsync() == 0, program.Said);
+        return program.Said;
+    }
+
+    public async Task InitializeAsync()
+    {
+        Cluster = await RealCluster.StartAsync(nodes: 1, "[storage]\nstate_machine = 'faster'", WithHeapOf(192));
+        Channel = GrpcChannel.ForAddress(
+            $"http://{Cluster.Endpoints}", new GrpcChannelOptions { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false } });
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = Cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        for (int number = 0; number < Keys; number++) await client.PutAsync(KeyOf(number), ValueOf(number));
+    }
+
+    public Task DisposeAsync()
+    {
+        Channel.Dispose();
+        Cluster.Dispose();
+        return Task.CompletedTask;
+    }
+}

@@ -1,0 +1,68 @@
+using System.Globalization;
+using DEngine.Etcd.Rpc;
+using DEngine.Server.Tests.Etcd.Admin;
+using DEngine.Server.Tests.Etcd.Services;
+using DEngine.Server.Tests.Processes;
+using Grpc.Core;
+using static DEngine.Server.Tests.Limits.BeyondHeap.LargeStore;
+
+namespace DEngine.Server.Tests.Limits.BeyondHeap;
+
+/// <summary>Neither a node nor a command needs memory in proportion to the values of the store.</summary>
+[Collection(nameof(Flood))]
+[Trait("Size", "Long")]
+public sealed class LargeStoreTests(LargeStore store) : IClassFixture<LargeStore>
+{
+    private static readonly string[] Command = [.. WithHeapOf(128), RealNode.Executable];
+
+    [Fact]
+    public async Task A_running_node_is_saved_and_hashed()
+    {
+        using ScratchDirectory directory = new();
+        Maintenance.MaintenanceClient maintenance = new(store.Channel);
+        using AsyncServerStreamingCall<SnapshotResponse> backup = maintenance.Snapshot(new SnapshotRequest(), deadline: GrpcNode.Deadline);
+        long bytes = 0;
+
+        await foreach (SnapshotResponse part in backup.ResponseStream.ReadAllAsync()) bytes += part.Blob.Length;
+        string said = await RunAsync([.. Command, "snapshot", "save", Path.Combine(directory.Path, "backup"), "--endpoints", store.Cluster.Endpoints]);
+
+        Assert.True(bytes > Keys * ValueBytes);
+        Assert.Contains("saved everything", said, StringComparison.Ordinal);
+        Assert.Equal((await maintenance.HashAsync(new HashRequest())).Hash, (await maintenance.HashKVAsync(new HashKVRequest())).Hash);
+        Assert.True((await maintenance.StatusAsync(new StatusRequest())).DbSize > Keys * ValueBytes);
+    }
+
+    [Theory]
+    [InlineData("Key", 0)]
+    [InlineData("Mod", 200)]
+    [InlineData("Mod", 10_001)]
+    public async Task A_range_that_is_too_large_for_an_answer_is_refused_before_its_values_are_gathered(string order, int limit)
+    {
+        RangeRequest range = GrpcNode.Prefix(Prefix);
+        (range.SortTarget, range.Limit) = (Enum.Parse<RangeRequest.Types.SortTarget>(order), limit);
+
+        RpcException refusal = await Assert.ThrowsAsync<RpcException>(() => store.Client.RangeAsync(range, deadline: GrpcNode.Deadline).ResponseAsync);
+
+        Assert.Equal(
+            (StatusCode.ResourceExhausted, "dengine: the answer would exceed 18 MiB; ask for fewer keys, by a lower limit or a narrower range"),
+            (refusal.StatusCode, refusal.Status.Detail));
+    }
+
+    [Theory]
+    [InlineData("Key", true)]
+    [InlineData("Mod", true)]
+    [InlineData("Value", false)]
+    public async Task A_range_with_a_limit_that_fits_is_answered_in_its_order(string order, bool descends)
+    {
+        RangeRequest range = GrpcNode.Prefix(Prefix);
+        (range.SortTarget, range.Limit) = (Enum.Parse<RangeRequest.Types.SortTarget>(order), 8);
+        if (descends) range.SortOrder = RangeRequest.Types.SortOrder.Descend;
+
+        RangeResponse answer = await store.Client.RangeAsync(range, deadline: GrpcNode.Deadline);
+
+        Assert.Equal((true, Keys), (answer.More, answer.Count));
+        Assert.Equal(
+            Enumerable.Range(0, 8).Select(i => descends ? Keys - 1 - i : i).Select(static number => (KeyOf(number), ValueOf(number))),
+            answer.Kvs.Select(static entry => (entry.Key.ToStringUtf8(), entry.Value.ToStringUtf8())));
+    }
+}
