@@ -3,21 +3,27 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
+using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Backups;
 
-/// <summary>Gathers another system's keys and leases in memory, and writes them as a backup. One thread at a time.</summary>
-internal sealed class ImportedStore
+/// <summary>Gathers another system's keys and leases, and writes them as a backup. Only the keys are in memory. One thread at a time.</summary>
+internal sealed class ImportedStore : IDisposable
 {
-    private readonly StoreEngine _engine = new(NodeFill.Default, MemoryValues.Instance);
+    private readonly ScratchValues _values;
+    private readonly StoreEngine _engine;
     private readonly Dictionary<long, List<byte[]>> _leasedKeys = [];
 
     /// <param name="sourceRevision">The revision at which the other system is read.</param>
+    /// <param name="scratch">Has the values until this is disposed of.</param>
     /// <exception cref="InvalidDataException">A store cannot go on from it.</exception>
-    public ImportedStore(long sourceRevision)
+    public ImportedStore(long sourceRevision, IDisk scratch)
     {
         if (sourceRevision is < 1 or >= RevisionBump.IndexMax)
             throw new InvalidDataException($"its revision is {sourceRevision}, and a store goes on only from 1 to {RevisionBump.IndexMax - 1}");
+
+        _values = new ScratchValues(scratch);
+        _engine = new StoreEngine(NodeFill.Default, _values);
 
         // The changes of the source's last revision are not here, so a watch from that one has to be told "compacted".
         _engine.BeginHistoryAt(Revision = sourceRevision + 1);
@@ -64,4 +70,6 @@ internal sealed class ImportedStore
         var writer = new BackupWriter(capture);
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
     }
+
+    public void Dispose() => _values.Dispose();
 }

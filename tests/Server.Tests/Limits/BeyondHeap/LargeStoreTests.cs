@@ -32,6 +32,19 @@ public sealed class LargeStoreTests(LargeStore store) : IClassFixture<LargeStore
         Assert.True((await maintenance.StatusAsync(new StatusRequest())).DbSize > Keys * ValueBytes);
     }
 
+    /// <summary>The node stands in for etcd. It also has the key by which it was found ready.</summary>
+    [Fact]
+    public async Task An_import_takes_more_values_than_its_heap_holds_and_leaves_only_the_backup()
+    {
+        using ScratchDirectory directory = new();
+        string backup = Path.Combine(directory.Path, "etcd.snap");
+
+        string said = await RunAsync([.. Command, "import", "--from-etcd", store.Cluster.Endpoints, backup]);
+
+        Assert.Contains($"imported {Keys + 1} keys", said, StringComparison.Ordinal);
+        Assert.Equal([backup], Directory.GetFileSystemEntries(directory.Path));
+    }
+
     [Theory]
     [InlineData("Key", 0)]
     [InlineData("Mod", 200)]

@@ -2,6 +2,7 @@ using DEngine.Configuration;
 using DEngine.Etcd.Rpc;
 using DEngine.Server.CommandLine.Snapshots;
 using DEngine.Storage.Backups;
+using DEngine.Storage.Disk;
 
 namespace DEngine.Server.CommandLine.Import;
 
@@ -12,7 +13,7 @@ namespace DEngine.Server.CommandLine.Import;
 /// <param name="Leases">How many.</param>
 internal sealed record ImportResult(long SourceRevision, long Revision, long Keys, long Leases);
 
-/// <summary>One import: etcd's keys at one revision and its leases, as a backup. It takes as much memory as a node with those keys.</summary>
+/// <summary>One import: etcd's keys at one revision and its leases, as a backup. The values wait beside the file, so it takes only the memory of the keys.</summary>
 internal sealed class EtcdImport(EtcdSource source, Terminal terminal)
 {
     /// <summary>The most that raft.limits.max_key_bytes and max_value_bytes may be.</summary>
@@ -25,7 +26,18 @@ internal sealed class EtcdImport(EtcdSource source, Terminal terminal)
     /// <exception cref="InvalidDataException">etcd has answered with what no store can hold, or the file is not what was read.</exception>
     public async Task<ImportResult> RunAsync(BackupFile file, CancellationToken cancellationToken)
     {
-        ImportResult result = await CopyAsync(file, cancellationToken).ConfigureAwait(false);
+        ImportResult result;
+        string scratch = $"{file.FullPath}.values-{Path.GetRandomFileName()}";
+        try
+        {
+            using RealDisk disk = new(scratch);
+            result = await CopyAsync(file, disk, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (Directory.Exists(scratch)) Directory.Delete(scratch, recursive: true);
+        }
+
         file.Complete(path => Verify(SnapshotContent.Read(path), result));
         return result;
     }
@@ -37,10 +49,10 @@ internal sealed class EtcdImport(EtcdSource source, Terminal terminal)
             throw new InvalidDataException($"it has {expected.Keys} keys and {expected.Leases} leases, and the file {content.Keys} and {content.Store?.Leases}");
     }
 
-    private async Task<ImportResult> CopyAsync(BackupFile file, CancellationToken cancellationToken)
+    private async Task<ImportResult> CopyAsync(BackupFile file, IDisk scratch, CancellationToken cancellationToken)
     {
         (long revision, long keys) = await source.CountAsync(cancellationToken).ConfigureAwait(false);
-        ImportedStore store = new(revision);
+        using ImportedStore store = new(revision, scratch);
         await CopyKeysAsync(store, revision, keys, cancellationToken).ConfigureAwait(false);
         long leases = await CopyLeasesAsync(store, cancellationToken).ConfigureAwait(false);
         if ((await source.CountAsync(cancellationToken).ConfigureAwait(false)).Revision is var now && now > revision)

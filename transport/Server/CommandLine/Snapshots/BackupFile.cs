@@ -32,6 +32,9 @@ internal sealed class BackupFile : IDisposable
         _file = new FileStream(PartialPath, options);
     }
 
+    /// <summary>Its name in the end.</summary>
+    public string FullPath => _path;
+
     private string PartialPath => _path + PartialSuffix;
 
     /// <summary>Writes the next bytes.</summary>
