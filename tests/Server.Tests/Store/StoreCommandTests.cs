@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using DEngine.Server.CommandLine;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Http;
 using DEngine.Server.Tests.Processes;
@@ -46,6 +48,20 @@ public sealed class StoreCommandTests(ServedNode node)
     }
 
     [Fact]
+    public async Task Get_fails_and_says_more_if_a_later_page_is_compacted()
+    {
+        string value = new('v', 1 << 20);
+        for (int i = 0; i < 5; i++) await node.Put($"cut/{i}", value);
+        using InterruptedWriter output = new(async () => await Run("compact", $"{await node.Put("cut/4", "")}"));
+
+        int exitCode = await DEngineCommandLine.RunAsync(["get", "cut/", "--prefix", "--json", "--endpoints", Address], new Terminal(output, TextWriter.Null));
+
+        JsonElement[] lines = [.. output.ToString().TrimEnd().Split('\n').Select(static line => JsonDocument.Parse(line).RootElement)];
+        Assert.Equal((1, 2), (exitCode, lines.Length));
+        Assert.Equal((true, "compacted"), (lines[0].GetProperty("more").GetBoolean(), lines[1].GetProperty("error").GetString()));
+    }
+
+    [Fact]
     public async Task A_lease_goes_from_grant_to_revoke()
     {
         string id = (await Run("lease", "grant", "600")).Out.TrimEnd();
@@ -86,5 +102,15 @@ public sealed class StoreCommandTests(ServedNode node)
     {
         Session session = await Session.RunWith(arguments, Address);
         return (session.ExitCode, session.Out);
+    }
+
+    /// <summary>Lets something happen before the first text is written.</summary>
+    private sealed class InterruptedWriter(Func<Task> interruption) : StringWriter(CultureInfo.InvariantCulture)
+    {
+        public override void Write(string? value)
+        {
+            if (GetStringBuilder().Length == 0) Task.Run(interruption).GetAwaiter().GetResult();
+            base.Write(value);
+        }
     }
 }

@@ -46,6 +46,18 @@ public sealed class LargeStoreTests(LargeStore store) : IClassFixture<LargeStore
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Get_prints_a_prefix_that_is_larger_than_its_heap(bool asJson)
+    {
+        string[] get = [.. Command, "get", Prefix, "--prefix", "--endpoints", store.Cluster.Endpoints, .. asJson ? (string[])["--json"] : []];
+
+        string bytes = await RunAsync(["bash", "-o", "pipefail", "-c", "\"$@\" | wc -c", "bash", .. get]);
+
+        Assert.InRange(long.Parse(bytes, CultureInfo.InvariantCulture), Keys * ValueBytes, Keys * (ValueBytes + 200));
+    }
+
+    [Theory]
     [InlineData("Key", 0)]
     [InlineData("Mod", 200)]
     [InlineData("Mod", 10_001)]

@@ -1,9 +1,7 @@
-using System.Buffers;
 using System.CommandLine;
 using System.Net;
 using System.Text.Json;
 using DEngine.Server.CommandLine.Shared;
-using DEngine.Server.Http;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
@@ -38,18 +36,15 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
         string query = $"{Uri.EscapeDataString(parsed.GetRequiredValue(_key))}{ConsistencyOption.Query(parsed.GetValue(_consistency))}";
         string revision = parsed.GetValue(_revision) is { } number ? $"&revision={number}" : "";
         return parsed.GetValue(_prefix)
-            ? ReadAllAsync(cluster, $"/scan?limit={PageEntries}&prefix={query}", revision, cancellationToken)
+            ? PrintAllAsync(cluster, $"/scan?limit={PageEntries}&prefix={query}", revision, IsJson(parsed), cancellationToken)
             : cluster.GetAsync($"/get?key={query}{revision}", cancellationToken);
     }
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
+        // The entries of a prefix are printed as they come, so its answer is here only if it has none.
         if (parsed.GetValue(_prefix))
-        {
-            foreach (EntryAnswer entry in JsonSerializer.Deserialize(body, ApiJson.Default.ScanAnswer)!.Entries)
-                entry.WriteLine(Terminal);
-            return Judge(body) == ExitCode.Done ? ExitCode.Done : Terminal.Fail(ExitCode.No, "there is no such key");
-        }
+            return Terminal.Fail(ExitCode.No, "there is no such key");
 
         byte[] value = JsonSerializer.Deserialize(body, ApiJson.Default.EntryAnswer)!.ValueBytes;
         Terminal.Write(value, parsed.GetValue(_raw) ? "" : Environment.NewLine, keepsLines: true);
@@ -58,35 +53,22 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Judge(byte[] body) => body.AsSpan().StartsWith("{\"entries\":[]"u8) ? ExitCode.No : ExitCode.Done;
 
-    /// <summary>Joins the pages of a scan into one answer. All are read at the revision of the first.</summary>
-    private static async Task<ClusterReply> ReadAllAsync(ClusterClient cluster, string scan, string rest, CancellationToken cancellationToken)
+    /// <summary>Prints each page of a scan before it asks for the next. All are read at the revision of the first.</summary>
+    private async Task<ClusterReply> PrintAllAsync(ClusterClient cluster, string scan, string rest, bool isJson, CancellationToken cancellationToken)
     {
-        ArrayBufferWriter<byte> all = new();
-        using Utf8JsonWriter json = new(all, ApiResponse.WriterOptions);
-        json.WriteStartObject();
-        json.WriteStartArray("entries"u8);
-        while (true)
+        ClusterReply reply = await cluster.GetAsync(scan + rest, cancellationToken).ConfigureAwait(false);
+        if (reply.Status != HttpStatusCode.OK || Judge(reply.Body) == ExitCode.No)
+            return reply;
+
+        using PagePrinter printer = new(Terminal, isJson);
+        while (printer.Print(reply.Body) is { } last)
         {
-            ClusterReply reply = await cluster.GetAsync(scan + rest, cancellationToken).ConfigureAwait(false);
+            string after = string.Concat(last.Select(static part => $"%{part:X2}"));
+            reply = await cluster.GetAsync($"{scan}&revision={printer.Revision}&after={after}", cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK)
                 return reply;
-            using JsonDocument page = JsonDocument.Parse(reply.Body);
-            JsonElement last = default;
-            foreach (JsonElement entry in page.RootElement.GetProperty("entries"u8).EnumerateArray())
-                (last = entry).WriteTo(json);
-            long revision = page.RootElement.GetProperty("revision"u8).GetInt64();
-            if (page.RootElement.GetProperty("more"u8).GetBoolean())
-            {
-                rest = $"&revision={revision}&after={string.Concat(last.Deserialize(ApiJson.Default.EntryAnswer)!.KeyBytes.Select(part => $"%{part:X2}"))}";
-                continue;
-            }
-
-            json.WriteEndArray();
-            json.WriteNumber("revision"u8, revision);
-            json.WriteBoolean("more"u8, false);
-            json.WriteEndObject();
-            json.Flush();
-            return reply with { Body = all.WrittenSpan.ToArray() };
         }
+
+        return ClusterReply.Printed;
     }
 }

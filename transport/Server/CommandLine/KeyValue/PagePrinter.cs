@@ -1,0 +1,45 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+
+namespace DEngine.Server.CommandLine.KeyValue;
+
+/// <summary>Prints the pages of a scan as one answer, and keeps none of them. Disposing of it ends the JSON, which says "more" if the last page has not come.</summary>
+internal sealed class PagePrinter(Terminal terminal, bool isJson) : IDisposable
+{
+    private bool _isJsonOpen;
+    private bool _hasMore;
+
+    /// <summary>At which the pages were read.</summary>
+    public long Revision { get; private set; }
+
+    /// <param name="body">An answer of <c>/scan</c>.</param>
+    /// <returns>The key behind which the next page begins; null: this was the last.</returns>
+    public byte[]? Print(byte[] body)
+    {
+        using JsonDocument page = JsonDocument.Parse(body);
+        (Revision, _hasMore) = (page.RootElement.GetProperty("revision"u8).GetInt64(), page.RootElement.GetProperty("more"u8).GetBoolean());
+        JsonElement last = default;
+        foreach (JsonElement entry in page.RootElement.GetProperty("entries"u8).EnumerateArray())
+        {
+            if (isJson) WriteJson(entry);
+            else Read(entry).WriteLine(terminal);
+            last = entry;
+        }
+
+        return _hasMore ? Read(last).KeyBytes : null;
+    }
+
+    public void Dispose()
+    {
+        if (_isJsonOpen) terminal.Out.WriteLine($$"""],"revision":{{Revision}},"more":{{(_hasMore ? "true" : "false")}}}""");
+    }
+
+    private static EntryAnswer Read(JsonElement entry) => entry.Deserialize(ApiJson.Default.EntryAnswer)!;
+
+    private void WriteJson(JsonElement entry)
+    {
+        terminal.Out.Write($"{(_isJsonOpen ? "," : """{"entries":[""")}{Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8Value(entry))}");
+        _isJsonOpen = true;
+    }
+}
