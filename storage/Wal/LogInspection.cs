@@ -49,7 +49,7 @@ public sealed record LogInspection
     /// <summary>Why the node was recovering, by the log's last word on that. Such a log may lack acknowledged entries although all of it can be read.</summary>
     public required RecoveryReason Recovery { get; init; }
 
-    /// <summary>Reads a log; blocks. Any thread.</summary>
+    /// <summary>Reads a log, in memory for the number of its entries and not for their bytes; blocks. Any thread.</summary>
     /// <param name="disk">A node's data directory: <see cref="ReadOnlyDisk"/>.</param>
     /// <param name="onRecord">Told each record; nothing, if only the result is wanted.</param>
     /// <exception cref="FileNotFoundException">There is no log.</exception>
@@ -77,7 +77,7 @@ public sealed record LogInspection
 
         // Before the log: the node may be running, and a log only grows. A read that meets a write is no damage.
         bool isCopyDamaged = (copy.Read() ?? copy.Read()) is null && copy.IsThere;
-        var replay = new LogReplay(disk, copy.Reach, new WriteAheadLogOptions()) { OnRecord = onRecord, IsReachInDoubt = isCopyDamaged };
+        var replay = new LogReplay(disk, copy.Reach, new WriteAheadLogOptions()) { OnRecord = onRecord, IsReachInDoubt = isCopyDamaged, KeepsPayloads = false };
         string damage;
         try
         {
@@ -112,7 +112,7 @@ public sealed record LogInspection
         var options = new WriteAheadLogOptions();
         try
         {
-            return new NeededSegments(disk, reach, options).TryAll(new LogReplay(disk, reach, options), sequences) ?? sequences;
+            return new NeededSegments(disk, reach, options).TryAll(new LogReplay(disk, reach, options) { KeepsPayloads = false }, sequences) ?? sequences;
         }
         catch (IOException)
         {

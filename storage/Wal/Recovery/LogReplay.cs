@@ -66,6 +66,9 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     /// <summary>Where the newest whole snapshot ends; the origin: there is none.</summary>
     public LogPosition Snapshot { get; init; }
 
+    /// <summary>False: the entries are kept without their payloads, for a reader that only judges the log.</summary>
+    public bool KeepsPayloads { get; init; } = true;
+
     /// <summary>Told each record believed, before it is taken in.</summary>
     public LoggedRecordReader? OnRecord { get; init; }
 
@@ -129,7 +132,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         while (address.Offset < end.Limit && TryReadNext(reader, ref address, end, header.IsRecycled, out RecordHeader record, out ReadOnlySpan<byte> payload))
         {
             OnRecord?.Invoke(new LoggedRecord(name, address.Offset, record, payload));
-            Apply(record, payload, name, address);
+            Apply(record, KeepsPayloads ? payload : [], name, address);
             if (record.Kind is RecordKind.Entry or RecordKind.Restart or RecordKind.Fill) highestIndex = Math.Max(highestIndex, record.Index);
             address = LogAddress.At(address.Sequence, address.Offset + record.Total);
             RecordCount++;
