@@ -19,6 +19,9 @@ public enum LeaderTrouble : byte
 
     /// <summary>Entries wait, and none is committed.</summary>
     NoCommit = 3,
+
+    /// <summary>A page of its state is damaged, and only a follower can get the state again.</summary>
+    StateDamaged = 4,
 }
 
 /// <summary>A leader hands over or steps down by itself.</summary>

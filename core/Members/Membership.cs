@@ -99,6 +99,17 @@ public sealed class Membership : IEquatable<Membership>
 
     public bool IsWitness(NodeId node) => HasWitness && Named(node).IsWitness;
 
+    /// <summary>Whether another member keeps the data.</summary>
+    internal bool HasDataBeside(NodeId node)
+    {
+        foreach (Member member in _members)
+        {
+            if (member.Id != node && !member.IsWitness) return true;
+        }
+
+        return false;
+    }
+
     public bool IsMember(NodeId node) => !Named(node).Id.IsNone;
 
     /// <summary>Whether a node is one of <see cref="Removed"/>, and has left.</summary>

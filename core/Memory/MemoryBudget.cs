@@ -6,11 +6,23 @@ internal sealed record MemoryBudget(long Bytes)
 {
     private const int Sixteenths = 16;
 
+    /// <summary>The system caches the files too, and gives that memory back when it is needed.</summary>
+    private const long CacheBytesMax = 32 << 20;
+
     /// <summary>For keys, values and leases. With history it is under half of the budget, because a snapshot from the leader is built beside the old state.</summary>
     public long DataBytes { get; init; } = Bytes / Sixteenths * 6;
 
     /// <summary>False: values lie on a disk, and do not count.</summary>
     public bool CountsValues { get; init; } = true;
+
+    /// <summary>Its values lie in pages, so history takes no room in its snapshots.</summary>
+    public bool HasPages { get; init; }
+
+    /// <summary>So many times <see cref="DataBytes"/> fit on a node without peers, which builds no second state.</summary>
+    public int DataFactorAlone { get; init; } = 1;
+
+    /// <summary>For values that are in pages, and were written or read last.</summary>
+    public long CacheBytes => Math.Min(Bytes / Sixteenths, CacheBytesMax);
 
     public long HistoryBytes => Bytes / Sixteenths;
 

@@ -1,3 +1,4 @@
+using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
@@ -21,6 +22,14 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     private const int MissedNoticesMax = 5;
 
     private readonly List<Voter> _voters = [];
+
+    /// <summary>By member, its last word to this node on whether it has pages.</summary>
+    private readonly Dictionary<NodeId, bool> _hasPages = [];
+
+    /// <summary>What history had when this leader last knew of every member whether it has pages, or when it began to lead.</summary>
+    private long _knownHistoryBytes;
+    private MemoryBudget? _budget = options.Memory;
+    private MemoryBudget? _belowThirdLevel;
     private (long Term, MemoryBudget? Budget, bool IsOutgrown, TimeSpan At) _told;
 
     /// <summary>Of the commands that are proposed and not applied.</summary>
@@ -30,8 +39,16 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     /// <summary>Of the commands that earlier leaders have left, until they are applied.</summary>
     private (long Term, StoreSize Growth) _inherited;
 
-    /// <summary>Null: none.</summary>
-    public MemoryBudget? Budget { get; set; } = options.Memory;
+    /// <summary>Null: none. Below feature level 0.3 values in pages count, for release 0.2.0 may run beside this one or after it, and holds them in memory.</summary>
+    public MemoryBudget? Budget
+    {
+        get => _budget is { HasPages: true } && raft.Membership.Level < FeatureLevel.Third
+            ? _belowThirdLevel ??= _budget with { CountsValues = true, HasPages = false, DataFactorAlone = 1 } : _budget;
+        set => (_budget, _belowThirdLevel) = (value, null);
+    }
+
+    /// <summary>Whatever the feature level.</summary>
+    public MemoryBudget? Configured => options.Memory;
 
     /// <summary>Commands that this node has refused as leader, because a voter had no room for them.</summary>
     public long Refusals { get; private set; }
@@ -41,6 +58,9 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
 
     /// <summary>What counts against this node's <see cref="MemoryBudget.DataBytes"/>.</summary>
     public long DataBytes => Budget is { } budget && store() is { } engine ? DataBytesIn(budget, engine) : 0;
+
+    /// <summary>The limit of <see cref="DataBytes"/>; 0: none.</summary>
+    public long DataBytesMax => Budget is not { } budget ? 0 : budget.DataBytes * (raft.Membership.HasDataBeside(raft.Id) ? 1 : budget.DataFactorAlone);
 
     /// <summary>
     /// Whether writers have outrun a compaction, or the snapshots of followers that a commit needs. That ends by itself. A leader that held back no puts then
@@ -53,7 +73,14 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     {
         get
         {
-            long bound = options.Store.HistoryBytesMax;
+            long bound = !options.Store.YieldsToBudget ? options.Store.HistoryBytesMax : HaveAllPages() switch
+            {
+                true => options.Store.PagedHistoryBytesMax,
+                false => options.Store.HistoryBytesMax,
+
+                // A failover must not cost the history that there is, nor may it grow beyond a member that is away.
+                null => Math.Clamp(_knownHistoryBytes, options.Store.HistoryBytesMax, Math.Max(options.Store.HistoryBytesMax, options.Store.PagedHistoryBytesMax)),
+            };
             if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return bound;
             if (bound == 0) bound = long.MaxValue;
             foreach (Voter voter in _voters) bound = Math.Min(bound, HistoryBytesIn(voter.Budget, engine));
@@ -76,16 +103,19 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
             if (now - _voters[i].HeardAt > NoticeInterval * MissedNoticesMax || !HasSay(_voters[i].Peer)) _voters.RemoveAt(i);
         }
 
+        if (!raft.IsLeader || HaveAllPages() is not null) _knownHistoryBytes = store()?.Keys.HistoryBytes ?? 0;
         if (Budget is not { } budget || raft.IsLeader || raft.Leader.IsNone) return;
         if (_told.Term == raft.Term && ReferenceEquals(_told.Budget, budget) && _told.IsOutgrown == isOutgrown && now - _told.At < NoticeInterval) return;
-        if (raft.Membership.Level < FeatureLevel.Third || !HasSay(raft.Id)) return;
+        if (raft.Membership.Level < FeatureLevel.Third || !raft.IsMember || raft.IsWitness) return;
         _told = (raft.Term, budget, isOutgrown, now);
-        sender.Send(raft.Leader, new MemoryNotice(raft.Term, budget.Bytes, budget.DataBytes, budget.CountsValues, isOutgrown));
+        sender.Send(raft.Leader, new MemoryNotice(raft.Term, budget.Bytes, budget.DataBytes, budget.CountsValues, isOutgrown, budget.HasPages));
     }
 
     public void OnNotice(NodeId from, in MemoryNotice notice, TimeSpan now)
     {
-        if (!raft.IsLeader || notice.Term != raft.Term || !HasSay(from)) return;
+        if (!raft.IsLeader || notice.Term != raft.Term || !raft.Membership.IsMember(from)) return;
+        _hasPages[from] = notice.HasPages;
+        if (!HasSay(from)) return;
         _voters.RemoveAll(voter => voter.Peer == from);
         _voters.Add(new Voter(from, new MemoryBudget(notice.Bytes) { DataBytes = notice.DataBytes, CountsValues = notice.CountsValues }, notice.IsOutgrown, now));
     }
@@ -141,11 +171,26 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         }
     }
 
+    /// <summary>Null: a member with data has not said.</summary>
+    private bool? HaveAllPages()
+    {
+        if (Budget is not { HasPages: true }) return false;
+        bool? haveAll = true;
+        foreach (ref readonly Member member in raft.Membership.Members)
+        {
+            if (member.Id == raft.Id || member.IsWitness) continue;
+            if (!_hasPages.TryGetValue(member.Id, out bool hasPages)) haveAll = null;
+            else if (!hasPages) return false;
+        }
+
+        return haveAll;
+    }
+
     private bool HasSay(NodeId node) => raft.Membership.IsVoter(node) && !raft.Membership.IsWitness(node);
 
     /// <summary>History that an operator has asked for also gets the room that data leaves, and gives way when data needs it.</summary>
-    private long HistoryBytesIn(MemoryBudget budget, StoreEngine engine) => options.Store.YieldsToBudget ? budget.HistoryBytes
-        : budget.HistoryBytes + Math.Max(0, budget.DataBytes - DataBytesIn(budget, engine)) + (budget.CountsValues ? 0 : engine.Keys.HistorySize.ValueBytes);
+    private long HistoryBytesIn(MemoryBudget budget, StoreEngine engine) => budget.HistoryBytes
+        + (options.Store.YieldsToBudget ? 0 : Math.Max(0, budget.DataBytes - DataBytesIn(budget, engine))) + (budget.CountsValues ? 0 : engine.Keys.HistorySize.ValueBytes);
 
     /// <summary>The newest revision is never compacted, so only a further write can end what one large deletion has begun.</summary>
     private bool IsHistoryBursting(StoreEngine engine)
@@ -155,10 +200,13 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         long bound = HistoryBytesMax;
         foreach (Voter voter in _voters)
         {
-            if (voter.Budget.BytesOf(history) - bound > voter.Budget.BurstBytes) return true;
+            if (IsBursting(voter.Budget)) return true;
         }
 
-        return Budget is { } own && own.BytesOf(history) - bound > own.BurstBytes;
+        return Budget is { } own && IsBursting(own);
+
+        // The bound counts values, also those on disk.
+        bool IsBursting(MemoryBudget budget) => budget.BytesOf(history) - (bound - (budget.CountsValues ? 0 : Math.Min(bound, history.ValueBytes))) > budget.BurstBytes;
     }
 
     private NodeId FirstWithoutRoom(StoreEngine engine, StoreSize growth)
@@ -175,7 +223,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     /// <summary>A write that only replaces needs no room, unless its entry is kept for good.</summary>
     private bool HasRoom(MemoryBudget budget, StoreEngine engine, StoreSize growth) =>
         (budget.BytesOf(growth) == 0 && options.Snapshots.IsEnabled)
-        || DataBytesIn(budget, engine) + budget.BytesOf(_promised + _inherited.Growth + growth) <= budget.DataBytes;
+        || DataBytesIn(budget, engine) + budget.BytesOf(_promised + _inherited.Growth + growth) <= (ReferenceEquals(budget, Budget) ? DataBytesMax : budget.DataBytes);
 
     /// <summary>Without snapshots, the log beyond its share takes the room of data.</summary>
     private long DataBytesIn(MemoryBudget budget, StoreEngine engine) =>

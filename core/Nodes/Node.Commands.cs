@@ -132,6 +132,7 @@ public sealed partial class Node
         if (NeedsUpgrade(payload) || !_timer.CanApply(_applier, payload)) return CommandStatus.Malformed;
         if (!_raft.TakesProposals || !IsConnectedToQuorum) return CommandStatus.NoLeader;
         if (kind != EntryKind.Command) return null;
+        if (_pages?.NeedsLostValue(payload) == true) return CommandStatus.NoLeader;
         if (IsOutgrown && _timer.CostOf(payload) is not null) return new Refusal(CommandStatus.Overloaded, IsOfMemory: true);
         return Memory.RefusalOf(payload, IsOutgrown || IsHistoryInTheWay, _applier.Applied) is { } byMemory ? new Refusal(byMemory, IsOfMemory: true) : null;
     }
@@ -217,20 +218,24 @@ public sealed partial class Node
     /// Applies what is committed, as far as the pass has time. Clients are answered after the run is published, so that a client that has its answer can read
     /// the effect here.
     /// </summary>
-    private void ApplyCommitted()
+    private void ApplyCommitted(bool isStarting = false)
     {
         _timer.Renew();
         long last = Math.Min(_raft.CommitIndex, _applier.AppliedIndex + _options.ApplyEntriesMax);
-        if (_applier.AppliedIndex >= last) return;
+        if (!HasEntriesToApply) return;
         StoreEngine? store = Store;
         long workEnd = (store?.Work ?? 0) + StoreWorkMax;
         long first = _applier.AppliedIndex + 1;
         _storeKeeper?.Store.Prepare(_raft.Log, first, last);
+        (long keptBefore, bool needsValues) = (store?.KeptBytes ?? 0, false);
         for (long index = first; index <= last && _timer.MayApply && (store is null || store.Work < workEnd); index++)
         {
             ref readonly Entry entry = ref _raft.Log[index];
+            needsValues = _pages is not null && !_pages.MayApply(entry);
+            if (needsValues) break;
             ApplyStatus status = _timer.Apply(_applier, entry, out ReadOnlySpan<byte> reply);
             _appliedBytes += entry.Size;
+            _storeKeeper?.Ages.OnApplied(store!.Header.Revision, _applier.Time);
             if (index >= _unansweredIndex) AnswerWaitingNotice();
             if (!_proposals.TryPeek(out Proposal proposal) || proposal.Position.Index != index) continue;
             RemoveOldestProposal();
@@ -241,6 +246,8 @@ public sealed partial class Node
         }
 
         using (_timer.Time(nameof(IStateMachine.Publish), AppliedIndex)) _applier.Publish();
+        if (_pages is not null) _appliedBytes += store!.KeptBytes - keptBefore;
+        if (needsValues) _pages!.Fetch(AppliedIndex + 1, isStarting, _now);
         foreach (AppliedReply applied in _appliedReplies) Answer(applied.Target, applied.Status, _replyBytes.Get(applied.Reply));
         _appliedReplies.Clear();
         _replyBytes.Clear();

@@ -34,6 +34,7 @@ public sealed partial class Node
                 case DigestNotice m: node.OnDigestNotice(from, m); break;
                 case DigestReport m: node.OnDigestReport(from, m); break;
                 case MemoryNotice m: node.Memory.OnNotice(from, m, now); break;
+                case StateWanted m: node._raft.OnStateWanted(from, m, now); break;
                 case FillRequest m: node.OnFillRequest(from, m); break;
                 case FillAnswer m: node.OnFillAnswer(from, m, attachment.Entries, now); break;
                 case ReadIndexRequest m: node.OnReadIndexRequest(from, m, now); break;

@@ -20,7 +20,7 @@ public sealed partial class Node
     /// Whether the state may be shown with no promise but that it is committed, and about as new as what was shown before: it is neither in doubt, nor that of
     /// a start at which it was not known how much of the log is committed (R8).
     /// </summary>
-    private bool MayShow => !IsInDoubt && _raft.MayShow(AppliedIndex);
+    private bool MayShow => !IsInDoubt && AppliedIndex >= _shownIndex && _raft.MayShow(AppliedIndex);
 
     /// <summary>How many reads wait; never more than may (S3).</summary>
     public int PendingReads { get; private set; }

@@ -1,8 +1,10 @@
 using DEngine.Core.Output;
 using DEngine.Core.Pacing;
 using DEngine.Core.Persistence;
+using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -28,6 +30,7 @@ public sealed partial class Node
     private long _bytesInCapture;
     private long _bytesInSnapshot;
     private TimeSpan _nextSaveAt;
+    private TimeSpan _nextOfferAt;
     private long _damagedThrough = -1;
     private long _freeBytes = long.MaxValue;
     private TimeSpan _nextForRoomAt;
@@ -42,8 +45,9 @@ public sealed partial class Node
     /// </summary>
     internal bool IsOutgrown => _isSaving && _appliedBytes - _bytesInCapture > Memory.Budget?.BurstBytes;
 
-    /// <summary>A follower that the leader can do without goes on getting entries. It takes no more when they have used that room twice.</summary>
-    internal bool PausesAppends => _isSaving && (_appliedBytes - _bytesInCapture) / 2 > Memory.Budget?.BurstBytes;
+    /// <summary>A follower that the leader can do without goes on getting entries. It takes no more when they have used that room twice, or pile up behind a page.</summary>
+    internal bool PausesAppends => (_isSaving && (_appliedBytes - _bytesInCapture) / 2 > Memory.Budget?.BurstBytes)
+        || (WaitsForValues && _raft.Log.Bytes - _raft.LogBytesMax > Memory.Budget?.BurstBytes);
 
     /// <summary>Begins an empty state to build a snapshot's in. Any thread.</summary>
     public SnapshotRestore BeginRestore() => _applier.BeginRestore();
@@ -60,6 +64,10 @@ public sealed partial class Node
                 _bytesInSnapshot = _bytesInCapture;
                 if (saved.Snapshot.Last.Index >= _damagedThrough) _damagedThrough = -1;
                 _raft.OnSnapshotSaved(saved.Snapshot, now);
+                if (_raft.Snapshot == saved.Snapshot) _raft.HasCheckpoint = saved.IsCheckpoint;
+                break;
+            case SnapshotResult.ForStore done:
+                OnStoreJobDone(done.Job, now);
                 break;
             case SnapshotResult.NotSaved:
                 _isSaving = false;
@@ -142,8 +150,38 @@ public sealed partial class Node
         (_isSaving, _isHurried) = (true, false);
         _bytesInCapture = _appliedBytes;
         Machines?.OnSaving();
-        _ports.Snapshots.Submit(new SnapshotRequest.Save(_applier.Capture(_raft.MembershipAt(AppliedIndex)), MayUseReserve: IsRoomShort));
+        SnapshotRequest.Save save = _pages is null || _applier.LacksData ? new(CaptureWithMembers()) : _pages.Store.BeginSave(WritesCheckpoints, CaptureWithMembers, CheckpointBytes);
+        _ports.Snapshots.Submit(save with { MayUseReserve = IsRoomShort, Ages = save.IsCheckpoint ? _storeKeeper!.Ages.ToBytes() : default });
     }
+
+    private long CheckpointBytes => _raft.HasCheckpoint ? _raft.Snapshot.Bytes : 0;
+
+    private SnapshotCapture CaptureWithMembers() => _applier.Capture(_raft.MembershipAt(AppliedIndex));
+
+    private void OnStoreJobDone(StoreJob job, TimeSpan now)
+    {
+        if (job is ValueFetch fetch) _pages!.OnFetched(fetch, now);
+        if (job is BacklogRead read) _raft.OnBacklogRead(read, now);
+        if (job is not StateOffer offer) return;
+        _raft.OnReadEnded(now);
+        _raft.Offers.OnMeasured(offer);
+        if (offer.Id.IsNone) _nextOfferAt = now + _snapshotPolicy.Patience;
+    }
+
+    /// <summary>A peer needs a state that the newest snapshot cannot give it. A node without checkpoints writes a whole snapshot instead.</summary>
+    private void OfferStateIfWanted()
+    {
+        if (!IsStateWanted || !WritesCheckpoints || _raft.Offers.Current is not null || _raft.IsStateDamaged || _now < _nextOfferAt || !CanCapture) return;
+        using MachineTimer.Scope timed = _timer.Time(nameof(IStateMachine.Capture), AppliedIndex);
+        _raft.OnReadBegun(_now);
+        _raft.Offers.Begin(_pages!.Store.BeginOffer(CaptureWithMembers), _now);
+    }
+
+    private bool IsStateWanted => _raft.Offers.WantedIndex > 0 && AppliedIndex >= _raft.Offers.WantedIndex;
+
+    /// <summary>A checkpoint is cheap, so dead pages and the whole snapshot that a state has come from call for one. A store without pages cannot go on from one.</summary>
+    private bool IsSaveWantedByPages => WritesCheckpoints ? !_applier.LacksData && AppliedIndex >= _raft.Snapshot.Last.Index && _pages!.Store.WantsSave(CheckpointBytes)
+        : _raft.HasCheckpoint || (IsStateWanted && _raft.Snapshot.Last.Index < _raft.Offers.WantedIndex);
 
     /// <summary>The snapshot on which the log rests is replaced, for the state is all here. An older one is not needed, nor is one that was refused.</summary>
     private void OnSnapshotDamaged(SnapshotId snapshot)
@@ -165,9 +203,10 @@ public sealed partial class Node
     private void SaveSnapshotIfDue()
     {
         _raft.IsRoomShort = _snapshotPolicy.IsEnabled && IsRoomShort;
+        OfferStateIfWanted();
         if (_isSaving) HurryIfOutgrown();
         if (_isSaving || _now < _nextSaveAt || !IsClusterNamed || !CanCapture) return;
-        if (IsSnapshotOwed)
+        if (IsSnapshotOwed || IsSaveWantedByPages)
         {
             Save();
             return;
@@ -177,6 +216,7 @@ public sealed partial class Node
         long since = AppliedIndex - _raft.Snapshot.Last.Index;
         if (_snapshotPolicy.IsDueAfter(since, _appliedBytes - _bytesInSnapshot, _raft.Snapshot.Bytes)) SaveSnapshot();
         else if (since > 0 && _raft.Log.Bytes > _raft.LogBytesMax && IsWorthwhile) SaveSnapshot();
+        else if (since > 0 && _pages is not null && _appliedBytes - _bytesInSnapshot > _raft.LogBytesMax) SaveSnapshot();
         else if (since > 0 && Machines is { WantsSnapshot: true }) SaveSnapshot();
         else if (since >= WitnessEntriesMax && _applier.LacksData) SaveSnapshot();
         else if (since > 0 && _raft.IsRoomShort && IsWorthItsRoom) SaveSnapshot();
@@ -185,7 +225,7 @@ public sealed partial class Node
 
     private void HurryIfOutgrown()
     {
-        if (_isHurried || _appliedBytes - _bytesInCapture <= _snapshotPolicy.LogBytesMax / BytesToHurry) return;
+        if (_isHurried || _appliedBytes - _bytesInCapture <= (WritesCheckpoints ? _raft.LogBytesMax : _snapshotPolicy.LogBytesMax) / BytesToHurry) return;
         _isHurried = true;
         _ports.Snapshots.Submit(new SnapshotRequest.Hurry());
     }
@@ -216,8 +256,9 @@ public sealed partial class Node
         if (!SaveSnapshot()) _ports.Snapshots.Submit(new SnapshotRequest.MakeRoom());
     }
 
-    /// <summary>What the next snapshot takes at most: the state grows by no more than the commands say.</summary>
-    private long NextSnapshotBytes => _raft.Snapshot.Bytes + _raft.Log.Bytes;
+    /// <summary>What the next snapshot takes at most: the state grows by no more than the commands say, but pages also get kept values and tombstones.</summary>
+    private long NextSnapshotBytes => _raft.Snapshot.Bytes + (_pages?.Store.UnwrittenBytes is not { } unwritten ? _raft.Log.Bytes
+        : WritesCheckpoints ? Math.Max(unwritten, _raft.Log.Bytes) : unwritten + _raft.Log.Bytes);
 
     /// <summary>
     /// There is room for two snapshots at most. The log leaves that of one alone (<see cref="PersistBatch.FullBelow"/>): what is between the two is the time
@@ -269,5 +310,6 @@ public sealed partial class Node
         _bytesInSnapshot = _appliedBytes;
         using (_timer.Time(nameof(IStateMachine.Restore), received.Snapshot.Last.Index)) _applier.Restore(received.Restore, received.Snapshot.Last);
         _raft.FollowTime(_applier.Time, now);
+        _storeKeeper?.OnRestored(ages: default, _applier.Time);
     }
 }

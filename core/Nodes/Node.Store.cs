@@ -13,18 +13,32 @@ public sealed partial class Node
     /// <summary>A pass applies no further entry after so much <see cref="StoreEngine.Work"/>, so that heartbeats are not late.</summary>
     private const long StoreWorkMax = 50_000;
 
-    private const long HistoryBytesMin = 1 << 20, HistoryShareOfDisk = 16;
+    private const long HistoryBytesMin = 1 << 20, HistoryShareOfDisk = 16, PagedHistoryShareOfDisk = 4;
 
     /// <summary>Null: the node has no key-value store.</summary>
     private readonly StoreKeeper? _storeKeeper;
+
+    /// <summary>Null: the store has no pages.</summary>
+    private readonly PageKeeper? _pages;
+
+    /// <inheritdoc cref="PageKeeper.IsWaiting"/>
+    internal bool WaitsForValues => _pages is { IsWaiting: true };
+
+    /// <summary>For its numbers; null: the store has no pages.</summary>
+    internal IPagedStore? Pages => _pages?.Store;
 
     /// <summary>For its numbers; null: the node has no key-value store.</summary>
     internal StoreEngine? Store => _storeKeeper?.Engine;
 
     internal MemoryKeeper Memory { get; }
 
+    /// <summary>Below feature level 0.3 the pages are scratch files, so that release 0.2.0 can take the directory back.</summary>
+    private bool WritesCheckpoints => _pages is not null && _applier.Level >= FeatureLevel.Third;
+
     /// <summary>Snapshots hold history too. On a short disk it gives way, or a small store could be left without room for good.</summary>
-    private long HistoryBytesOnDisk => _options.Store.YieldsToBudget && _raft.IsRoomShort ? Math.Max(HistoryBytesMin, _freeBytes / HistoryShareOfDisk) : long.MaxValue;
+    private long HistoryBytesOnDisk => !_options.Store.YieldsToBudget ? long.MaxValue
+        : _raft.IsRoomShort ? Math.Max(HistoryBytesMin, _freeBytes / HistoryShareOfDisk)
+        : Math.Max(_options.Store.HistoryBytesMax, (_freeBytes / PagedHistoryShareOfDisk) + (Store?.Keys.HistoryBytes / PagedHistoryShareOfDisk ?? 0));
 
     /// <summary>Puts wait for the compaction, because its entries need room in the log too. The newest revision is never compacted.</summary>
     private bool IsHistoryInTheWay => Store?.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > HistoryBytesOnDisk;
@@ -40,6 +54,8 @@ public sealed partial class Node
         bool mayPropose = !_stopping && !IsInDoubt && !_applier.LacksData && !HasNoRoomFor(0);
         Logins.Tick(mayPropose, now);
         Memory.Tick(IsOutgrown, now);
+        _pages?.Tick(WritesCheckpoints, now);
+        _raft.StateBytes = Store?.Keys is { } keys ? keys.LiveBytes + keys.HistoryBytes : 0;
         _storeKeeper?.Tick(_applier.Applied, mayPropose, Math.Min(Memory.HistoryBytesMax, HistoryBytesOnDisk), now);
     }
 }

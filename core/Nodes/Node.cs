@@ -58,6 +58,9 @@ public sealed partial class Node
     private readonly OrderServer _orderServer;
     private readonly OrderClient _orderClient;
     private readonly LearnerPromotion _promotion;
+
+    /// <summary>What the node may have shown before its start. A damaged page can keep the start from getting there.</summary>
+    private readonly long _shownIndex;
     private bool _stopping;
     private TimeSpan _now;
 
@@ -95,18 +98,23 @@ public sealed partial class Node
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
         Memory = new MemoryKeeper(_raft, () => Store, _options, _sender);
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
+        _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
+        if (_storeKeeper?.Store is IPagedStore paged) _pages = new PageKeeper(paged, _raft, ports, _sender, _options.Raft);
+        (_raft.Backlog.Files, _raft.HasCheckpoint) = (_pages?.Store.Backlog, start.Restore?.IsCheckpoint ?? false);
         Logins = new LoginKeeper(_raft, _applier);
         Gate = new ReadGate(ports.Permit ?? new PlainPermit());
         if (_raft.IsRecovering) _pieces = [.. (start.Pieces ?? []).Select(piece => new LogPiece(piece))];
         _mayBeFilled = start.MayBeFilled;
+        _now = now;
         BeginFilling();
         _nextFillAt = now;
 
         // Before anything is served: the node had shown it (R8).
-        while (AppliedIndex < _raft.CommitIndex)
+        _shownIndex = _raft.CommitIndex;
+        while (HasEntriesToApply)
         {
             start.OnApplying?.Invoke(AppliedIndex - start.Snapshot.Last.Index, _raft.CommitIndex - start.Snapshot.Last.Index);
-            ApplyCommitted();
+            ApplyCommitted(isStarting: true);
         }
 
         Logins.Tick(mayPropose: false, now);
@@ -155,7 +163,7 @@ public sealed partial class Node
         get
         {
             // What came up while clients were answered (their next commands) is for the pass that follows at once.
-            if (_applier.AppliedIndex < _raft.CommitIndex || !_raft.Effects.IsEmpty || HasUnchecked) return TimeSpan.Zero;
+            if (HasEntriesToApply || !_raft.Effects.IsEmpty || HasUnchecked) return TimeSpan.Zero;
             TimeSpan next = _raft.NextDeadline;
             next = Earlier(next, _waitingForLeader.NextDeadline);
             next = Earlier(next, _remoteReads.NextDeadline);
@@ -170,6 +178,8 @@ public sealed partial class Node
             return Earlier(next, _ownSession.NextDeadline);
         }
     }
+
+    private bool HasEntriesToApply => AppliedIndex < _raft.CommitIndex && !WaitsForValues;
 
     /// <summary>A peer has greeted this node, or answered its greeting, and may have been refused, or have refused this node.</summary>
     /// <param name="from">The peer.</param>
@@ -224,6 +234,7 @@ public sealed partial class Node
         _orderClient.Tick(now);
         _promotion.Tick(now);
         Machines?.HandOverIfHalted(now);
+        _pages?.HandOverIfDamaged(now);
     }
 
     /// <summary>Starts handing leadership to <paramref name="target"/>, or to the best voter when none is named. False when that can't be.</summary>

@@ -3,11 +3,14 @@ namespace DEngine.Core.Nodes;
 /// <summary>How much the key-value store keeps. The leader's settings count, and reach the others through the log.</summary>
 internal sealed record StoreBounds
 {
-    /// <summary>Changes older than this are compacted; zero: age is no bound. A node counts age from when it has seen a change, so a restart prolongs it.</summary>
+    /// <summary>Changes older than this are compacted; zero: age is no bound. Age is the cluster's time, which stands still while all nodes are stopped.</summary>
     public TimeSpan HistoryAgeMax { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>Bytes of memory that old versions may take; 0: no bound.</summary>
     public long HistoryBytesMax { get; init; } = 64 << 20;
+
+    /// <summary>Takes the place of that default where all members with data have pages.</summary>
+    public long PagedHistoryBytesMax { get; init; } = 2L << 30;
 
     /// <summary>Whether <see cref="HistoryBytesMax"/> is only a default, which a voter's memory budget or a short disk may lower.</summary>
     public bool YieldsToBudget { get; init; }

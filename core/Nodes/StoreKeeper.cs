@@ -35,8 +35,10 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     /// <summary>So many entries end and drop more than all waiting writes can add.</summary>
     private const int RoundEntriesMax = 8192;
 
-    /// <summary>When this node saw which revision, oldest first. Followers keep them too, for when they lead.</summary>
-    private readonly Queue<(TimeSpan At, long Revision)> _marks = new();
+    /// <summary>The cluster's time is durable only in entries. So while history ages, an idle leader writes one after this share of its age.</summary>
+    private const int IdleClockShare = 16;
+
+    /// <summary>When this node last looked at the store's revision.</summary>
     private (TimeSpan At, long Revision) _newestMark;
     private long _settledRevision;
     private long _agedRevision;
@@ -53,6 +55,16 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
 
     public StoreEngine Engine => store.Engine;
 
+    /// <summary>Followers keep them too, for when they lead.</summary>
+    public HistoryAges Ages { get; } = new(bounds.HistoryAgeMax, bounds.HistoryAgeMin);
+
+    /// <summary>The state is that of a snapshot, which ends at this time.</summary>
+    public void OnRestored(ReadOnlyMemory<byte> ages, TimeSpan time)
+    {
+        Ages.Restore(ages);
+        Ages.OnApplied(Engine.Header.Revision, time);
+    }
+
     /// <summary>At the end of a pass.</summary>
     /// <param name="applied">The newest entry that the store has.</param>
     /// <param name="mayPropose">The node is not stopping, trusts its state, and has room on its disk.</param>
@@ -68,7 +80,8 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
 
         long compactRevision = CompactionTarget(engine, historyBytesMax);
         TimeSpan? leasesAt = LeasesDueAt(engine, now);
-        if (leasesAt <= now || compactRevision > engine.Header.CompactRevision || engine.HasChangesToDrop || engine.Header.QuotaBytes != bounds.QuotaBytes)
+        if (leasesAt <= now || compactRevision > engine.Header.CompactRevision || engine.HasChangesToDrop || engine.Header.QuotaBytes != bounds.QuotaBytes
+            || IsClockDue(engine, now))
             ProposeRound(engine, new StoreCommand.Maintain(compactRevision, bounds.QuotaBytes), now);
         else
             NextDeadline = leasesAt;
@@ -94,6 +107,9 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         }
     }
 
+    private bool IsClockDue(StoreEngine engine, TimeSpan now) => Ages.IsAging && engine.Keys.HistoryRevisions > 1
+        && raft.ClusterTimeAt(now) - TimeSpan.FromMilliseconds(engine.Header.Clock.StampMs) > bounds.HistoryAgeMax / IdleClockShare;
+
     private TimeSpan? LeasesDueAt(StoreEngine engine, TimeSpan now)
     {
         if (engine.Leases.Count == 0) return null;
@@ -114,10 +130,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         if (now - _newestMark.At < bounds.HistoryAgeMin) return;
         _settledRevision = _newestMark.Revision;
         _newestMark = (now, header.Revision);
-        if (bounds.HistoryAgeMax == TimeSpan.Zero) return;
-        if (header.Revision > _settledRevision) _marks.Enqueue(_newestMark);
-        while (_marks.TryPeek(out (TimeSpan At, long Revision) oldest) && (now - oldest.At >= bounds.HistoryAgeMax || oldest.Revision <= header.CompactRevision))
-            _agedRevision = _marks.Dequeue().Revision;
+        _agedRevision = Ages.AgedRevision(header.CompactRevision, raft.ClusterTimeAt(now));
     }
 
     /// <summary>The revision to compact to now; the store's compact revision if the bounds hold.</summary>

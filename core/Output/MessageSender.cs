@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
@@ -41,14 +42,20 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
             case AppendRequest append when raft.ProgressOf(to) is { IsWitness: true }:
                 attachment = WithoutData(append);
                 break;
+            case AppendRequest append when append.Previous.Index < raft.Log.Base.Index:
+                // The peer may have left the members later in the same pass.
+                if (append.EntryCount == 0) break;
+                if (raft.ProgressOf(to)?.Block is not { } block) return;
+                attachment = EntriesOf(block, append.Previous, append.EntryCount);
+                break;
             case AppendRequest append:
                 framed = append;
-                if (append != _framed) attachment = EntriesOf(append.Previous, append.EntryCount);
+                if (append != _framed) attachment = EntriesOf(raft.Log, append.Previous, append.EntryCount);
                 break;
             case FillAnswer { EntryCount: > 0 } witnessed when attachment.Entries.IsEmpty:
                 // A leader may have changed the witness's log later in the same pass.
                 if (!raft.Log.Contains(witnessed.Previous) || !raft.Log.Contains(new LogPosition(witnessed.Anchor.Term, witnessed.Anchor.Index - 1))) return;
-                attachment = EntriesOf(witnessed.Previous, witnessed.EntryCount);
+                attachment = EntriesOf(raft.Log, witnessed.Previous, witnessed.EntryCount);
                 break;
             case Heartbeat { CommitIndex: var commit }:
                 Invariant.Holds(commit <= raft.CommitIndex, "a heartbeat does not commit more than the leader", commit, raft.CommitIndex);
@@ -82,12 +89,12 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
         return new Attachment(CollectionsMarshal.AsSpan(_omitted));
     }
 
-    private Attachment EntriesOf(LogPosition previous, int count)
+    private static Attachment EntriesOf(RaftLog log, LogPosition previous, int count)
     {
-        Invariant.Holds(raft.Log.Contains(previous), "what precedes an append is in the log", previous, raft.Log.Last);
-        Invariant.Holds(previous.Index + count <= raft.Log.LastIndex, "an append sends what is in the log");
+        Invariant.Holds(log.Contains(previous), "what precedes an append is in the log", previous, log.Last);
+        Invariant.Holds(previous.Index + count <= log.LastIndex, "an append sends what is in the log");
         if (count == 0) return default;
-        raft.Log.Range(previous.Index + 1, count, out ReadOnlySpan<Entry> first, out ReadOnlySpan<Entry> second);
+        log.Range(previous.Index + 1, count, out ReadOnlySpan<Entry> first, out ReadOnlySpan<Entry> second);
         return new Attachment(first, second);
     }
 }

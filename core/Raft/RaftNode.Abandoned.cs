@@ -102,7 +102,7 @@ public sealed partial class RaftNode
     private void OnContradicted(PeerProgress peer, LogPosition claimed)
     {
         peer.AbandonedAt = _now;
-        LogPosition own = Log.TryTermAt(claimed.Index, out long term) ? new LogPosition(term, claimed.Index) : Log.Last;
+        LogPosition own = Backlog.TryTermAt(claimed.Index, out long term) ? new LogPosition(term, claimed.Index) : Log.Last;
         Effects.Outbox.Send(peer.Id, Notice(RecoveryStep.Contradiction, 0, own));
     }
 

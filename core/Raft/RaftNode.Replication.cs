@@ -1,3 +1,4 @@
+using DEngine.Core.Log;
 using DEngine.Core.Output;
 using DEngine.Core.Replication;
 using DEngine.Protocol.Identity;
@@ -41,21 +42,21 @@ public sealed partial class RaftNode
     {
         if (!AcceptFromPeer(from, response.Term, response.Round, response.Follower, now, out PeerProgress? peer)) return;
         if (RefusesEntry(from, response.Match.Index, response.Match.Term == Term)) return;
-        if (response.Match.Index < Log.Base.Index)
+        if (response.Match.Index < Backlog.Base.Index)
         {
             peer.OnClaim(response.Match.Index);
             return;
         }
 
         // What the peer holds there is another entry than this leader's, or none of it (Y6).
-        if (!Log.Contains(response.Match))
+        if (!Backlog.Contains(response.Match))
         {
             OnContradicted(peer, response.Match);
             return;
         }
 
         if (!peer.Believes(response)) return;
-        peer.OnAccepted(response.Match.Index, Log.FirstIndex);
+        peer.OnAccepted(response.Match.Index, FirstIndexFor(peer));
         AdvanceCommit();
         SendTimeoutNowIfCaughtUp(peer);
     }
@@ -66,8 +67,8 @@ public sealed partial class RaftNode
         if (RefusesEntry(from, response.PreviousIndex, isOfThisTerm: true)) return;
 
         // What was compacted here has no terms to compare any more: a peer that ends or differs there needs a snapshot.
-        bool isBehind = response.Hint.Index < Log.Base.Index;
-        long agree = isBehind ? response.Hint.Index : Log.LastAtOrBelow(response.Hint.Index, response.Hint.Term).Index;
+        bool isBehind = response.Hint.Index < Backlog.Base.Index;
+        long agree = isBehind ? response.Hint.Index : Backlog.LastAtOrBelow(response.Hint.Index, response.Hint.Term);
         if (peer.OnRejected(response.PreviousIndex, agree)) Effects.Events.Add(new AppendRetried(from, response.PreviousIndex, peer.Next));
     }
 
@@ -78,7 +79,7 @@ public sealed partial class RaftNode
         peer.RetryProbe(now, _options.HeartbeatInterval);
         peer.Transfer?.AskIfSilent(now, _snapshots.Patience);
         if (response.Round > 0) SendRecoveryTarget(peer);
-        bool unanswered = peer.State == ReplicationState.Replicate && peer.Match < peer.Next - 1 && peer.Next >= Log.FirstIndex;
+        bool unanswered = peer.State == ReplicationState.Replicate && peer.Match < peer.Next - 1 && peer.Next >= FirstIndexFor(peer) && peer.Owed.Index == 0;
         if (!unanswered) return;
 
         // The peer is alive and has not answered for what was sent: an empty append behind it is refused if something was lost, and
@@ -155,25 +156,50 @@ public sealed partial class RaftNode
     private void SendAppends(PeerProgress peer)
     {
         if (peer.IsReplaced || peer.IsAbandoned) return;
-        if (peer.Next < Log.FirstIndex)
+
+        if (peer.Owed.Index > 0) GiveUpMendingIfHopeless(peer);
+        if (peer.Next < FirstIndexFor(peer) || peer.Owed.Index > 0)
         {
             SendSnapshot(peer);
             return;
         }
 
+        if (peer.Next >= Log.FirstIndex) peer.Block = null;
         if (peer.State == ReplicationState.Probe)
         {
-            if (peer.ProbeSentAt is null) SendNextEntries(peer);
+            if (peer.ProbeSentAt is null && EntriesFor(peer) is { } probed) SendNextEntries(peer, probed);
             return;
         }
 
-        while (peer.Next <= LastToSend(peer) && !peer.Inflight.IsFull) SendNextEntries(peer);
+        while (peer.Next <= LastToSend(peer) && !peer.Inflight.IsFull && EntriesFor(peer) is { } entries) SendNextEntries(peer, entries);
     }
 
-    private void SendNextEntries(PeerProgress peer)
+    /// <summary>The oldest entry that can be sent to a peer. A witness's snapshot is cheaper than any backlog.</summary>
+    private long FirstIndexFor(PeerProgress peer) => peer.IsWitness ? Log.FirstIndex : Backlog.Base.Index + 1;
+
+    /// <summary>What holds a peer's next entry; null: that is being read.</summary>
+    private RaftLog? EntriesFor(PeerProgress peer)
     {
-        Invariant.Holds(peer.Next >= Log.FirstIndex, "what a peer needs is in memory", peer.Next, Log.FirstIndex);
-        int count = Log.CountFitting(peer.Next, _options.AppendEntriesMax, _options.AppendBytesMax, out long bytes);
+        if (peer.Next >= Log.FirstIndex) return Log;
+        if (peer.Block is { } block && peer.Next >= block.FirstIndex && peer.Next <= block.LastIndex) return block;
+        if (peer.IsReadingBlock) return null;
+        peer.IsReadingBlock = true;
+        _sender.BeginRead(_now);
+        Backlog.BeginRead(peer.Id, peer.Next);
+        return null;
+    }
+
+    /// <summary>What a block holds is committed, so it is right whenever it was asked for.</summary>
+    internal void OnBacklogRead(BacklogRead read, TimeSpan now)
+    {
+        OnReadEnded(now);
+        if (read.Entries is null) Backlog.DropThrough(read.LastIndex);
+        if (_progress.Find(read.Peer) is { } peer) (peer.Block, peer.IsReadingBlock) = (IsLeader ? read.Entries : null, false);
+    }
+
+    private void SendNextEntries(PeerProgress peer, RaftLog entries)
+    {
+        int count = entries.CountFitting(peer.Next, _options.AppendEntriesMax, _options.AppendBytesMax, out long bytes);
         if (peer.IsWitness) count = (int)Math.Clamp(LastToSend(peer) + 1 - peer.Next, 0, count);
 
         // Heartbeats overtake a long probe, which may still be on its way when they are answered: its copies would fill a slow link.
@@ -184,7 +210,7 @@ public sealed partial class RaftNode
     private void SendAppend(PeerProgress peer, int count, long bytes)
     {
         long previousIndex = peer.Next - 1;
-        bool known = Log.TryTermAt(previousIndex, out long previousTerm);
+        bool known = Backlog.TryTermAt(previousIndex, out long previousTerm);
         Invariant.Holds(known, "what precedes a peer's next entry is known", previousIndex, Log.FirstIndex);
         var request = new AppendRequest(Term, new LogPosition(previousTerm, previousIndex), CommitIndex, Round, count);
         Effects.Outbox.Send(peer.Id, request);
@@ -199,10 +225,12 @@ public sealed partial class RaftNode
         foreach (PeerProgress peer in Peers) SendHeartbeat(peer, round);
     }
 
+    /// <summary>Never above what the peer is known to hold as this leader has it: it may still hold a conflicting suffix (C3, BUGS L2).</summary>
+    private long CommitFor(PeerProgress peer) => Math.Min(peer.Owed.Index > 0 ? peer.Owed.Index : CommitIndex, peer.Match);
+
     private void SendHeartbeat(PeerProgress peer, long round)
     {
-        // Never above what the peer is known to hold as this leader has it: it may still hold a conflicting suffix (C3, BUGS L2).
-        long commit = Math.Min(CommitIndex, peer.Match);
+        long commit = CommitFor(peer);
         peer.CommitSent = Math.Max(peer.CommitSent, commit);
         Effects.Outbox.Send(peer.Id, new Heartbeat(Term, commit, round));
     }

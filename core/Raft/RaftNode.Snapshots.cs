@@ -1,6 +1,7 @@
 using DEngine.Core.Members;
 using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
+using DEngine.Core.Witnesses;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -10,13 +11,33 @@ namespace DEngine.Core.Raft;
 /// <summary>Snapshots (paper §7): what of the log is dropped, what a peer is sent that needs what was dropped, and what comes in.</summary>
 public sealed partial class RaftNode
 {
+    /// <summary>For so many election timeouts a pinned state waits for a peer that has gone silent in the middle of its transfer.</summary>
+    private const int OfferSilenceTimeouts = 20;
+
+    /// <summary>The slowest that a sound node reads or builds a state.</summary>
+    private const long StateBytesPerSecondMin = 10 << 20;
+
     private readonly SnapshotPolicy _snapshots;
     private readonly LogCompaction _compaction;
     private readonly SnapshotSender _sender;
     private readonly IncomingSnapshot _incoming = new();
+    private Action<long>? _keepInBacklog;
 
     /// <summary>The newest snapshot that is durable here.</summary>
     public SnapshotId Snapshot { get; private set; }
+
+    /// <summary><see cref="Snapshot"/> names this node's pages, so peers get one of <see cref="Offers"/> in its place.</summary>
+    internal bool HasCheckpoint { get; set; }
+
+    /// <summary>A value of the state cannot be read any more, so a snapshot is taken even if the log reaches it (K6).</summary>
+    internal bool IsStateDamaged { get; set; }
+
+    /// <summary>About what a transfer of the state would send.</summary>
+    internal long StateBytes { get; set; }
+
+    internal LogBacklog Backlog { get; }
+
+    internal OfferedState Offers { get; }
 
     /// <summary>
     /// The last entry of a part of the log that is damaged on disk. The part is dropped as soon as a snapshot covers it, even if a peer still needs its entries
@@ -29,7 +50,7 @@ public sealed partial class RaftNode
     }
 
     /// <summary>Bytes of entries that the log may hold now, before everything that a snapshot covers is dropped.</summary>
-    public long LogBytesMax => _compaction.BytesMax(Snapshot.Bytes, Role == Role.Leader && _progress.IsSendingSnapshot(_now));
+    public long LogBytesMax => _compaction.BytesMax(Snapshot.Bytes, Role == Role.Leader && Backlog.Files is null && _progress.IsSendingSnapshot(_now));
 
     /// <summary>A snapshot of this node's own state is durable: what it covers need not be kept.</summary>
     public void OnSnapshotSaved(SnapshotId snapshot, TimeSpan now)
@@ -52,7 +73,59 @@ public sealed partial class RaftNode
         if (Snapshot.IsNone) return;
         long transferIndex = Role == Role.Leader ? _progress.OldestTransferIndex : long.MaxValue;
         bool keepsLeast = LacksData || IsRoomShort || Log.Bytes > LogBytesMax;
-        if (_compaction.Compact(Log, Snapshot.Last.Index, transferIndex, appliedIndex, keepsLeast)) Effects.Persist.DropBefore = Log.FirstIndex;
+        _keepInBacklog ??= through => Backlog.Keep(BacklogNeededAfter(), through);
+        if (_compaction.Compact(Log, Snapshot.Last.Index, transferIndex, appliedIndex, keepsLeast, _keepInBacklog)) Effects.Persist.DropBefore = Log.FirstIndex;
+        if (Backlog.Bytes == 0) return;
+        Backlog.DropThrough(BacklogNeededAfter());
+
+        // Beyond the state's size a transfer is cheaper, unless a peer is getting on, for which a transfer would only begin the race anew.
+        Backlog.Limit(_progress.IsCatchingUp(Log.FirstIndex, _now) ? Math.Max(StateBytes, _snapshots.LogBytesMax) * LogCompaction.GrowthForTransfer : StateBytes);
+    }
+
+    /// <summary>No peer that the backlog can still help needs an entry up to this one.</summary>
+    private long BacklogNeededAfter()
+    {
+        if (!IsLeader || IsRoomShort || Backlog.Files is null) return long.MaxValue;
+        long needed = Offers.Current?.Last.Index ?? long.MaxValue;
+        foreach (PeerProgress peer in Peers)
+        {
+            if (peer.IsWitness || peer.IsReplaced || peer.IsAbandoned) continue;
+
+            // Of a peer that this leader has not heard, it knows only that it has nothing of this term.
+            long held = peer.Transfer?.Snapshot.Last.Index ?? (peer.Match > 0 ? peer.Match : peer.Next - 1);
+            if (held >= Backlog.Base.Index) needed = Math.Min(needed, peer.Transfer is null ? peer.Match : held);
+        }
+
+        return needed;
+    }
+
+    /// <summary>A member's pages are damaged. A leader whose own are cannot help, and goes on sending entries.</summary>
+    internal void OnStateWanted(NodeId from, in StateWanted wanted, TimeSpan now)
+    {
+        AdvanceTo(now);
+        if (!HasCommittedInTerm || wanted.Term != Term || IsStateDamaged) return;
+        if (_progress.Find(from) is { IsWitness: false, Transfer: null } peer && MayPause(from)) peer.Owed.Begin(CommitIndex, _now);
+    }
+
+    /// <summary>Whether commits go on without a peer, or never could: then the pause for its repair cannot be put off to a better time.</summary>
+    private bool MayPause(NodeId peer) => !Membership.IsQuorum(voter => voter != peer)
+        || Membership.IsQuorum(voter => voter != peer && IsAlive(voter) && _progress.Find(voter) is not { Owed.Index: > 0 });
+
+    private void GiveUpMendingIfHopeless(PeerProgress peer)
+    {
+        TimeSpan patience = (_options.ElectionTimeoutMax * OfferSilenceTimeouts) + TimeSpan.FromSeconds(StateBytes / StateBytesPerSecondMin);
+        if (!IsStateDamaged && MayPause(peer.Id) && !peer.Owed.HasStalled(peer.Transfer?.Confirmed ?? 0, patience, _now)) return;
+        peer.Owed.End();
+        peer.GiveUpTransfer();
+    }
+
+    /// <summary>The disk has been asked for something that a leader cannot do without. One that takes too long makes it hand over.</summary>
+    internal void OnReadBegun(TimeSpan now) => _sender.BeginRead(now);
+
+    internal void OnReadEnded(TimeSpan now)
+    {
+        AdvanceTo(now);
+        _sender.EndRead(now);
     }
 
     /// <summary>Part of a snapshot has come from a leader.</summary>
@@ -64,7 +137,7 @@ public sealed partial class RaftNode
     {
         if (!FollowLeader(from, chunk.Term, now) || HoldsWhatWasGivenUp(from)) return;
         LogPosition last = chunk.Snapshot.Last;
-        if (last.Index <= CommitIndex)
+        if (last.Index <= CommitIndex && !MendsState(last))
         {
             // It would take this node back (K3, BUGS S3). The leader finds out whether it has what is committed here (Y6).
             Acknowledge(from, Committed);
@@ -105,9 +178,10 @@ public sealed partial class RaftNode
         LacksData |= lacksData;
 
         // A position has one file: of two snapshots of it only the later can be sent.
-        if (last.Index >= Snapshot.Last.Index) Snapshot = snapshot;
-        bool replaces = last.Index > CommitIndex && !Log.Contains(last);
-        if (replaces) RestartLog(last, membership ?? Membership);
+        if (last.Index >= Snapshot.Last.Index) (Snapshot, HasCheckpoint) = (snapshot, false);
+        bool restarts = last.Index > CommitIndex && !Log.Contains(last);
+        bool replaces = restarts || (MendsState(last) && !lacksData);
+        if (restarts) RestartLog(last, membership ?? Membership);
         else _commitment.Follow(last.Index);
         if (Role == Role.Leader || Leader.IsNone) return replaces;
         OnMatched(last.Index);
@@ -115,6 +189,8 @@ public sealed partial class RaftNode
         Acknowledge(Leader, last);
         return replaces;
     }
+
+    private bool MendsState(LogPosition last) => IsStateDamaged && !IsLeader && last.Index >= CommitIndex;
 
     /// <summary>A snapshot without data has been thrown away. If this node has learned meanwhile that it is a witness, the leader sends it again.</summary>
     internal void OnSnapshotNotAgreed(SnapshotId snapshot, TimeSpan now)
@@ -158,6 +234,7 @@ public sealed partial class RaftNode
         if (Role != Role.Leader || read.Term != Term) return false;
         if (_progress.Find(read.Peer) is not { Transfer: { } transfer } peer || transfer.Snapshot != read.Snapshot) return false;
         if (count == read.Length) return true;
+        if (read.Offer is not null && read.Offer == Offers.Current) Offers.Close();
         if (Snapshot != read.Snapshot) BeginTransfer(peer);
         return false;
     }
@@ -182,11 +259,26 @@ public sealed partial class RaftNode
     /// <summary>Asks for the next bytes of a snapshot to be read, and sent then: within the window, no faster than allowed (S3).</summary>
     private void SendSnapshot(PeerProgress peer)
     {
-        Invariant.Holds(!Snapshot.IsNone, "what was dropped is in a snapshot (K2)", peer.Next, Log.FirstIndex);
-        bool goesOn = peer.Transfer is { } current && current.Snapshot.Last.Index >= Log.Base.Index;
+        Invariant.Holds(!Snapshot.IsNone || peer.Owed.Index > 0, "what was dropped is in a snapshot (K2)", peer.Next, Log.FirstIndex);
+        bool goesOn = peer.Transfer is { } current && current.Snapshot.Last.Index >= StateNeededBy(peer) && (current.Offer is null || current.Offer == Offers.Current);
         if (!goesOn) BeginTransfer(peer);
-        while (_sender.TryBeginRead(peer.Transfer!, _now, out long offset, out int length))
-            Effects.Snapshots.Add(new SnapshotRequest.Read(peer.Id, Term, peer.Transfer!.Snapshot, offset, length, peer.Transfer.InMemory));
+        if (peer.Transfer is not { Offer: null }) Offers.OnNeeded(StateNeededBy(peer), _now - peer.HeardAt < _options.ElectionTimeoutMax, _now);
+        if (peer.Transfer is not { } transfer) return;
+        while (_sender.TryBeginRead(transfer, _now, out long offset, out int length))
+            Effects.Snapshots.Add(new SnapshotRequest.Read(peer.Id, Term, transfer.Snapshot, offset, length, transfer.InMemory) { Offer = transfer.Offer });
+    }
+
+    /// <summary>The index that a snapshot has to reach, so that the peer can go on from it.</summary>
+    private long StateNeededBy(PeerProgress peer) => Math.Max(FirstIndexFor(peer) - 1, peer.Owed.Index);
+
+    /// <summary>The peer has no transfer afterwards if a state has to be made for it first.</summary>
+    private void BeginTransfer(PeerProgress peer)
+    {
+        long needed = StateNeededBy(peer);
+        if (peer.IsWitness) peer.BeginTransfer(WitnessSnapshot.Write(Committed, MembershipAt(CommitIndex), out ReadOnlyMemory<byte> bytes), bytes);
+        else if (!HasCheckpoint && Snapshot.Last.Index >= needed) peer.BeginTransfer(Snapshot);
+        else if (Offers.Ready is { } offer && offer.Last.Index >= needed) peer.BeginTransfer(offer.Id, inMemory: default, offer);
+        else peer.GiveUpTransfer();
     }
 
     /// <summary>When more of a snapshot may be sent; null when none waits for that.</summary>

@@ -39,7 +39,8 @@ public sealed partial class RaftNode
         return true;
     }
 
-    private bool HasSuccessors() => Membership.IsQuorum(voter => voter != Id && IsAlive(voter));
+    /// <summary>A leader that cannot give a peer the state that it needs makes way even for a node that it does not hear (seed 807).</summary>
+    private bool HasSuccessors() => Membership.IsQuorum(voter => voter != Id && IsAlive(voter)) || (IsStateDamaged && Offers.WantedIndex > 0);
 
     private CommitStall.Progress MeasureProgress()
     {
@@ -63,6 +64,12 @@ public sealed partial class RaftNode
         Effects.Events.Add(new SteppedDown(reason));
         Effects.Events.Add(new LeaderGivesWay(trouble, NodeId.None));
         BecomeFollower(Term, NodeId.None);
+    }
+
+    internal bool TryHandOver(LeaderTrouble trouble, TimeSpan now)
+    {
+        AdvanceTo(now);
+        return !_transfer.IsUnderWay && TryHandOver(trouble);
     }
 
     private bool TryHandOver(LeaderTrouble trouble)

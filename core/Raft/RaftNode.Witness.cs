@@ -116,10 +116,4 @@ public sealed partial class RaftNode
         _witnessFeed.OnHeartbeat(HeldByServer, Membership.HasWitness ? _progress.MatchedByServers(Membership, DurableIndex) : Log.LastIndex);
         if (ReliesOnWitness || wasReliedOn) Effects.Events.Add(new WitnessEvent(ReliesOnWitness ? WitnessStage.ReliedOn : WitnessStage.Relieved));
     }
-
-    private void BeginTransfer(PeerProgress peer)
-    {
-        ReadOnlyMemory<byte> bytes = default;
-        peer.BeginTransfer(peer.IsWitness ? WitnessSnapshot.Write(Committed, MembershipAt(CommitIndex), out bytes) : Snapshot, bytes);
-    }
 }

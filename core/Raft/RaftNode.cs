@@ -72,6 +72,8 @@ public sealed partial class RaftNode
         _memberships = new MembershipHistory(snapshot.Last.Index, membership);
         HardState = hardState;
         Log = log;
+        Backlog = new LogBacklog(log, () => Effects.Snapshots);
+        Offers = new OfferedState(() => Effects.Snapshots);
         Snapshot = snapshot;
         bool isWhole = recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost;
         _commitment = new Commitment(
@@ -152,6 +154,7 @@ public sealed partial class RaftNode
         AdvanceTo(now);
         if (IsWitness && Role is Role.PreCandidate or Role.Candidate) BecomeFollower(Term, NodeId.None);
         if (IsOfOtherCluster && Role != Role.Follower) BecomeFollower(Term, NodeId.None);
+        Offers.BeginPass();
         if (Role == Role.Leader)
         {
             RegisterIdentities();
@@ -162,6 +165,7 @@ public sealed partial class RaftNode
             StepDownIfRemoved();
         }
 
+        Offers.EndPass(_options.ElectionTimeoutMax * OfferSilenceTimeouts, _now);
         if (!_commitment.IsKnown && HasSeenCommitInTerm()) _commitment.OnCommittedInTerm(Term);
         if (Membership.WasRemoved(Id) || _directoryReports.HasExclusion) TellStanding();
         _rounds.EndPass();

@@ -1,5 +1,7 @@
 using System.ComponentModel;
+using DEngine.Core.Log;
 using DEngine.Core.Raft;
+using DEngine.Core.Snapshots;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -110,6 +112,13 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     /// <summary>The peer's own clients may wait for commits until then, so it hears of each at once.</summary>
     internal TimeSpan HasClientsUntil { get; set; }
 
+    internal OwedState Owed { get; } = new();
+
+    /// <summary>The block of the backlog that was last read for the peer.</summary>
+    internal RaftLog? Block { get; set; }
+
+    internal bool IsReadingBlock { get; set; }
+
     /// <summary>Forgets everything; called when this node becomes leader.</summary>
     public void Reset(long next, TimeSpan now)
     {
@@ -125,6 +134,8 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         Recovery = null;
         AbandonedAt = null;
         ForkedInRound = -1;
+        Block = null;
+        Owed.End();
     }
 
     /// <summary>The peer is known to be a directory.</summary>
@@ -147,6 +158,12 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         ReplacedInRound = round;
         if (State != ReplicationState.Snapshot) return;
         Next = next;
+        GiveUpTransfer();
+    }
+
+    internal void GiveUpTransfer()
+    {
+        if (State != ReplicationState.Snapshot) return;
         State = ReplicationState.Probe;
         ProbeSentAt = null;
         Transfer = null;
@@ -216,13 +233,15 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     }
 
     /// <summary>The peer needs a snapshot before anything else.</summary>
-    public void BeginTransfer(SnapshotId snapshot, ReadOnlyMemory<byte> inMemory = default)
+    public void BeginTransfer(SnapshotId snapshot, ReadOnlyMemory<byte> inMemory = default) => BeginTransfer(snapshot, inMemory, offer: null);
+
+    internal void BeginTransfer(SnapshotId snapshot, ReadOnlyMemory<byte> inMemory, StateOffer? offer)
     {
         Invariant.Holds(!snapshot.IsNone, "a peer is sent a snapshot that there is (K2)", snapshot, Next);
         State = ReplicationState.Snapshot;
         Inflight.Clear();
         ProbeSentAt = null;
-        Transfer = new SnapshotTransfer(snapshot) { InMemory = inMemory };
+        Transfer = new SnapshotTransfer(snapshot) { InMemory = inMemory, Offer = offer };
     }
 
     /// <summary>Records what was sent: <paramref name="lastIndex"/> is the index of the last entry of the message.</summary>
@@ -250,6 +269,14 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         Match = Math.Max(Match, match);
         Next = Math.Max(Next, Match + 1);
         Inflight.FreeUpTo(match);
+
+        // Late acknowledgements of entries do not end the transfer to a damaged peer.
+        if (Owed.Index > 0 && Transfer is { } owed)
+        {
+            if (match < owed.Snapshot.Last.Index) return;
+            Owed.End();
+        }
+
         if (State == ReplicationState.Probe || (State == ReplicationState.Snapshot && Next >= firstIndex))
         {
             State = ReplicationState.Replicate;

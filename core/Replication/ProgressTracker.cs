@@ -114,6 +114,17 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
     public TimeSpan QuorumContact(Membership membership, TimeSpan now) =>
         new(ReachedByQuorum(membership, now.Ticks, static peer => peer.Counts ? peer.LastContact.Ticks : 0));
 
+    /// <summary>Whether a peer that answers is behind an index.</summary>
+    public bool IsCatchingUp(long index, TimeSpan now)
+    {
+        foreach (PeerProgress peer in _peers)
+        {
+            if (peer.Match < index && now - peer.HeardAt < options.ElectionTimeoutMax) return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Whether a peer that is there is taking in a snapshot.</summary>
     public bool IsSendingSnapshot(TimeSpan now)
     {

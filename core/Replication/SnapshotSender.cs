@@ -46,8 +46,13 @@ internal sealed class SnapshotSender(SnapshotPolicy policy)
             Throttle(length, now);
         }
 
-        if (ReadsUnderWay++ == 0) _readProgressAt = now;
+        BeginRead(now);
         return true;
+    }
+
+    public void BeginRead(TimeSpan now)
+    {
+        if (ReadsUnderWay++ == 0) _readProgressAt = now;
     }
 
     /// <summary>A part of a read is done: what precedes its bytes may be gigabytes, which are checked first.</summary>

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Core.Snapshots;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
@@ -22,6 +23,9 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
 
     /// <summary>All its bytes; empty: they are on the disk.</summary>
     public ReadOnlyMemory<byte> InMemory { get; init; }
+
+    /// <summary>What makes its bytes, where no file holds them.</summary>
+    internal StateOffer? Offer { get; init; }
 
     /// <summary>What the peer has said that it has.</summary>
     public long Confirmed { get; private set; }

@@ -74,6 +74,9 @@ public interface ISnapshotStorage : IDisposable
     /// <param name="bytesMax">How much to read; 1 and up. One chunk is read whole however long it is.</param>
     ScrubStep Scrub(int bytesMax) => ScrubStep.Nothing;
 
+    /// <summary>Whether older snapshots keep so much room that they are not worth having.</summary>
+    bool AreOlderCostly => false;
+
     /// <summary>Places that <see cref="Load"/> has put right so far.</summary>
     int Repairs => 0;
 

@@ -13,7 +13,7 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     /// While a snapshot is getting on to a peer, the log may hold so many times what it may otherwise: what follows the snapshot must still be there when it
     /// has arrived, or another one would have to be sent, for as long as clients write.
     /// </summary>
-    private const int GrowthForTransfer = 4;
+    public const int GrowthForTransfer = 4;
 
     /// <summary>
     /// The disk may hold what the log here does not begin with any more: of a former life, which ended before it had dropped it, of before a leader's
@@ -37,14 +37,16 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     /// <param name="transferIndex">What the oldest snapshot covers that is on its way to a peer: the log has to go on from there.</param>
     /// <param name="appliedIndex">What has been applied: the rest is still to be read from the log.</param>
     /// <param name="keepsLeast">Nothing is kept that the newest snapshot covers.</param>
+    /// <param name="beforeDrop">Told the last entry that goes.</param>
     /// <returns>Whether the disk is to drop what precedes the log.</returns>
-    public bool Compact(RaftLog log, long snapshotIndex, long transferIndex, long appliedIndex, bool keepsLeast)
+    public bool Compact(RaftLog log, long snapshotIndex, long transferIndex, long appliedIndex, bool keepsLeast, Action<long>? beforeDrop = null)
     {
         Invariant.Holds(snapshotIndex <= log.LastIndex, "log and snapshot join (K4)", snapshotIndex, log.LastIndex);
         long through = Math.Min(snapshotIndex - policy.RetainedEntries, transferIndex);
         bool isDamaged = DamagedThrough > log.Base.Index && DamagedThrough <= snapshotIndex;
         if (keepsLeast || isDamaged) through = snapshotIndex;
         through = Math.Min(through, appliedIndex);
+        if (through >= log.FirstIndex) beforeDrop?.Invoke(through);
         if (through >= log.FirstIndex) log.DropThrough(through);
         else if (!_isDropOwed) return false;
         Invariant.Holds(log.Base.Index <= snapshotIndex, "what was dropped is in a snapshot (K2)", log.Base, snapshotIndex);

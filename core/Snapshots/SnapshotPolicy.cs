@@ -25,6 +25,9 @@ public sealed record SnapshotPolicy
     /// <summary>So many bytes of entries in memory (<see cref="Entry.Size"/>) call for the next too; 1 and up.</summary>
     public long LogBytesMax { get; init; } = 256L << 20;
 
+    /// <summary>What the log may take beside the smallest snapshot; null: a quarter of <see cref="LogBytesMax"/>.</summary>
+    internal long? LogBytesLeast { get; init; }
+
     /// <summary>The log grows while a snapshot is on its way to a peer, but not beyond this.</summary>
     internal long LogBytesInTransferMax { get; init; } = long.MaxValue;
 
@@ -33,7 +36,7 @@ public sealed record SnapshotPolicy
     /// §5.1.3).
     /// </summary>
     public long LogBytesBeside(long snapshotBytes) =>
-        Math.Clamp(ScalesWithState ? WrittenPerSnapshot * snapshotBytes : snapshotBytes, (LogBytesMax + 3) / 4, LogBytesMax);
+        Math.Clamp(ScalesWithState ? WrittenPerSnapshot * snapshotBytes : snapshotBytes, LogBytesLeast ?? (LogBytesMax + 3) / 4, LogBytesMax);
 
     /// <summary>Entries kept before the last snapshot, for followers a little behind; 0 and up. Fewer where they exceed <see cref="LogBytesMax"/>.</summary>
     public long RetainedEntries { get; init; } = 5_000;

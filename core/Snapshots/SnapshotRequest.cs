@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -16,7 +17,20 @@ public abstract record SnapshotRequest
     /// <summary>Write a snapshot. Answered by <see cref="SnapshotResult.Saved"/> or <see cref="SnapshotResult.NotSaved"/>.</summary>
     /// <param name="Capture">The writer's from here on.</param>
     /// <param name="MayUseReserve">The log has no room left: what was kept free for it serves it best as room for this.</param>
-    public sealed record Save(SnapshotCapture Capture, bool MayUseReserve = false) : SnapshotRequest;
+    public sealed record Save(SnapshotCapture Capture, bool MayUseReserve = false) : SnapshotRequest
+    {
+        /// <summary>Done first; null: the store has no pages.</summary>
+        internal IPageWriting? Pages { get; init; }
+
+        /// <summary>The capture lacks the store's versions, so the snapshot names the pages.</summary>
+        internal bool IsCheckpoint { get; init; }
+
+        /// <summary>Of a checkpoint: see <see cref="SnapshotSection.Ages"/>.</summary>
+        internal ReadOnlyMemory<byte> Ages { get; init; }
+    }
+
+    /// <summary>Work for a paged store. Answered by <see cref="SnapshotResult.ForStore"/>.</summary>
+    internal sealed record ForStore(StoreJob Job) : SnapshotRequest;
 
     /// <summary>Work on the whole state of one state machine. Answered by <see cref="SnapshotResult.ForMachine"/>.</summary>
     internal sealed record ForMachine(MachineJob Job) : SnapshotRequest;
@@ -31,7 +45,11 @@ public abstract record SnapshotRequest
     /// <param name="Offset">From where.</param>
     /// <param name="Length">How many bytes; 0 asks the peer how much it has.</param>
     /// <param name="InMemory">The whole snapshot; empty: it is on the disk.</param>
-    public sealed record Read(NodeId Peer, long Term, SnapshotId Snapshot, long Offset, int Length, ReadOnlyMemory<byte> InMemory = default) : SnapshotRequest;
+    public sealed record Read(NodeId Peer, long Term, SnapshotId Snapshot, long Offset, int Length, ReadOnlyMemory<byte> InMemory = default) : SnapshotRequest
+    {
+        /// <summary>What makes the bytes, where no file holds them.</summary>
+        internal StateOffer? Offer { get; init; }
+    }
 
     /// <summary>
     /// Keep a part of a snapshot that the leader has sent. Answered by <see cref="SnapshotResult.Stored"/>, or, when nothing is missing any more, by

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Identity;
 
@@ -55,6 +56,15 @@ public sealed class SnapshotRestore : IDisposable
     /// <summary>Only the state's pieces are wanted, and not all of them are kept, so the digests do not apply.</summary>
     internal bool IsStateOnly { get; init; }
 
+    /// <summary>Reads the pages that a checkpoint names; null: a checkpoint is of no use here, as in a transfer or a backup.</summary>
+    internal IPageReading? Pages { get; set; }
+
+    /// <summary>It names pages of the node that wrote it.</summary>
+    internal bool IsCheckpoint => !Ages.IsEmpty;
+
+    /// <summary>See <see cref="SnapshotSection.Ages"/>.</summary>
+    internal ReadOnlyMemory<byte> Ages { get; private set; }
+
     /// <summary>Why the snapshot is of no use here; null: nothing is known against it.</summary>
     public string? Problem { get; private set; }
 
@@ -75,6 +85,18 @@ public sealed class SnapshotRestore : IDisposable
             case SnapshotSection.Access:
                 _sessionsHash.Add(piece);
                 _access.Write(piece);
+                break;
+            case SnapshotSection.Pages or SnapshotSection.Ages when Pages is null:
+                throw new InvalidDataException(
+                    "This is a node's checkpoint, which only names the pages beside it. Make a backup of the node's whole directory: 'dengine snapshot save FILE --data-dir DIRECTORY'.");
+            case SnapshotSection.Pages:
+                Pages!.Add(piece);
+                break;
+            case SnapshotSection.Ages:
+                Ages = piece.ToArray();
+                break;
+            case SnapshotSection.State when IsCheckpoint && piece.SequenceEqual(StoreCapture.PagesMark):
+                Pages!.ReadInto(State);
                 break;
             case SnapshotSection.State:
                 State.Read(piece);

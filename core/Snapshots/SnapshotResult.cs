@@ -16,7 +16,14 @@ public abstract record SnapshotResult : NodeEvent
     }
 
     /// <summary>A snapshot of this node's state is durable.</summary>
-    public sealed record Saved(SnapshotId Snapshot) : SnapshotResult;
+    public sealed record Saved(SnapshotId Snapshot) : SnapshotResult
+    {
+        /// <summary>It names this node's pages, so no peer can use it.</summary>
+        internal bool IsCheckpoint { get; init; }
+    }
+
+    /// <summary>A paged store's job is done.</summary>
+    internal sealed record ForStore(StoreJob Job) : SnapshotResult;
 
     /// <summary>A state machine's job is done, or has failed.</summary>
     internal sealed record ForMachine(MachineJob Job) : SnapshotResult;

@@ -27,4 +27,10 @@ public enum SnapshotSection : byte
 
     /// <summary>A piece of the users and roles, between sessions and state. From feature level 0.2 on.</summary>
     Access = 7,
+
+    /// <summary>Names a page that holds versions of the store. Only a checkpoint has such pieces, in front of all others. From feature level 0.3 on.</summary>
+    Pages = 8,
+
+    /// <summary>How old the store's revisions are. Only a checkpoint has it, behind its pages.</summary>
+    Ages = 9,
 }

@@ -29,6 +29,8 @@ public sealed class SnapshotWork(
     private readonly Queue<SnapshotRequest> _requests = new();
     private readonly Queue<SnapshotRequest.Save> _captures = new();
     private readonly Queue<MachineJob> _jobs = new();
+    private readonly Queue<StoreJob> _shortJobs = new();
+    private readonly Queue<StoreJob> _longJobs = new();
     private readonly ArrayBufferWriter<byte> _piece = new();
 
     /// <summary>Received whole, and the node has not said yet whether it takes them over: its log may go on resting on the one before (K2).</summary>
@@ -36,8 +38,8 @@ public sealed class SnapshotWork(
 
     /// <summary>Peers to which a transfer has begun, and no bytes have been read for it yet.</summary>
     private readonly List<NodeId> _beginning = [];
-    private SnapshotCapture? _saving;
-    private bool _mayUseReserve;
+    private SnapshotRequest.Save? _saving;
+    private bool _isWritingPages;
     private LogPosition _lastSaved;
     private SnapshotId _receiving;
     private SnapshotRestore? _finishing;
@@ -45,6 +47,7 @@ public sealed class SnapshotWork(
     private long _received;
     private bool _isSavesTurn;
     private bool _isJobsTurn;
+    private bool _isLongJobsTurn;
 
     /// <summary>A snapshot of the node's own state is being written, or is to be.</summary>
     public bool IsSaving => _saving is not null || _captures.Count > 0;
@@ -53,7 +56,7 @@ public sealed class SnapshotWork(
     internal bool IsHurried { get; private set; }
 
     /// <summary>There is a step to do.</summary>
-    public bool HasWork => HasSnapshotWork || _jobs.Count > 0;
+    public bool HasWork => HasSnapshotWork || _jobs.Count + _shortJobs.Count + _longJobs.Count > 0;
 
     private bool HasSnapshotWork => IsSaving || _finishing is not null || _requests.Count > 0;
 
@@ -62,6 +65,7 @@ public sealed class SnapshotWork(
         if (request is SnapshotRequest.Save save) _captures.Enqueue(save);
         else if (request is SnapshotRequest.Hurry) IsHurried = IsSaving;
         else if (request is SnapshotRequest.ForMachine work) _jobs.Enqueue(work.Job);
+        else if (request is SnapshotRequest.ForStore { Job: var job }) (job.IsLong ? _longJobs : _shortJobs).Enqueue(job);
         else _requests.Enqueue(request);
     }
 
@@ -69,6 +73,9 @@ public sealed class SnapshotWork(
     /// <exception cref="IOException">The device failed: nothing that depends on it may go on.</exception>
     public SnapshotResult? Step()
     {
+        if (_shortJobs.Count > 0) return Step(_shortJobs);
+        _isLongJobsTurn = _longJobs.Count > 0 && (!_isLongJobsTurn || (!HasSnapshotWork && _jobs.Count == 0));
+        if (_isLongJobsTurn) return Step(_longJobs);
         _isJobsTurn = _jobs.Count > 0 && (!_isJobsTurn || !HasSnapshotWork);
         if (_isJobsTurn) return StepJob();
         _isSavesTurn = IsSaving && (!_isSavesTurn || (_finishing is null && _requests.Count == 0));
@@ -94,6 +101,8 @@ public sealed class SnapshotWork(
         result = step.DamagedSnapshot.IsNone ? null : new SnapshotResult.Scrubbed(step);
         return step;
     }
+
+    private static SnapshotResult Step(Queue<StoreJob> jobs) => jobs.Peek().Step() ? new SnapshotResult.ReadGoesOn() : new SnapshotResult.ForStore(jobs.Dequeue());
 
     private SnapshotResult? Do(SnapshotRequest request)
     {
@@ -156,21 +165,27 @@ public sealed class SnapshotWork(
         {
             if (_saving is null)
             {
-                SnapshotRequest.Save save = _captures.Dequeue();
-                _saving = save.Capture;
-                _mayUseReserve = save.MayUseReserve;
+                _saving = _captures.Dequeue();
 
                 // A process that ended before it got to this may have left one too many, and this one may need the room (S3).
-                storage.MayUseReserve = _mayUseReserve;
-                if (_mayUseReserve) MakeRoom();
+                storage.MayUseReserve = _saving.MayUseReserve;
+                if (_saving.MayUseReserve) MakeRoom();
                 else Retain();
-                storage.BeginWrite(_saving.Last, _saving.Level);
+                _isWritingPages = _saving.Pages is not null;
+                if (!_isWritingPages) BeginFile(_saving);
                 return null;
             }
 
-            storage.MayUseReserve = _mayUseReserve;
+            storage.MayUseReserve = _saving.MayUseReserve;
+            if (_isWritingPages)
+            {
+                _isWritingPages = _saving.Pages!.Step(_saving.MayUseReserve);
+                if (!_isWritingPages) BeginFile(_saving);
+                return null;
+            }
+
             _piece.ResetWrittenCount();
-            if (_saving.WriteNext(_piece, out SnapshotSection section))
+            if (_saving.Capture.WriteNext(_piece, out SnapshotSection section))
             {
                 storage.Write(section, _piece.WrittenSpan);
                 return null;
@@ -178,17 +193,22 @@ public sealed class SnapshotWork(
 
             SnapshotId saved = storage.FinishWrite();
             _lastSaved = saved.Last;
-            Retain();
-            if (_finishing is null) DropReceivedBefore(saved.Last.Index);
+            bool isCheckpoint = _saving.IsCheckpoint;
+
+            // The file that was received may be gone now, and a damaged state may need the same one again.
+            if (isCheckpoint && saved.Last.Index >= _lastReceived.Last.Index && _undecided.Count == 0) _lastReceived = default;
             EndSave();
-            return new SnapshotResult.Saved(saved);
+            Retain();
+            if (_undecided.Count == 0 && storage.AreOlderCostly) storage.Retain(1);
+            if (_finishing is null) DropReceivedBefore(saved.Last.Index);
+            return new SnapshotResult.Saved(saved) { IsCheckpoint = isCheckpoint };
         }
         catch (DiskFullException)
         {
             // The next one finds the room of the older ones.
             storage.DropWrite();
-            MakeRoom();
             EndSave();
+            MakeRoom();
             return new SnapshotResult.NotSaved();
         }
         catch (CaptureFailedException unfit)
@@ -197,6 +217,14 @@ public sealed class SnapshotWork(
             EndSave();
             return new SnapshotResult.NotSaved(unfit.Message);
         }
+    }
+
+    private void BeginFile(SnapshotRequest.Save save)
+    {
+        storage.BeginWrite(save.Capture.Last, save.Capture.Level);
+        if (!save.IsCheckpoint) return;
+        foreach (byte[] piece in save.Pages!.Manifest()) storage.Write(SnapshotSection.Pages, piece);
+        storage.Write(SnapshotSection.Ages, save.Ages.Span);
     }
 
     /// <summary>No sender says that it has given a transfer up. A newer snapshot of the node's own state shows it (S3).</summary>
@@ -208,7 +236,8 @@ public sealed class SnapshotWork(
 
     private void EndSave()
     {
-        _saving?.Dispose();
+        _saving?.Capture.Dispose();
+        _saving?.Pages?.Dispose();
         _saving = null;
         IsHurried = false;
     }
@@ -220,6 +249,7 @@ public sealed class SnapshotWork(
         {
             int count = read.Length;
             if (!read.InMemory.IsEmpty) read.InMemory.Span.Slice((int)read.Offset, read.Length).CopyTo(bytes.Span);
+            else if (read.Offer is { } offer) count = read.Length > 0 ? offer.Read(read.Peer, read.Offset, bytes.Span) : 0;
             else if (read.Length > 0) count = ReadStored(read, bytes.Span);
             else if (read.Offset == 0 && !_beginning.Contains(read.Peer)) _beginning.Add(read.Peer);
             if (count == ISnapshotStorage.ReadGoesOn)

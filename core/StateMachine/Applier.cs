@@ -187,12 +187,12 @@ public sealed class Applier
 
     /// <summary>Puts what was built from a snapshot in the place of everything applied so far, and publishes it.</summary>
     /// <param name="restore">Whole; the applier's from here on.</param>
-    /// <param name="last">Position of the last entry whose effect is in it; beyond what has been applied (K3).</param>
+    /// <param name="last">Position of the last entry whose effect is in it; not before what has been applied (K3).</param>
     /// <exception cref="InvalidDataException">The snapshot has no digest: it is not whole, or an earlier version wrote it.</exception>
     public void Restore(SnapshotRestore restore, LogPosition last)
     {
         ArgumentNullException.ThrowIfNull(restore);
-        Invariant.Holds(last.Index > AppliedIndex, "a snapshot never takes the state back (K3)", last, Applied);
+        Invariant.Holds(last.Index >= AppliedIndex, "a snapshot never takes the state back (K3)", last, Applied);
         SnapshotDigest digest = restore.Digest;
         _sessions = restore.Sessions;
         Access.State = restore.Access;

@@ -92,6 +92,7 @@ tests:
       - { series: 'dengine_client_connections{job="dengine",instance="a"}', values: '99x10' }
       - { series: 'dengine_client_connections_max{job="dengine",instance="a"}', values: '100x10' }
       - { series: 'dengine_storage_full{job="dengine",instance="a"}', values: '0 1x10' }
+      - { series: 'dengine_pages_damaged{job="dengine",instance="a"}', values: '0 1x10' }
       - { series: 'dengine_tls_expiry_seconds{job="dengine",instance="a"}', values: '1209660-60x10' }
     promql_expr_test:
       - eval_time: 0m
@@ -102,6 +103,7 @@ tests:
         exp_samples:
           - { labels: '{alertname="DEngineQuotaNearlyUsed"}', value: 1 }
           - { labels: '{alertname="DEngineMemoryNearlyUsed"}', value: 1 }
+          - { labels: '{alertname="DEnginePagesDamaged"}', value: 1 }
           - { labels: '{alertname="DEngineConnectionsNearlyUsed"}', value: 1 }
           - { labels: '{alertname="DEngineDiskFull"}', value: 1 }
           - { labels: '{alertname="DEngineCertificateExpires"}', value: 1 }

@@ -72,6 +72,14 @@ groups:
           summary: "{{ $labels.instance }} has used over 90% of its memory for data."
           description: "Delete keys, or give the node more memory. At 100% the cluster refuses new data."
 
+      - alert: DEnginePagesDamaged
+        expr: dengine_pages_damaged == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot read a value, and no peer has given it the state."
+          description: "Its log names the file. Check the disk; on a lone node restore the backup."
+
       - alert: DEngineConnectionsNearlyUsed
         expr: dengine_client_connections / dengine_client_connections_max > 0.9
         for: 5m

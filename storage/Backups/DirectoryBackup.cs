@@ -11,7 +11,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Identity;
-using DEngine.Storage.Snapshots;
+using DEngine.Storage.Pages;
 using DEngine.Storage.Wal;
 using DEngine.Storage.Wal.Format;
 
@@ -61,7 +61,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         uint life = directory.InLog;
         using ILogStorage log = OtherLog?.Invoke(life)
             ?? new WriteAheadLog(copy, Log with { Owner = owner, IsForReading = true, BootId = bootId, LifeKnown = life });
-        using SnapshotFiles snapshots = new(copy);
+        using PagedSnapshots snapshots = PagedSnapshots.ForReading(copy);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);
         Applier applier = ApplyAll(found, machine);
         if (RootAccount.IsMissing(directory.Logins, applier.Access.State, found.Members?.Losses ?? default)) Append(applier, RootAccount.Requiring);

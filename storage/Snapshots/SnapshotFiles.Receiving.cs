@@ -1,3 +1,4 @@
+using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -71,6 +72,12 @@ public sealed partial class SnapshotFiles
         {
             // It is of another version, or for a witness: by what a leader sends this node does not end (M2).
             restore.Refuse(problem.Message);
+        }
+        catch (DiskFullException)
+        {
+            // The state needs room too. The next check has a new one, and begins at the front.
+            _check = null;
+            throw;
         }
 
         _check = null;

@@ -130,10 +130,15 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
     }
 
     /// <inheritdoc/>
-    public void BeginWrite(LogPosition last, FeatureLevel level = default)
+    public void BeginWrite(LogPosition last, FeatureLevel level = default) => BeginWrite(last, level, isSmall: false);
+
+    /// <param name="last">Position of the last entry whose effect is in it.</param>
+    /// <param name="level">The feature level that a reader has to know.</param>
+    /// <param name="isSmall">The snapshot before it says nothing of the room that it needs.</param>
+    internal void BeginWrite(LogPosition last, FeatureLevel level, bool isSmall)
     {
         DropWrite();
-        List<LogPosition> whole = List();
+        List<LogPosition> whole = isSmall ? [] : List();
         if (!MayUseReserve) ThrowUnlessRoom(SnapshotName.New, whole.Count == 0 ? 0 : Identify(whole[^1]).Bytes, ReserveBytes);
         _new = _disk.Create(SnapshotName.New);
         _newLast = last;
@@ -274,11 +279,13 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
         foreach (string older in parts.SkipLast(1)) _disk.Delete(older);
     }
 
-    private void SyncDirectory()
+    private void SyncDirectory() => SyncDirectory(_disk);
+
+    internal static void SyncDirectory(IDisk disk)
     {
         try
         {
-            _disk.SyncDirectory();
+            disk.SyncDirectory();
         }
         catch (DiskFullException error)
         {
@@ -306,7 +313,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
             throw new DiskFullException($"No room for {name}: it needs {bytes} bytes, and {free} are free, of which {reserve} are the log's.");
     }
 
-    private static void Sync(IDiskFile file)
+    internal static void Sync(IDiskFile file)
     {
         try
         {

@@ -35,7 +35,9 @@ internal static class SnapshotName
 
     public static bool TryParseAgain(string name, out LogPosition last) => TryParse(name, AgainSuffix, out last);
 
-    public static bool IsDamaged(string name) => TryParse(name, DamagedSuffix, out _);
+    public static bool TryParseDamaged(string name, out LogPosition last) => TryParse(name, DamagedSuffix, out last);
+
+    public static bool IsDamaged(string name) => TryParseDamaged(name, out _);
 
     public static bool IsPart(string name) => name.StartsWith(Prefix, StringComparison.Ordinal) && name.EndsWith(PartSuffix, StringComparison.Ordinal);
 

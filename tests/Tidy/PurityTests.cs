@@ -39,6 +39,8 @@ public sealed class PurityTests
 
     private const string OfPasswords = "PasswordHash: a function of the password and of a salt that it is given";
 
+    private const string OfPages = "callers' threads read pages and fill the cache, while the snapshots' thread moves and deletes them";
+
     private const string OfRealDisk = "RealDisk alone, which SourceTests holds to its files";
 
     [Fact]
@@ -71,7 +73,10 @@ public sealed class PurityTests
         new Excepted("System.IO.FileAccess", OfRealDisk),
         new Excepted("System.IO.FileInfo", OfRealDisk),
         new Excepted("System.IO.FileSystemInfo", OfRealDisk),
-        new Excepted("System.Collections.Concurrent.ConcurrentDictionary`2", "OpenFiles: the threads of log and snapshots share one RealDisk"),
+        new Excepted("System.Collections.Concurrent.ConcurrentDictionary`2", "OpenFiles: the threads of log and snapshots share one RealDisk; and pages"),
+        new Excepted("System.Collections.Concurrent.ConcurrentQueue`1", OfPages),
+        new Excepted("System.Threading.Interlocked", OfPages),
+        new Excepted("System.Threading.Volatile", OfPages),
         new Excepted("System.IO.FileMode", OfRealDisk),
         new Excepted("System.IO.FileOptions", OfRealDisk),
         new Excepted("System.IO.FileShare", OfRealDisk),

@@ -1,4 +1,5 @@
 using System.Text;
+using DEngine.Core.Persistence;
 using DEngine.Protocol.KeyValue;
 using DEngine.Server.Http;
 using Grpc.Core;
@@ -67,6 +68,8 @@ internal static partial class EtcdErrors
                 return new RpcException(Translate(refusal, node, context).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(refusal.Message) } });
             case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
                 return Stopped();
+            case StorageDamagedException damage:
+                return Own(StatusCode.Unavailable, $"this node cannot read a value; ask another one: {damage.Message}");
             case OperationCanceledException or IOException:
                 return Of(StatusCode.Cancelled, "request canceled");
             case ObjectDisposedException:

@@ -59,6 +59,9 @@ public sealed partial class EmbeddedEngine
     {
         _ = await Service.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
 
+        // Once bytes have left, a failure can only end the connection.
+        if (_loop.Counters[NodeNumber.PagesDamaged] != 0)
+            throw new NotReadyException("A value in this node's pages is damaged, so it can make no backup. Its log says more. Ask another node.");
         using SnapshotCapture capture = await CaptureAsync(by, cancellationToken).ConfigureAwait(false);
         if (capture.Last.Index == 0)
         {

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using DEngine.Core.EventLoop;
 using DEngine.Core.Identity;
+using DEngine.Core.Nodes;
 using DEngine.Core.Output;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
@@ -74,7 +75,7 @@ public sealed partial class EngineMetrics : IDisposable
         _ = _meter.CreateObservableCounter("dengine_scrub_bytes_total", () => ScrubbedBytes, "By", "Bytes of log and snapshots read again in the background and compared with their checksums");
         _ = _meter.CreateObservableCounter("dengine_scrub_passes_total", () => ScrubPasses, null, "Passes over the whole log, and over all snapshots, that the scrub has finished");
         _ = _meter.CreateObservableCounter("dengine_scrub_repairs_total", () => ScrubRepairs, null, "Places found damaged while running and put right");
-        _ = _meter.CreateObservableCounter("dengine_scrub_damage_total", () => ScrubDamage, null, "Segments and snapshots found damaged while running, beyond what a checksum can name");
+        _ = _meter.CreateObservableCounter("dengine_scrub_damage_total", () => ScrubDamage, null, "Segments, snapshots and pages found damaged while running, beyond what a checksum can name");
         _ = _meter.CreateObservableGauge("dengine_loop_inbox_length", () => Inbox.Length, null, "Arrivals that wait for the loop");
         _ = _meter.CreateObservableCounter("dengine_loop_batches_total", () => Inbox.Batches, null, "Batches of arrivals that the loop has taken");
         _ = _meter.CreateObservableCounter("dengine_loop_lag_seconds_total", () => Inbox.Lag.TotalSeconds, "s", "Time in which an arrival waited for the loop");
@@ -248,7 +249,7 @@ public sealed partial class EngineMetrics : IDisposable
             case LogRoomChange { IsFull: var isFull }:
                 Volatile.Write(ref _isStorageFull, isFull);
                 break;
-            case SnapshotResult.Damaged:
+            case SnapshotResult.Damaged or PagesDamaged { Damage: not null }:
                 Interlocked.Increment(ref _scrubDamage);
                 break;
         }

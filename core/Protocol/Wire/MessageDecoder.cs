@@ -50,6 +50,7 @@ public sealed partial class MessageDecoder
             MessageKind.RecoveryNotice => Read<RecoveryNotice, THandler>(ref body, ref handler),
             MessageKind.IdentityNotice => Read<IdentityNotice, THandler>(ref body, ref handler),
             MessageKind.MemoryNotice => Read<MemoryNotice, THandler>(ref body, ref handler),
+            MessageKind.StateWanted => Read<StateWanted, THandler>(ref body, ref handler),
             MessageKind.PreVoteRequest => Read<PreVoteRequest, THandler>(ref body, ref handler),
             MessageKind.PreVoteResponse => Read<PreVoteResponse, THandler>(ref body, ref handler),
             MessageKind.VoteRequest => Read<VoteRequest, THandler>(ref body, ref handler),

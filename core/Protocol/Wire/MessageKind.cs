@@ -60,6 +60,9 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.MemoryNotice"/>, voter to leader.</summary>
     MemoryNotice = 27,
 
+    /// <summary><see cref="Messages.StateWanted"/>, member to leader.</summary>
+    StateWanted = 28,
+
     /// <summary><see cref="Messages.ReadIndexRequest"/>, between peers.</summary>
     ReadIndexRequest = 32,
 
@@ -160,5 +163,5 @@ internal static class MessageKinds
     /// </summary>
     public static bool IsAnswer(this MessageKind kind) => kind is MessageKind.PreVoteResponse or MessageKind.VoteResponse or MessageKind.StaleTerm
         or MessageKind.AppendAccepted or MessageKind.AppendRejected or MessageKind.HeartbeatResponse or MessageKind.SnapshotProgress
-        or MessageKind.DigestReport or MessageKind.MemoryNotice or MessageKind.ReadIndexRequest;
+        or MessageKind.DigestReport or MessageKind.MemoryNotice or MessageKind.StateWanted or MessageKind.ReadIndexRequest;
 }

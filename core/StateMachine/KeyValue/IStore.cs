@@ -18,6 +18,13 @@ internal interface IStore
     /// </summary>
     void Prepare(RaftLog log, long first, long last) => Engine.Prepare(log, first, last);
 
+    /// <summary>Looks a key up if that takes no disk and cannot fail. False: it does. Any thread.</summary>
+    bool TryGetAtOnce(ReadOnlySpan<byte> key, out ResidentRecord found)
+    {
+        found = default;
+        return false;
+    }
+
     /// <summary>Reads the newest published state, whose values can be loaded during the call only. Any thread.</summary>
     /// <exception cref="ObjectDisposedException">The store has been closed.</exception>
     /// <exception cref="IOException">A value is on a disk and cannot be read.</exception>

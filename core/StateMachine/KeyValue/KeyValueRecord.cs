@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
@@ -11,18 +12,34 @@ namespace DEngine.Core.StateMachine.KeyValue;
 public sealed class KeyValueRecord
 {
     /// <summary>Stands in <see cref="Previous"/> for versions that a compaction has dropped.</summary>
-    internal static readonly KeyValueRecord Compacted = new(default, 0, default);
+    internal static readonly KeyValueRecord Compacted = new(ReadOnlyMemory<byte>.Empty, 0, default);
 
-    /// <summary>Key and value in one array, because the garbage collector pays for each object. As memory, its length is known without a cache miss.</summary>
-    private readonly ReadOnlyMemory<byte> _bytes;
-    private readonly int _keyLength;
+    /// <summary>Values up to this length stay in memory: their digest and address would take as much.</summary>
+    internal const int ResidentBytesMax = 32;
+
+    private const int LengthBits = 27, LengthMask = (1 << LengthBits) - 1;
+
+    /// <summary>
+    /// Ends with key and value: one array, because the garbage collector pays for each object. Where a paged store has evicted the value, it is the key and the
+    /// record's digest. One load gives either, so readers need no lock; such a store hands out copies of its records.
+    /// </summary>
+    private byte[] _array;
+
+    /// <summary>The lengths of key and value, and the step.</summary>
+    private readonly long _sizes;
+    private long _place;
 
     /// <summary>The bytes are the key and then the value, and never change.</summary>
-    internal KeyValueRecord(ReadOnlyMemory<byte> bytes, int keyLength, in RecordFacts facts) => (_bytes, _keyLength, Facts) = (bytes, keyLength, facts);
+    internal KeyValueRecord(ReadOnlyMemory<byte> bytes, int keyLength, in RecordFacts facts)
+        : this(SizesOf(keyLength, bytes.Length - keyLength), ArrayEndingWith(bytes), facts)
+    {
+    }
 
-    public ReadOnlyMemory<byte> Key => _bytes[.._keyLength];
+    private KeyValueRecord(long sizes, byte[] array, in RecordFacts facts) => (_array, _sizes, Facts) = (array, sizes, facts);
 
-    public ReadOnlyMemory<byte> Value => _bytes[_keyLength..];
+    public ReadOnlyMemory<byte> Key => _array is var array ? array.AsMemory(StartIn(array), KeyLength) : default;
+
+    public ReadOnlyMemory<byte> Value => _array.AsMemory(^ValueLength..);
 
     /// <summary>Index of the entry that created the key (again, if it had been deleted); 1 and up.</summary>
     public long CreateRevision => Facts.CreateRevision;
@@ -36,10 +53,22 @@ public sealed class KeyValueRecord
     /// <summary>The lease whose end deletes the key; 0: none.</summary>
     public long Lease => Facts.Lease;
 
-    internal ReadOnlySpan<byte> KeyBytes => Key.Span;
+    internal ReadOnlySpan<byte> KeyBytes => _array is var array ? array.AsSpan(StartIn(array), KeyLength) : default;
+
+    /// <summary>Known without a cache miss.</summary>
+    internal int KeyLength => (int)_sizes & LengthMask;
+
+    internal int ValueLength => (int)(_sizes >> LengthBits) & LengthMask;
 
     /// <summary>The key and then the value.</summary>
-    internal ReadOnlyMemory<byte> Bytes => _bytes;
+    internal ReadOnlyMemory<byte> Bytes => _array.AsMemory(^(KeyLength + ValueLength)..);
+
+    /// <summary>Where a paged store has the value on disk; its own business.</summary>
+    internal long Place
+    {
+        get => Volatile.Read(ref _place);
+        set => Volatile.Write(ref _place, value);
+    }
 
     internal RecordFacts Facts { get; }
 
@@ -47,7 +76,11 @@ public sealed class KeyValueRecord
     internal bool IsTombstone => Version == 0;
 
     /// <summary>The step of the transaction that made it, which orders the changes of one revision.</summary>
-    internal int Step { get; init; }
+    internal int Step
+    {
+        get => (int)(_sizes >>> (2 * LengthBits));
+        init => _sizes |= (long)value << (2 * LengthBits);
+    }
 
     /// <summary>
     /// The version before; null: there was none. This is the one field of a record that is written after a publish: a compaction sets it to <see cref="Compacted"/>, so that
@@ -58,7 +91,30 @@ public sealed class KeyValueRecord
     public override string ToString() => $"{KeyBytes.Length}-byte key, version {Version}, revisions {CreateRevision}..{ModifyRevision}";
 
     /// <summary>Digest of everything about it; equal records have equal ones on every machine.</summary>
-    internal ulong Digest() => Facts.Digest(KeyBytes, Value.Span);
+    internal ulong Digest()
+    {
+        byte[] array = Volatile.Read(ref _array);
+        return HasValue(array) ? Facts.Digest(array.AsSpan(StartIn(array), KeyLength), array.AsSpan(^ValueLength..)) : BitConverter.ToUInt64(array, KeyLength);
+    }
+
+    /// <summary>A record whose value is on disk.</summary>
+    internal static KeyValueRecord Evicted(ReadOnlySpan<byte> key, int valueLength, in RecordFacts facts, int step, ulong digest) =>
+        new(SizesOf(key.Length, valueLength), KeyWith(key, digest), facts) { Step = step };
+
+    /// <summary>A copy that keeps its value, whatever is evicted later; null: the value is not in memory.</summary>
+    internal KeyValueRecord? TryCopy() => ResidentArray is { } array ? CopyWith(array) : null;
+
+    /// <summary>What ends with key and value; null: the value is not in memory.</summary>
+    internal byte[]? ResidentArray => Volatile.Read(ref _array) is var array && HasValue(array) ? array : null;
+
+    /// <param name="array">Ends with its key and value.</param>
+    internal KeyValueRecord CopyWith(byte[] array) => new(_sizes, array, Facts);
+
+    /// <summary>Lets go of a value that is longer than <see cref="ResidentBytesMax"/>. Any thread.</summary>
+    internal void Evict(ulong digest) => Volatile.Write(ref _array, KeyWith(KeyBytes, digest));
+
+    /// <summary>Takes its value back into memory, as key and value. Any thread.</summary>
+    internal void Reside(byte[] bytes) => Volatile.Write(ref _array, bytes);
 
     internal static KeyValueRecord Create(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long revision) => Restore(key, value, revision, revision, 1);
 
@@ -71,18 +127,39 @@ public sealed class KeyValueRecord
     internal KeyValueRecord WithStoredValue(byte[] bytes)
     {
         KeyBytes.CopyTo(bytes);
-        return new KeyValueRecord(bytes, _keyLength, Facts);
+        return new KeyValueRecord(bytes, KeyLength, Facts) { Step = Step };
     }
 
     internal static void PrefetchFields(KeyValueRecord? record) => Prefetch.Object(record, bytes: 72);
 
-    internal void PrefetchBytes() => Prefetch.ArrayOf(_bytes);
+    internal void PrefetchBytes() => Prefetch.Array(_array, KeyLength + ValueLength);
 
     internal void AddTo(ref StateHash hash) => Facts.AddTo(ref hash, KeyBytes, Value.Span);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal KeyValueEntry ToEntry(bool withValue = true) =>
         new(Key, withValue ? Value : default, ModifyRevision) { CreateRevision = CreateRevision, Version = Version, Lease = Lease };
+
+    private static long SizesOf(int keyLength, int valueLength)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(keyLength | valueLength, LengthMask, nameof(valueLength));
+        return ((long)valueLength << LengthBits) | (uint)keyLength;
+    }
+
+    private static byte[] ArrayEndingWith(ReadOnlyMemory<byte> bytes) =>
+        MemoryMarshal.TryGetArray(bytes, out ArraySegment<byte> part) && part.Offset + part.Count == part.Array!.Length ? part.Array : bytes.ToArray();
+
+    private static byte[] KeyWith(ReadOnlySpan<byte> key, ulong digest)
+    {
+        byte[] array = new byte[key.Length + sizeof(ulong)];
+        key.CopyTo(array);
+        _ = BitConverter.TryWriteBytes(array.AsSpan(key.Length), digest);
+        return array;
+    }
+
+    private bool HasValue(byte[] array) => array.Length >= KeyLength + ValueLength;
+
+    private int StartIn(byte[] array) => Math.Max(0, array.Length - KeyLength - ValueLength);
 }
 
 /// <summary>What a record has beside key and value. A tombstone has only its <paramref name="ModifyRevision"/>.</summary>

@@ -60,6 +60,8 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output) =>
         _published.Hold().Scan(prefix, after, limit, bytesMax, output);
 
+    bool IStore.TryGetAtOnce(ReadOnlySpan<byte> key, out ResidentRecord found) => ResidentRecord.TryHold(_published.Find(key), out found);
+
     TResult IStore.Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read) => read(_published.Hold(), argument);
 
     TResult IStore.ReadChanges<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read) => read(_published.Peek(), argument);

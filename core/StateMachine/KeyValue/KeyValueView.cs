@@ -25,7 +25,7 @@ public readonly struct KeyValueView
     /// <summary>Looks one key up.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record)
     {
-        record = TreeReader.Find(Root.Tree, key);
+        record = TreeReader.Find(Root.Tree, key) is { } found ? Root.Values.Load(found) : null;
         return record is not null;
     }
 
@@ -38,8 +38,6 @@ public readonly struct KeyValueView
     /// <exception cref="ArgumentOutOfRangeException">The limit is negative.</exception>
     public bool Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, IList<KeyValueRecord> output)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(limit);
-        ArgumentNullException.ThrowIfNull(output);
-        return TreeReader.Scan(Root.Tree, prefix, after, limit, output);
+        return Root.Scan(prefix, after, limit, long.MaxValue, output).HasMore;
     }
 }

@@ -19,10 +19,8 @@ internal static class Prefetch
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Object(object? target, int bytes) => Lines(Unsafe.As<object?, nint>(ref target), bytes);
 
-    /// <summary>The array is the first field of the memory. Its span would give the address too, but only after the miss that is to be avoided.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static void ArrayOf(ReadOnlyMemory<byte> memory) =>
-        Lines(Unsafe.As<ReadOnlyMemory<byte>, nint>(ref memory), Math.Min(memory.Length, RunBytesMax) + LineBytes);
+    public static void Array(byte[] array, int length) => Object(array, Math.Min(length, RunBytesMax) + LineBytes);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static unsafe void Lines(nint address, int bytes)

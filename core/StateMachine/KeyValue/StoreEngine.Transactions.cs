@@ -7,15 +7,11 @@ internal sealed partial class StoreEngine
 {
     private StoreReply Transact(Txn transaction, in ApplyContext context)
     {
-        var steps = new TxnSteps(transaction, Keys.Live.Present, values);
+        var steps = new TxnSteps(transaction, Keys.Live.Present, Held);
 
         // No step deletes what another one puts, so what is to be deleted can be listed beforehand.
         KeyValueRecord[]?[] deletions = [.. steps.Operations.Select(operation => operation is DeleteOperation delete ? steps.Visit(delete.Keys).ToArray() : null)];
-        foreach (TxnOperation operation in steps.Operations)
-        {
-            if (operation is PutOperation { Options.KeepValue: true } put && Keys.Live.Find(put.Key.Span) is { } kept) steps.MayLoad(kept);
-        }
-
+        _ = steps.KeptValues();
         Work += steps.Work;
         if (steps.IsTooLarge) return Refused(StoreStatus.TooManyKeys);
         if ((RefusalOf(steps.Operations) ?? RefusalByQuota(steps.Operations, deletions)) is { } refusal) return refusal;
@@ -65,8 +61,9 @@ internal sealed partial class StoreEngine
         long lease = options.KeepLease ? kept!.Lease : made != 0 ? made : options.Lease;
 
         // A value that is kept is shared, or a few bytes of a command could cost a megabyte of memory.
-        if (options.KeepValue && values.Load(kept!) is var whole) Put(whole.KeyBytes, whole.Value.Span, lease, step, whole.Bytes);
+        if (options.KeepValue && Held.Load(kept!) is var whole) Put(whole.KeyBytes, whole.Value.Span, lease, step, whole.Bytes);
         else Put(put.Key.Span, put.Value.Span, lease, step, _payload);
+        if (options.KeepValue) KeptBytes += values.LengthOf(kept!);
         return made;
     }
 }

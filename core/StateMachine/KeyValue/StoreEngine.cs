@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Every command of the key-value store, in memory and on FASTER alike. One thread. Until history begins it behaves, digests and saves as release 0.1.0 does,
+/// Every command of the key-value store, wherever its values lie. One thread. Until history begins it behaves, digests and saves as release 0.1.0 does,
 /// whose nodes may run beside it.
 /// </summary>
 internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
@@ -24,6 +24,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     private ReadOnlyMemory<byte> _payload;
 
     public VersionedKeys Keys { get; } = new(fill, values);
+
+    /// <summary>Commands read values through this.</summary>
+    public HeldValues Held { get; } = new(values);
 
     public LeaseTable Leases { get; } = new();
 
@@ -43,6 +46,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     /// node when to end a pass. Not replicated.
     /// </summary>
     public long Work { get; private set; }
+
+    /// <summary>Bytes of values that puts have kept. A paged store writes them again, though no entry holds them. Not replicated.</summary>
+    public long KeptBytes { get; private set; }
 
     /// <summary>History is compacted, but some of it is still in memory.</summary>
     public bool HasChangesToDrop => Keys.Changes.FirstRevision < _header.CompactRevision;
@@ -70,7 +76,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         _payload = _prepared.OnEntry(context.Index, Keys.Live.Root);
 
         bool isSimple = KeyValueCommand.TryRead(command, out KeyValueCommand simple);
-        StoreCommand? read = isSimple || !_header.HasHistory ? null : StoreCommand.TryRead(command);
+        StoreCommand? read = isSimple || !_header.HasHistory ? null : Held.CommandAt(context.Index) ?? StoreCommand.TryRead(command);
         if (!isSimple && read is null)
         {
             // It changes nothing, so it does not move the clock either.
@@ -104,11 +110,11 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     }
 
     /// <inheritdoc cref="IStateMachine.ComputeDigest"/>
-    public ulong ComputeDigest()
+    public ulong ComputeDigest(IValueReader? reader = null)
     {
         var hash = default(StateHash);
         hash.Add((ulong)Keys.Live.Count);
-        foreach (KeyValueRecord record in TreeReader.Range(Keys.Live.Root, KeyRange.All)) values.Load(record).AddTo(ref hash);
+        foreach (KeyValueRecord record in TreeReader.Range(Keys.Live.Root, KeyRange.All)) (reader ?? values).LoadOnce(record).AddTo(ref hash);
         if (_header.HasHistory) hash.Add(Digest);
         return hash.Value();
     }
@@ -118,7 +124,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         if (command.Operation == KeyValueOperation.Delete) return new(KeyValueStatus.Ok, Delete(command.Key, step: 0), _lastApplied);
         bool swaps = command.Operation == KeyValueOperation.CompareAndSwap;
         KeyValueRecord? current = swaps || _header.QuotaBytes > 0 ? Keys.Live.Find(command.Key) : null;
-        if (swaps && (command.ExpectsAbsent ? current is not null : current is null || !command.Expected.SequenceEqual(values.Load(current).Value.Span)))
+        if (swaps && (command.ExpectsAbsent ? current is not null : current is null || !command.Expected.SequenceEqual(Held.Load(current).Value.Span)))
             return new(KeyValueStatus.Ok, false, _lastApplied);
         if (ExceedsQuota(command.Key.Length + command.Value.Length - (current is null ? 0 : Keys.BytesOf(current))))
             return new(KeyValueStatus.QuotaExceeded, false, _lastApplied);

@@ -9,11 +9,11 @@ namespace DEngine.Core.StateMachine.KeyValue;
 internal sealed class TxnSteps
 {
     private readonly TreeView _live;
-    private readonly IValueStore _values;
+    private readonly IValueReader _values;
     private int _keys;
     private long _bytes;
 
-    public TxnSteps(Txn transaction, TreeView live, IValueStore values)
+    public TxnSteps(Txn transaction, TreeView live, IValueReader values)
     {
         (_live, _values) = (live, values);
         Succeeded = Choose(transaction);
@@ -36,8 +36,20 @@ internal sealed class TxnSteps
     /// <summary>The live records of a range, as long as the transaction may meet more.</summary>
     public IEnumerable<KeyValueRecord> Visit(KeyRange keys) => TreeReader.Range(_live, keys).TakeWhile(_ => !(IsTooLarge |= ++_keys > StoreLimits.KeysPerRevisionMax));
 
+    /// <summary>Counts the values that its puts keep, and gives the records that it may read.</summary>
+    public List<KeyValueRecord> KeptValues()
+    {
+        List<KeyValueRecord> kept = [];
+        foreach (TxnOperation operation in Operations)
+        {
+            if (operation is PutOperation { Options.KeepValue: true } put && TreeReader.Find(_live, put.Key.Span) is { } record && MayLoad(record)) kept.Add(record);
+        }
+
+        return kept;
+    }
+
     /// <summary>Counts a stored value that is to be read. False: the transaction has read too much.</summary>
-    public bool MayLoad(KeyValueRecord record)
+    private bool MayLoad(KeyValueRecord record)
     {
         IsTooLarge |= _bytes >= StoreLimits.StoredBytesMax;
         if (!IsTooLarge) _bytes += _values.LengthOf(record);

@@ -83,7 +83,7 @@ public sealed class SnapshotTests
         driver.Register();
         driver.Register();
         SnapshotRestore restore = driver.Applier.BeginRestore();
-        Assert.Throws<InvariantViolationException>(() => driver.Applier.Restore(restore, new LogPosition(1, 2)));
+        Assert.Throws<InvariantViolationException>(() => driver.Applier.Restore(restore, new LogPosition(1, 1)));
     }
 
     [Theory]

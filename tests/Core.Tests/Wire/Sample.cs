@@ -186,7 +186,10 @@ internal static class SampleGenerators
         [MessageKind.MemoryNotice] =
             from term in Term
             from bytes in Number
-            select Sample.Of(new MemoryNotice(term, bytes, bytes / 2, bytes % 2 == 0, term % 2 == 0)),
+            select Sample.Of(new MemoryNotice(term, bytes, bytes / 2, bytes % 2 == 0, term % 2 == 0, term % 3 == 0)),
+        [MessageKind.StateWanted] =
+            from term in Term
+            select Sample.Of(new StateWanted(term)),
         [MessageKind.StateRequest] =
             from index in Number
             from piece in Gen.Choose(0, int.MaxValue - 1)

@@ -70,7 +70,8 @@ public sealed class AccessSurvivalTests
             Assert.Equal(ErrorCodes.UpgradeRequired, await SecuredCluster.OutcomeOfAsync(() => client.Auth.AddRoleAsync("role")));
     }
 
-    private static void Configure(DEngineOptions options) => (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries) = (20, 0);
+    private static void Configure(DEngineOptions options) =>
+        (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries, options.Storage.StateMachine) = (20, 0, StateMachineKind.Memory);
 
     private static async Task AssertKeptAsync(EmbeddedEngine engine, string token)
     {

@@ -78,7 +78,7 @@ public sealed class MistakeTests : IDisposable
     [InlineData("[raft.persistence]\nflush_policy = { Batch = 5 }", "n1.toml:8: raft.persistence.flush_policy.Batch: found 5, allowed: a table, [raft.persistence.flush_policy.Batch]")]
     [InlineData("[tls]\nenable_tls = true", "n1.toml:8: tls.enable_tls: found true, allowed: true only with tls.server_certificate_path and tls.certificate_authority_root_path; `dengine certs init DIRECTORY HOST…` makes the files")]
     [InlineData("[tls]\nenable_mtls = true", "n1.toml:8: tls.enable_mtls: found true, allowed: true only with tls.enable_tls = true")]
-    [InlineData("[storage]\nstate_machine = 'wal'", "n1.toml:8: storage.state_machine: found \"wal\", allowed: \"memory\", \"faster\", \"none\"")]
+    [InlineData("[storage]\nstate_machine = 'wal'", "n1.toml:8: storage.state_machine: found \"wal\", allowed: \"paged\", \"memory\", \"faster\", \"none\"")]
     [InlineData("[monitoring]\nprometheus_enabled = true\nprometheus_port = 9081", "n1.toml:9: monitoring.prometheus_port: found 9081, allowed: another port than cluster.listen_address has")]
     [InlineData("[monitoring]\nprometheus_enabled = 1", "n1.toml:8: monitoring.prometheus_enabled: found 1, allowed: true or false")]
     [InlineData("[raft]\nelection = 5", "n1.toml:8: raft.election: found 5, allowed: a table, [raft.election]")]

@@ -81,7 +81,7 @@ public sealed class CarelessCallerTests
 
         public ReadOnlyMemory<byte> Key => CreateMemory(1);
 
-        public override Span<byte> GetSpan() => ++_uses <= 2 ? _bytes : throw new InvalidOperationException("The buffer has been given back.");
+        public override Span<byte> GetSpan() => ++_uses <= 1 ? _bytes : throw new InvalidOperationException("The buffer has been given back.");
 
         public override System.Buffers.MemoryHandle Pin(int elementIndex = 0) => throw new NotSupportedException();
 

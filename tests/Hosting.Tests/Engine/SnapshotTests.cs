@@ -1,3 +1,4 @@
+using DEngine.Configuration;
 using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Engine;
@@ -14,6 +15,7 @@ public sealed class SnapshotTests
             options.Snapshot.MaxLogEntriesBeforeSnapshot = 50;
             options.Snapshot.RetainedLogEntries = 10;
             options.Snapshot.ChunkSizeBytes = 1024;
+            options.Storage.StateMachine = StateMachineKind.Memory;
         });
         int away = (int)cluster.Running.First(engine => !engine.IsLeader).NodeId;
         await cluster.StopNodeAsync(away);

@@ -17,7 +17,7 @@ public sealed class MemoryBudgetTests
     [Fact]
     public async Task A_full_store_refuses_new_data_and_nothing_else()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Memory.MaxBytes = Small);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, InMemory);
         IKeyValueClient store = cluster.Any.Client;
         long lease = (await store.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
 
@@ -36,7 +36,7 @@ public sealed class MemoryBudgetTests
     [Fact]
     public async Task Keys_without_values_and_their_leases_fill_it_too()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Memory.MaxBytes = Small);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, InMemory);
         var expiring = new PutOptions { TimeToLive = TimeSpan.FromHours(1) };
 
         await FillAsync(batch => cluster.Any.Client.CommitAsync(Txn.Do([.. Enumerable.Range(0, 100).Select(key => Txn.Put($"{batch:000}/{key:00}", "", expiring))])).AsTask());
@@ -54,7 +54,7 @@ public sealed class MemoryBudgetTests
         await using DEngineClient remote = DEngineClient.Connect(cluster.EndpointOf(6 - small - (int)leader.NodeId));
         for (int key = 0; key < 70; key++) await remote.PutAsync($"k{key}", Value);
 
-        await cluster.StartNodeAsync(small, options => options.Memory.MaxBytes = Small);
+        await cluster.StartNodeAsync(small, InMemory);
 
         await FillAsync(key => remote.PutAsync($"more{key}", "1").AsTask());
         await cluster.UntilLoggedAsync($"exceed the memory budget of node {small}");
@@ -68,7 +68,7 @@ public sealed class MemoryBudgetTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         for (int key = 0; key < 100; key++) await cluster.Any.Client.PutAsync($"k{key}", Value);
         await cluster.StopNodeAsync(1);
-        IKeyValueClient store = (await cluster.StartNodeAsync(1, options => options.Memory.MaxBytes = Small)).Client;
+        IKeyValueClient store = (await cluster.StartNodeAsync(1, InMemory)).Client;
 
         await Assert.ThrowsAsync<StorageFullException>(() => store.PutAsync("new", "1").AsTask());
         Assert.Equal(100, (await store.DeleteRangeAsync(KeyRange.All)).Deleted);
@@ -79,7 +79,7 @@ public sealed class MemoryBudgetTests
     [Fact]
     public async Task History_without_a_bound_has_the_room_that_data_leaves()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Store.KeepBytes) = (Small, 0));
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Store.KeepBytes, options.Storage.StateMachine) = (Small, 0, StateMachineKind.Memory));
         IKeyValueClient store = cluster.Any.Client;
         long first = await store.PutAsync("k0", Value);
         for (int write = 0; write < 50; write++) await store.PutAsync("k0", Value);
@@ -94,7 +94,7 @@ public sealed class MemoryBudgetTests
     [Fact]
     public async Task Puts_that_keep_a_large_value_cost_its_size_in_history_and_are_paced()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Memory.MaxBytes = Small);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, InMemory);
         IKeyValueClient store = cluster.Any.Client;
         await store.PutAsync("key", Value);
         long most = 0;
@@ -110,11 +110,13 @@ public sealed class MemoryBudgetTests
         Assert.Equal(Value, (await store.GetAsync("key"))?.ValueText);
     }
 
-    [Fact]
-    public async Task Values_on_disk_do_not_count()
+    [Theory]
+    [InlineData(StateMachineKind.Paged)]
+    [InlineData(StateMachineKind.Faster)]
+    public async Task Values_on_disk_do_not_count(StateMachineKind kind)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(
-            1, options => (options.Memory.MaxBytes, options.Storage.StateMachine) = (Small, StateMachineKind.Faster));
+            1, options => (options.Memory.MaxBytes, options.Storage.StateMachine) = (Small, kind));
 
         for (int key = 0; key < 200; key++) await UntilTakenAsync(() => cluster.Any.Client.PutAsync($"k{key}", Value).AsTask());
 
@@ -161,6 +163,8 @@ public sealed class MemoryBudgetTests
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void InMemory(DEngineOptions options) => (options.Memory.MaxBytes, options.Storage.StateMachine) = (Small, StateMachineKind.Memory);
+
     private static async Task<WeakReference> ValueAtAsync(EmbeddedEngine engine)
     {
         KeyValueEntry? entry = await engine.Client.GetAsync("old", ReadConsistency.Eventual);

@@ -3,7 +3,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Limits;
 
-/// <summary>Nodes and commands with default settings on the heap of a container of 256 MiB.</summary>
+/// <summary>Nodes and commands on the heap of a container of 256 MiB.</summary>
 [Collection(nameof(Flood))]
 [Trait("Size", "Long")]
 public sealed class ContainerTests
@@ -14,7 +14,7 @@ public sealed class ContainerTests
     [Fact]
     public async Task Full_nodes_refuse_new_data_and_outlive_overwrites_and_a_transfer_of_the_state()
     {
-        using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, "", Limited);
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, "[storage]\nstate_machine = 'memory'", Limited);
         int away = (await cluster.LeaderAsync() % 3) + 1;
         await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
         int keys = 0;
@@ -35,10 +35,12 @@ public sealed class ContainerTests
         Assert.All([1, 2, 3], node => Assert.DoesNotContain("OutOfMemory", cluster.LogOf(node), StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task A_store_larger_than_the_heap_is_saved_inspected_and_restored_in_that_heap()
+    [Theory]
+    [InlineData("paged")]
+    [InlineData("faster")]
+    public async Task A_store_larger_than_the_heap_is_saved_inspected_and_restored_in_that_heap(string kind)
     {
-        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "[storage]\nstate_machine = 'faster'", Limited);
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, $"[storage]\nstate_machine = '{kind}'", Limited);
         await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience }))
         {
             for (int key = 0; key < 219; key++) await client.PutAsync(Encoding.UTF8.GetBytes($"k{key}"), new byte[1 << 20]);

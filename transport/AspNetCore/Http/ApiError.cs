@@ -1,3 +1,5 @@
+using DEngine.Core.Persistence;
+
 
 namespace DEngine.Server.Http;
 
@@ -41,6 +43,7 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
         DEngineException e => From(e),
         BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => TooLarge("the body is larger than any request may be"),
         BadHttpRequestException e => new ApiError(e.StatusCode, ErrorCodes.InvalidRequest, e.Message),
+        StorageDamagedException e => NotReady($"this node cannot read a value; ask another one: {e.Message}"),
         IOException { InnerException: OverflowException } => TooLarge("a chunk is larger than any request may be"),
         OperationCanceledException or ObjectDisposedException => NotReady("this node is stopping; ask another one"),
         _ => new ApiError(StatusCodes.Status500InternalServerError, "internal", "this node made a mistake; its log says more"),

@@ -6,8 +6,8 @@ public sealed class StorageOptions
     /// <summary>Default: <see cref="LogStorageKind.Wal"/>.</summary>
     public LogStorageKind Log { get; set; } = LogStorageKind.Wal;
 
-    /// <summary>Default: <see cref="StateMachineKind.Memory"/>.</summary>
-    public StateMachineKind StateMachine { get; set; } = StateMachineKind.Memory;
+    /// <summary>Default: <see cref="StateMachineKind.Paged"/>.</summary>
+    public StateMachineKind StateMachine { get; set; } = StateMachineKind.Paged;
 
     /// <summary>Memory for the newest values of the state on FASTER, in bytes, rounded down to a power of two. Default: 256 MiB. 4 MiB to 1 TiB.</summary>
     public long FasterMemoryBytes { get; set; } = 256L << 20;
@@ -54,4 +54,7 @@ public enum StateMachineKind
 
     /// <summary>No key-value store: only the application's own state machines.</summary>
     None,
+
+    /// <summary>Keys in memory, values in pages on disk and in a cache. A snapshot writes only what is new. Without a disk or without snapshots, all is in memory.</summary>
+    Paged,
 }

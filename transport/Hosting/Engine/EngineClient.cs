@@ -67,10 +67,10 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
     public ValueTask<KeyValueEntry?> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
     {
         // Without a try block the entry is built in its place, and not copied three times.
-        if (service.Store is null || !service.Limits.Rules.IsKeyLength(key.Length) || !service.TryGet(_context, key, consistency, out KeyValueRecord? record))
+        if (service.Store is null || !service.Limits.Rules.IsKeyLength(key.Length) || !service.TryGet(_context, key, consistency, out ResidentRecord found))
             return QueryKeyAsync(key, consistency, cancellationToken);
-        if (record is null) return default;
-        return new(record.ToEntry());
+        if (found.Record is null) return default;
+        return new(found.ToEntry());
     }
 
     public ValueTask<ScanPage> ScanAsync(

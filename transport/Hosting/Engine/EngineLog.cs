@@ -227,6 +227,12 @@ internal static partial class EngineLog
         + "minute)")]
     public static partial void Undecodable(ILogger logger, uint node, uint peer, string reason, int more);
 
+    [LoggerMessage(510, LogLevel.Error, "[Node {Node}] {Damage}. Reads of that value fail here; its key is {Key}. {Advice} Look after the disk")]
+    public static partial void PagesDamaged(ILogger logger, uint node, string damage, string key, string advice);
+
+    [LoggerMessage(511, LogLevel.Information, "[Node {Node}] No value in the pages is damaged any more")]
+    public static partial void PagesMended(ILogger logger, uint node);
+
     [LoggerMessage(463, LogLevel.Warning, "[Node {Node}] The accepted loss has given up the entry that turned logins on, so this leader turns them on again. {Advice}")]
     public static partial void LoginsRequiredAgain(ILogger logger, uint node, string advice);
 }

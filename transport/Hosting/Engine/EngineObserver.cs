@@ -72,6 +72,12 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             case StateConfirmed { Index: var index }:
                 EngineLog.StateConfirmed(_engine, node, index);
                 break;
+            case PagesDamaged { Damage: { } damage } pages:
+                EngineLog.PagesDamaged(_engine, node, damage, ShownKey(pages.Key.Span), pages.HasPeers ? PageAdvice.ForPeers : PageAdvice.ForRunningLoneNode);
+                break;
+            case PagesDamaged:
+                EngineLog.PagesMended(_engine, node);
+                break;
             case LogRoomChange { IsFull: true }:
                 EngineLog.StorageFull(_engine, node, dataDirectory);
                 break;
@@ -95,6 +101,10 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         if (!change.Leader.IsNone) _missing = null;
         board.Set(change.Leader, change.Term);
     }
+
+    /// <summary>As in a URL, so that no key can forge a line.</summary>
+    private static string ShownKey(ReadOnlySpan<byte> key) => string.Concat(key[..Math.Min(key.Length, 200)].ToArray().Select(
+        static part => part is > 0x20 and < 0x7F and not (byte)'%' ? $"{(char)part}" : $"%{part:X2}"));
 
     private void OnRefused(RefusedWord refused)
     {

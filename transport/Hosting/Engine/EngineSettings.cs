@@ -25,6 +25,9 @@ internal static class EngineSettings
     public const string DefaultClusterId = "dengine";
 
     private const int SnapshotChunksUnderWay = 4;
+
+    /// <summary>A checkpoint costs little beyond its new pages, so the log need not take more memory than this, nor a start more time.</summary>
+    private const long CheckpointLogBytes = 32 << 20;
     private const long BytesPerMegabit = 1_000_000 / 8;
     private const long BytesPerMegabyte = 1_000_000;
     private const int ScrubPieceBytes = 256 << 10;
@@ -82,11 +85,17 @@ internal static class EngineSettings
     public static NodeOptions ToNode(DEngineOptions options, MemoryBudget budget)
     {
         NodeOptions node = ToNode(options);
+        long logBytes = Math.Min(node.Snapshots.LogBytesMax, budget.LogBytes);
         return node with
         {
             Memory = budget,
-            Snapshots = node.Snapshots with { LogBytesMax = Math.Min(node.Snapshots.LogBytesMax, budget.LogBytes), LogBytesInTransferMax = budget.LogBytesInTransfer },
-            Store = node.Store with { YieldsToBudget = options.Store.KeepBytes == new KeyValueStoreOptions().KeepBytes },
+            Snapshots = node.Snapshots with
+            {
+                LogBytesMax = logBytes,
+                LogBytesInTransferMax = budget.LogBytesInTransfer,
+                LogBytesLeast = budget.HasPages ? Math.Min((logBytes + 1) / 2, CheckpointLogBytes) : null,
+            },
+            Store = node.Store with { YieldsToBudget = !options.Store.HasKeepBytes },
         };
     }
 

@@ -18,6 +18,7 @@ using DEngine.Storage.Disk;
 using DEngine.Storage.Faster.KeyValue;
 using DEngine.Storage.Faster.Log;
 using DEngine.Storage.Identity;
+using DEngine.Storage.Pages;
 using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -30,18 +31,22 @@ internal sealed class EngineStorage : IDisposable
     private const string StateDirectory = "state";
 
     private readonly IDisk _disk;
+    private readonly PageFiles _pages;
     private readonly Stopwatch _sinceOpened = Stopwatch.StartNew();
     private TimeSpan _protection;
     private TimeSpan _remembered;
     private volatile StrongBox<LoginRule>? _logins;
     private StrongBox<LoginRule>? _rememberedLogins;
 
-    private EngineStorage(IDisk disk, DirectoryLife life, ILogStorage log, string description, IStateMachine? store, HostedMachines machines)
+    private EngineStorage(IDisk disk, DirectoryLife life, ILogStorage log, string description, DEngineOptions options, EngineServices services, HostedMachines machines)
     {
         _disk = disk;
+        var memory = new MemoryPlan(options, services.OwnsProcess);
+        _pages = new PageFiles(disk, disk is RealDisk real ? new SharedPageReads(real) : new DiskPageReads(disk), new PageOptions { CacheBytes = memory.Budget.CacheBytes });
+        IStateMachine? store = MakeStore(options, memory, _pages);
         Life = life;
         Log = log;
-        Snapshots = new SnapshotFiles(disk);
+        Snapshots = new PagedSnapshots(new SnapshotFiles(disk), _pages, store as PagedStore);
         Description = description;
         Machines = machines;
         StateMachine = machines.Beside(store);
@@ -202,7 +207,21 @@ internal sealed class EngineStorage : IDisposable
         using (_disk)
         using (StateMachine as IDisposable)
         using (Snapshots)
-            Log.Dispose();
+        using (Log)
+            ClosePages();
+    }
+
+    private void ClosePages()
+    {
+        (_pages.Reads as IDisposable)?.Dispose();
+        try
+        {
+            if (FindFault() is null) _pages.DeleteScratch();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // The next start deletes them.
+        }
     }
 
     /// <summary>Nothing of it outlives the process; snapshots keep the log from growing all the same.</summary>
@@ -210,7 +229,7 @@ internal sealed class EngineStorage : IDisposable
     {
         var disk = new MemoryDisk();
         return new EngineStorage(
-            disk, BeginLife(disk, options, directory, services), new MemoryLog(), Describe(options, "log in memory"), MakeStore(options, services, directory), machines);
+            disk, BeginLife(disk, options, directory, services), new MemoryLog(), Describe(options, "log in memory"), options, services, machines);
     }
 
     private static EngineStorage OnDisk(DEngineOptions options, string directory, EngineServices services, HostedMachines machines)
@@ -239,7 +258,7 @@ internal sealed class EngineStorage : IDisposable
                     MachineNote = new MachineNote(MachineNote.Memory, life.Directory),
                 });
             string description = $"{(isFaster ? "log on FASTER" : "log")} in {disk.DirectoryPath}";
-            return new EngineStorage(disk, life, log, Describe(options, description), MakeStore(options, services, directory), machines);
+            return new EngineStorage(disk, life, log, Describe(options, description), options, services, machines);
         }
         catch
         {
@@ -261,7 +280,7 @@ internal sealed class EngineStorage : IDisposable
         ILogStorage own = services.LogStorage!(new LogStorageContext { NodeId = options.Cluster.NodeId, DataDirectory = directory, Life = life })
             ?? throw new InvalidOperationException("EngineServices.LogStorage returned null.");
         string description = $"log in {own.GetType().Name}, snapshots in {disk.DirectoryPath}";
-        return new EngineStorage(disk, life, new OwnLog(own, disk), Describe(options, description), MakeStore(options, services, directory), machines);
+        return new EngineStorage(disk, life, new OwnLog(own, disk), Describe(options, description), options, services, machines);
     }
 
     /// <summary>MemFirst needs a log that can tell after a crash whether it has lost what it had not synced.</summary>
@@ -276,13 +295,12 @@ internal sealed class EngineStorage : IDisposable
         if (mistakes.Count > 0) throw new ConfigurationException(mistakes);
     }
 
-    private static IStateMachine? MakeStore(DEngineOptions options, EngineServices services, string directory)
+    private static IStateMachine? MakeStore(DEngineOptions options, MemoryPlan memory, PageFiles pages)
     {
-        string state = Path.Combine(directory, StateDirectory);
-        if (options.Storage.StateMachine == StateMachineKind.Faster)
-            return new FasterKeyValueStore(state, ToFaster(options.Storage, new MemoryPlan(options, services.OwnsProcess)));
+        string state = Path.Combine(DirectoryOf(options), StateDirectory);
+        if (options.Storage.StateMachine == StateMachineKind.Faster) return new FasterKeyValueStore(state, ToFaster(options.Storage, memory));
         if (Directory.Exists(state)) FasterKeyValueStore.DeleteFiles(state);
-        return options.Storage.StateMachine == StateMachineKind.Memory ? new KeyValueStore() : null;
+        return options.Storage.StateMachine == StateMachineKind.None ? null : memory.HasPages ? new PagedStore(pages) : new KeyValueStore();
     }
 
     private static FasterKeyValueOptions ToFaster(StorageOptions options, MemoryPlan memory) => new()

@@ -24,6 +24,9 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess)
     /// <summary>Whether the room for data is what the application leaves of the heap.</summary>
     public bool SharesHeap => !ownsProcess && options.Memory.MaxBytes == 0;
 
+    /// <summary>Values go to pages when a snapshot is written, so a node without a disk or without snapshots keeps them in memory.</summary>
+    public bool HasPages => options.Storage is { StateMachine: StateMachineKind.Paged, Log: not LogStorageKind.Memory } && options.Snapshot.Enable;
+
     public long FasterMemoryBytes => WithinShare(options.Storage.FasterMemoryBytes, StorageDefaults.FasterMemoryBytes, Math.Max(4 << 20, Bytes / CacheShare));
 
     public long FasterIndexBytes => WithinShare(options.Storage.FasterIndexBytes, StorageDefaults.FasterIndexBytes, Bytes / IndexShare);
@@ -33,8 +36,9 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess)
         get
         {
             bool isFaster = options.Storage.StateMachine == StateMachineKind.Faster;
-            var budget = new MemoryBudget(Bytes) { CountsValues = !isFaster };
+            var budget = new MemoryBudget(Bytes) { CountsValues = !isFaster && !HasPages, HasPages = HasPages };
             if (SharesHeap) return budget with { DataBytes = (long)(HeapBytes * EmbeddedDataShare) };
+            if (HasPages) return budget with { DataFactorAlone = 2 };
             return isFaster ? budget with { DataBytes = Math.Max(budget.DataBytes - FasterMemoryBytes - FasterIndexBytes, Bytes / DataShareMin) } : budget;
         }
     }

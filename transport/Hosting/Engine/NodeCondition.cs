@@ -33,6 +33,10 @@ internal sealed class NodeCondition(
     public string? WhyNotReady =>
         Advised(WhatIsWrong ?? (IsRecovering ? Recovering : OfDisk ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() : NoLeader)));
 
+    /// <summary>Why a node that leads may still take no write; null: it knows no reason.</summary>
+    public string? WhyNotWritten => counters[NodeNumber.PagesDamaged] == 0 ? null
+        : "A value in this node's pages is damaged, and a write that compares or keeps it is refused. Its log says more.";
+
     /// <summary>Why a loss cannot be accepted here.</summary>
     public string WhyNoLossToAccept => Advise(OfStanding(counters.Standing) is { } standing
         ? $"There is no loss to accept at this node, for it does not count. {standing}"

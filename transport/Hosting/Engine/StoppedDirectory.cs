@@ -64,8 +64,8 @@ internal static class StoppedDirectory
 
             OldDirectory.Migrate(copy, new DirectoryOwner("", NodeId.None), new WriteAheadLogOptions { BootId = MachineRun.Id }, NullLogger.Instance);
 
-            // The values of a node on FASTER may not fit into memory.
-            using ScratchValues? values = Directory.Exists(Path.Combine(directory, State)) ? new ScratchValues(copy) : null;
+            // The values of a node with pages or on FASTER may not fit into memory.
+            using var values = new ScratchValues(copy);
             return Read(copy, new KeyValueStore(KeyValueStore.PieceBytes, NodeFill.Default, values), receive, services, rootPassword is null ? null : StoreAuth.Hash(rootPassword, PasswordHash.DefaultIterations));
         }
         finally

@@ -65,9 +65,7 @@ internal sealed class WholeRangeReader
         return (records.ConvertAll(record => record.ToEntry(withValue: !_options.KeysOnly)), more);
     }
 
-    private IEnumerable<KeyValueRecord> Passing() => _range.Records(_options.Descending && _options.OrderBy == RangeOrder.Key).Where(record =>
-        record.ModifyRevision >= _options.MinRevision && (_options.MaxRevision == 0 || record.ModifyRevision <= _options.MaxRevision)
-        && record.CreateRevision >= _options.MinCreateRevision && (_options.MaxCreateRevision == 0 || record.CreateRevision <= _options.MaxCreateRevision));
+    private IEnumerable<KeyValueRecord> Passing() => _range.Records(_options.Descending && _options.OrderBy == RangeOrder.Key).Where(record => RangeReader.Passes(record, _options));
 
     /// <summary>The records that a sorted range begins with, in no order.</summary>
     private IEnumerable<KeyValueRecord> FirstInOrder(int count)

@@ -99,13 +99,13 @@ internal sealed class StoreService
 
     /// <summary>A get that needs neither the loop nor an object. False: it needs <see cref="QueryAsync"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public bool TryGet(in RequestContext context, ReadOnlyMemory<byte> key, ReadConsistency? asked, out KeyValueRecord? record)
+    public bool TryGet(in RequestContext context, ReadOnlyMemory<byte> key, ReadConsistency? asked, out ResidentRecord found)
     {
         ReadConsistency consistency = Reads.Of(asked, context.InsistsOnConsistency);
-        record = null;
+        found = default;
 
-        // Only a store in memory cannot fail, so its callers need no try block.
-        if (_reader is not KeyValueStore || !Loop.TryGet(_reader, consistency, key.Span, out record)) return false;
+        // What is in memory cannot fail, so the callers need no try block.
+        if (Store is not { } store || !Loop.Admits(consistency) || !store.TryGetAtOnce(key.Span, out found)) return false;
         if (Access.State is { IsEnabled: true } rights && !Admission.Of(rights, context.Caller, StoreRequest.Get(key)).IsAllowed) return false;
         Counted(consistency);
         return true;

@@ -189,7 +189,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
             var pool = new PoolWatcher(stall => OnStall?.Invoke(stall));
             using ITimer lookingAtCalls = TimerThread.Shared.CreateTimer(_ => _stalls.Look(_clock.Now), null, LookInterval, LookInterval);
             using ITimer lookingAtPool = TimerThread.Shared.CreateTimer(_ => pool.Look(_clock.Now), null, LookInterval, LookInterval);
-            using SharedHeap? heap = _options.SharesHeap && _node.Memory.Budget is { } budget ? new SharedHeap(_node.Memory, budget) : null;
+            using SharedHeap? heap = _options.SharesHeap && _node.Memory.Configured is { } budget ? new SharedHeap(_node.Memory, budget) : null;
             _stalls.Reset();
             while (!_endRequested)
             {

@@ -114,7 +114,7 @@ public sealed class NodeNumber
         "memory_data_bytes", "Memory of keys, values and leases", static node => node.Memory.DataBytes, unit: "By");
 
     internal static readonly NodeNumber MemoryDataLimitBytes = new(
-        "memory_data_limit_bytes", "Memory of data beyond which new data is refused", static node => node.Memory.Budget?.DataBytes ?? 0, unit: "By");
+        "memory_data_limit_bytes", "Memory of data beyond which new data is refused", static node => node.Memory.DataBytesMax, unit: "By");
 
     internal static readonly NodeNumber MemoryRefusals = new(
         "memory_refusals", "Writes that this node has refused as leader, because a voter's memory was full", static node => node.Memory.Refusals,
@@ -122,6 +122,17 @@ public sealed class NodeNumber
 
     internal static readonly NodeNumber MemoryFullNode = new(
         "memory_full_node", "The voter whose memory had no room for the last of these writes", static node => node.Memory.FullNode.Value);
+
+    internal static readonly NodeNumber PageBytes = new("page_bytes", "Size of the store's pages on disk", static node => node.Pages?.DiskBytes ?? 0, unit: "By");
+
+    internal static readonly NodeNumber PageCacheBytes = new(
+        "page_cache_bytes", "Memory of values that are also in pages", static node => node.Pages?.CacheBytes ?? 0, unit: "By");
+
+    internal static readonly NodeNumber PagesDamaged = new(
+        "pages_damaged", "1 while a value in the pages cannot be read", static node => node.Raft.IsStateDamaged ? 1 : 0);
+
+    internal static readonly NodeNumber BacklogBytes = new(
+        "backlog_bytes", "Entries that this leader keeps on disk for followers that are behind", static node => node.Raft.Backlog.Bytes, unit: "By");
 
     private readonly Func<Node, long> _read;
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using DEngine.Core.EventLoop;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Runtime.Threads;
 using DEngine.Threads;
 
@@ -19,6 +20,7 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
     private readonly long _origin = Stopwatch.GetTimestamp();
     private readonly Submissions<SnapshotRequest, RealThreads> _submissions = new();
     private readonly Thread _thread;
+    private FetchWorker? _fetches;
 
     /// <param name="work">Made with the instant of the start. Used by this worker's thread alone until it has stopped.</param>
     /// <param name="name">Of the thread.</param>
@@ -40,12 +42,17 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
     public void Start() => _thread.Start();
 
     /// <inheritdoc/>
-    public void Submit(SnapshotRequest request) => _submissions.Submit(request);
+    public void Submit(SnapshotRequest request)
+    {
+        if (request is SnapshotRequest.ForStore { Job: ValueFetch fetch }) (_fetches ??= new FetchWorker($"{_thread.Name}-reads", _onResult, _onFailed)).Submit(fetch);
+        else _submissions.Submit(request);
+    }
 
     /// <summary>Ends the thread after the step that it is at: a snapshot that is not whole is not needed.</summary>
     public void Stop()
     {
         _submissions.Stop();
+        _fetches?.Stop();
         if (_thread.ThreadState.HasFlag(System.Threading.ThreadState.Unstarted) || Thread.CurrentThread == _thread) return;
         _thread.Join();
     }

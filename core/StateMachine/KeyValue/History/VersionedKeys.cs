@@ -43,15 +43,15 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
 
     public StoreSize HistorySize => new(HistoryBytes - _historyValueBytes, _historyValueBytes);
 
-    public long BytesOf(KeyValueRecord record) => record.Key.Length + values.LengthOf(record);
+    public long BytesOf(KeyValueRecord record) => record.KeyLength + values.LengthOf(record);
 
-    public long BytesOf(in Change change) => ChangeOverheadBytes + (change.Replaced is { } replaced ? BytesOf(replaced) : change.Record.Key.Length);
+    public long BytesOf(in Change change) => ChangeOverheadBytes + (change.Replaced is { } replaced ? BytesOf(replaced) : change.Record.KeyLength);
 
     /// <summary>The payload, if there is one, never changes, so the record may point into it.</summary>
     public Change Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, long revision, int step, ReadOnlyMemory<byte> payload)
     {
         TreeSlot slot = Live.Seek(key);
-        return Replace(slot, key, value, RecordFacts.OfPut(slot.Record, revision, lease), step, payload);
+        return Replace(slot, NewRecord(key, value, RecordFacts.OfPut(slot.Record, revision, lease), step, payload));
     }
 
     /// <returns>What was deleted; null: the key did not exist.</returns>
@@ -66,22 +66,33 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
             return removed;
         }
 
-        var tombstone = new KeyValueRecord(key.ToArray(), key.Length, RecordFacts.OfTombstone(revision)) { Step = step, Previous = removed };
-        Deleted.Add(tombstone);
-        Digest += tombstone.Digest();
-        Remember(new Change(tombstone, removed));
+        Bury(new KeyValueRecord(key.ToArray(), key.Length, RecordFacts.OfTombstone(revision)) { Step = step }, removed);
         return removed;
     }
 
     /// <summary>A put from a snapshot's history.</summary>
-    public void RestorePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step) => Replace(Live.Seek(key), key, value, facts, step, payload: default);
+    public void RestorePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step) =>
+        Replace(Live.Seek(key), NewRecord(key, value, facts, step, payload: default));
 
     /// <summary>A version from a snapshot that is older than its history.</summary>
-    public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts)
+    public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts) => SetBase(NewRecord(key, value, facts, step: 0, payload: default));
+
+    /// <summary>A version that the value store has already, and that is older than history.</summary>
+    public void AdoptBase(KeyValueRecord record) => SetBase(Counted(record, record.Digest()));
+
+    /// <summary>The same for the next change of history. False: it deletes a key that does not exist.</summary>
+    public bool TryAdoptChange(KeyValueRecord record)
     {
-        TreeSlot slot = Live.Seek(key);
-        if (slot.Record is { } twice) Uncount(twice);
-        Live.Set(slot, NewRecord(key, value, facts, step: 0, payload: default));
+        if (!record.IsTombstone)
+        {
+            Replace(Live.Seek(record.KeyBytes), Counted(record, record.Digest()));
+            return true;
+        }
+
+        if (Live.Remove(record.KeyBytes) is not { } removed) return false;
+        Uncount(removed);
+        Bury(record, removed);
+        return true;
     }
 
     /// <summary>Drops the oldest changes below a revision, and what they replaced. It stops at the end of a revision once it has dropped so many.</summary>
@@ -126,11 +137,28 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         return TreeValidator.Validate(Live.Root, Live.Count, fill);
     }
 
-    private Change Replace(in TreeSlot slot, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step, ReadOnlyMemory<byte> payload)
+    private void SetBase(KeyValueRecord record)
+    {
+        TreeSlot slot = Live.Seek(record.KeyBytes);
+        if (slot.Record is { } twice) Uncount(twice);
+        Live.Set(slot, record);
+    }
+
+    private void Bury(KeyValueRecord tombstone, KeyValueRecord removed)
+    {
+        ulong digest = tombstone.Digest();
+        tombstone.Previous = removed;
+        Deleted.Add(tombstone);
+        Digest += digest;
+        values.OnKept(tombstone, digest);
+        Remember(new Change(tombstone, removed));
+    }
+
+    private Change Replace(in TreeSlot slot, KeyValueRecord record)
     {
         KeyValueRecord? replaced = slot.Record;
-        KeyValueRecord? previous = replaced ?? (Deleted.Count > 0 ? Deleted.Remove(key) : null);
-        var change = new Change(NewRecord(key, value, facts, step, payload), replaced);
+        KeyValueRecord? previous = replaced ?? (Deleted.Count > 0 ? Deleted.Remove(record.KeyBytes) : null);
+        var change = new Change(record, replaced);
         Live.Set(slot, change.Record);
         if (replaced is not null) Uncount(replaced);
         if (KeepsHistory)
@@ -149,23 +177,29 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     private KeyValueRecord NewRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step, ReadOnlyMemory<byte> payload)
     {
         ulong digest = facts.Digest(key, value);
+        return Counted(new KeyValueRecord(values.Keep(key, value, digest, payload), key.Length, facts) { Step = step }, digest);
+    }
+
+    private KeyValueRecord Counted(KeyValueRecord record, ulong digest)
+    {
         Digest += digest;
-        LiveBytes += key.Length + value.Length;
-        _liveKeyBytes += key.Length;
-        return new KeyValueRecord(values.Keep(key, value, digest, payload), key.Length, facts) { Step = step };
+        LiveBytes += BytesOf(record);
+        _liveKeyBytes += record.KeyLength;
+        values.OnKept(record, digest);
+        return record;
     }
 
     private void Uncount(KeyValueRecord record)
     {
         LiveBytes -= BytesOf(record);
-        _liveKeyBytes -= record.Key.Length;
+        _liveKeyBytes -= record.KeyLength;
     }
 
     private void Count(in Change change, int sign)
     {
         long bytes = BytesOf(change);
         HistoryBytes += sign * bytes;
-        _historyValueBytes += sign * (bytes - ChangeOverheadBytes - change.Record.Key.Length);
+        _historyValueBytes += sign * (bytes - ChangeOverheadBytes - change.Record.KeyLength);
     }
 
     private void Remember(in Change change)
@@ -185,6 +219,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         if (change.Replaced is { } replaced) Digest -= values.Release(replaced);
         if (!record.IsTombstone) return;
         Digest -= record.Digest();
+        values.OnDropped(record);
         if (Deleted.Find(record.KeyBytes) == record) Deleted.Remove(record.KeyBytes);
     }
 }

@@ -33,7 +33,7 @@ internal static class RangeReader
         return range.IsCompacted ? null : new RangeResult(entries, more, count, revision) { StoreRevision = root.StoreRevision };
     }
 
-    private static bool Passes(KeyValueRecord record, RangeOptions options) =>
+    public static bool Passes(KeyValueRecord record, RangeOptions options) =>
         record.ModifyRevision >= options.MinRevision && (options.MaxRevision == 0 || record.ModifyRevision <= options.MaxRevision)
         && record.CreateRevision >= options.MinCreateRevision && (options.MaxCreateRevision == 0 || record.CreateRevision <= options.MaxCreateRevision);
 

@@ -16,6 +16,9 @@ internal enum StoreItem : byte
 
     /// <summary>A key of the lease before it.</summary>
     LeaseKey = 5,
+
+    /// <summary>Never written: stands for <see cref="StoreCapture.PagesMark"/>.</summary>
+    Pages = byte.MaxValue,
 }
 
 /// <summary>
@@ -25,28 +28,51 @@ internal enum StoreItem : byte
 /// </summary>
 /// <param name="root">Never changes, for only <see cref="KeyValueRecord.Previous"/> does, and that is not read here.</param>
 /// <param name="pieceBytes">Of keys and values in one piece, about.</param>
-internal class StoreCapture(PublishedRoot root, int pieceBytes) : IStateCapture
+/// <param name="isCheckpoint">The versions are in pages, and <see cref="PagesMark"/> stands for them.</param>
+internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoint = false) : IStateCapture
 {
     /// <summary>What an item counts as beside its key and value.</summary>
     private const int ItemBytes = 16;
 
     private IEnumerator<Item>? _items;
     private ulong _written;
+    private bool _isMarkDue;
 
     /// <summary>Begins each piece of feature level 0.2: as the length of a key it would be -2.</summary>
     public static ReadOnlySpan<byte> Mark => [0xFE, 0xFF, 0xFF, 0xFF];
 
+    /// <summary>A piece of its own, in place of what is in pages.</summary>
+    public static ReadOnlySpan<byte> PagesMark => [0xFD, 0xFF, 0xFF, 0xFF];
+
+    /// <summary>Writes a version as an item, behind its kind.</summary>
+    public static void WriteVersion(FieldWriter fields, StoreItem kind, KeyValueRecord whole)
+    {
+        fields.Bytes(whole.KeyBytes).Number(whole.ModifyRevision);
+        if (kind != StoreItem.Base) fields.Number(whole.Step);
+        if (kind != StoreItem.Delete) fields.Number(whole.CreateRevision).Number(whole.Version).Number(whole.Lease).Bytes(whole.Value.Span);
+    }
+
     public bool WriteNext(IBufferWriter<byte> output)
     {
+        if (_isMarkDue)
+        {
+            _isMarkDue = false;
+            output.Write(PagesMark);
+            return true;
+        }
+
         _items ??= Items().GetEnumerator();
         int bytes = 0;
         while (bytes < pieceBytes && _items.MoveNext())
         {
+            // The header precedes it, so the piece is not empty.
+            _isMarkDue = _items.Current.Kind == StoreItem.Pages;
+            if (_isMarkDue) break;
             if (bytes == 0 && root.Header.HasHistory) output.Write(Mark);
             bytes += root.Header.HasHistory ? ItemBytes + Write(new FieldWriter(output), _items.Current) : RecordCodec.Write(output, Load(_items.Current.Record!));
         }
 
-        if (bytes == 0 && _written != root.Digest) throw StateDivergedException.InMemory(root.Digest, _written);
+        if (bytes == 0 && !isCheckpoint && _written != root.Digest) throw StateDivergedException.InMemory(root.Digest, _written);
         return bytes > 0;
     }
 
@@ -55,6 +81,16 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes) : IStateCapture
     private IEnumerable<Item> Items()
     {
         if (root.Header.HasHistory) yield return new Item(StoreItem.Header);
+        foreach (Item version in isCheckpoint ? [new Item(StoreItem.Pages)] : Versions()) yield return version;
+        foreach (LeaseRecord lease in root.Leases)
+        {
+            yield return new Item(StoreItem.Lease, Lease: lease);
+            foreach (byte[] key in lease.Keys) yield return new Item(StoreItem.LeaseKey, Key: key);
+        }
+    }
+
+    private IEnumerable<Item> Versions()
+    {
         ChangeList changes = root.Changes;
         long firstKept = changes.FirstRevision;
         foreach (KeyValueRecord record in TreeReader.Range(root.Tree, KeyRange.All))
@@ -69,17 +105,11 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes) : IStateCapture
             if (replaced?.ModifyRevision < firstKept) yield return new Item(StoreItem.Base, replaced);
             yield return new Item(record.IsTombstone ? StoreItem.Delete : StoreItem.Put, record);
         }
-
-        foreach (LeaseRecord lease in root.Leases)
-        {
-            yield return new Item(StoreItem.Lease, Lease: lease);
-            foreach (byte[] key in lease.Keys) yield return new Item(StoreItem.LeaseKey, Key: key);
-        }
     }
 
     private KeyValueRecord Load(KeyValueRecord record)
     {
-        KeyValueRecord whole = record.IsTombstone ? record : root.Values.Load(record);
+        KeyValueRecord whole = record.IsTombstone ? record : root.Values.LoadOnce(record);
         _written += whole.Digest();
         return whole;
     }
@@ -110,11 +140,9 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes) : IStateCapture
 
     private int Write(FieldWriter fields, StoreItem kind, KeyValueRecord record)
     {
-        ReadOnlySpan<byte> value = Load(record).Value.Span;
-        fields.Bytes(record.KeyBytes).Number(record.ModifyRevision);
-        if (kind != StoreItem.Base) fields.Number(record.Step);
-        if (kind != StoreItem.Delete) fields.Number(record.CreateRevision).Number(record.Version).Number(record.Lease).Bytes(value);
-        return record.KeyBytes.Length + value.Length;
+        KeyValueRecord whole = Load(record);
+        WriteVersion(fields, kind, whole);
+        return whole.KeyLength + whole.ValueLength;
     }
 
     private readonly record struct Item(StoreItem Kind, KeyValueRecord? Record = null, LeaseRecord? Lease = null, byte[]? Key = null);

@@ -14,7 +14,7 @@ internal class StoreRestore(StoreEngine engine) : IStateRestore
 
     public ulong StateDigest => engine.Digest;
 
-    public void Read(ReadOnlySpan<byte> piece)
+    public virtual void Read(ReadOnlySpan<byte> piece)
     {
         if (!(piece.StartsWith(StoreCapture.Mark) ? TryReadItems(piece[StoreCapture.Mark.Length..]) : TryReadRecords(piece)))
             throw new InvalidDataException("A snapshot of the key-value store holds a record that cannot be read: another version wrote it.");

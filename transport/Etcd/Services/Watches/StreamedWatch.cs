@@ -2,7 +2,6 @@ using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Services.Keys;
 using DEngine.Etcd.Serving;
 using DEngine.Protocol.KeyValue;
-using DEngine.Store;
 using FilterType = DEngine.Etcd.Rpc.WatchCreateRequest.Types.FilterType;
 
 namespace DEngine.Etcd.Services.Watches;
@@ -149,8 +148,8 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         do
         {
             bytes += batches.Current.Events.Sum(BytesOf);
-            if (bytes > AnswerLimit.MessageBytesMax)
-                throw new InvalidRequestException($"The events of revision {revision} exceed {AnswerLimit.MessageBytesMax >> 20} MiB. Watch without prev_kv.", ErrorCodes.TooLarge);
+            if (bytes > call.Node.Limits.AnswerBytesMax)
+                throw new InvalidRequestException($"The events of revision {revision} exceed {call.Node.Limits.AnswerBytesMax >> 20} MiB. Watch without prev_kv.", ErrorCodes.TooLarge);
             if (fragments.Count == 0) await output.HoldAsync(bytes).ConfigureAwait(false);
             else output.GrowTo(bytes);
             foreach (KeyEvent change in batches.Current.Events)

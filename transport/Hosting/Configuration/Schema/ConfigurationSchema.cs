@@ -133,7 +133,7 @@ internal static class ConfigurationSchema
             "Entries after which the next snapshot is written. Unless this is set, a snapshot also waits until the entries are twice the size of the last one, or ten times as many."),
         new ConfigurationField<DEngineOptions, long>("raft.snapshot.max_log_bytes_before_snapshot", new IntegerType<long>(1 << 20, 1L << 40, "bytes"),
             o => o.Snapshot.MaxLogBytesBeforeSnapshot, (o, v) => o.Snapshot.MaxLogBytesBeforeSnapshot = v,
-            "Log size that triggers a snapshot and drops the retained entries. If the last snapshot is smaller, its size is the limit (twice that, unless the entries are set), but at least a quarter of this. "
+            "Log size that triggers a snapshot and drops the retained entries. If the last snapshot is smaller, its size is the limit (twice that, unless the entries are set), but at least a quarter of this; with pages half of it, up to 32 MiB. "
             + "A leader that is sending a snapshot allows four times this, then restarts the transfer. The memory budget caps both."),
         Integer("raft.snapshot.retained_log_entries", 0, 100_000_000, "entries",
             o => o.Snapshot.RetainedLogEntries, (o, v) => o.Snapshot.RetainedLogEntries = v,
@@ -183,7 +183,7 @@ internal static class ConfigurationSchema
         Integer("store.keep_minutes", 0, 5_256_000, "minutes", o => o.Store.KeepMinutes, (o, v) => o.Store.KeepMinutes = v,
             "Older history is compacted. In this section 0 is no bound, and the leader's values apply."),
         new ConfigurationField<DEngineOptions, long>("store.keep_bytes", new IntegerType<long>(0, 1L << 40, "bytes"),
-            o => o.Store.KeepBytes, (o, v) => o.Store.KeepBytes = v, "The most history, by size."),
+            o => o.Store.KeepBytes, (o, v) => o.Store.KeepBytes = v, "The most history, by size. Unless it is set, it is 2 GiB where all members have pages."),
         new ConfigurationField<DEngineOptions, long>("store.keep_revisions", new IntegerType<long>(0, 1_000_000_000, "revisions"),
             o => o.Store.KeepRevisions, (o, v) => o.Store.KeepRevisions = v, "The most history, by count."),
         new ConfigurationField<DEngineOptions, long>("store.max_bytes", new IntegerType<long>(0, 1L << 50, "bytes"),
@@ -200,9 +200,10 @@ internal static class ConfigurationSchema
             "The log's storage: write-ahead log, FASTER, or memory (for tests)."),
         new ConfigurationField<DEngineOptions, StateMachineKind>(FieldPaths.StorageStateMachine,
             new NameType<StateMachineKind>(
-                ("memory", null, StateMachineKind.Memory), ("faster", null, StateMachineKind.Faster), ("none", null, StateMachineKind.None)),
+                ("paged", null, StateMachineKind.Paged), ("memory", null, StateMachineKind.Memory), ("faster", null, StateMachineKind.Faster),
+                ("none", null, StateMachineKind.None)),
             o => o.Storage.StateMachine, (o, v) => o.Storage.StateMachine = v,
-            "The key-value store: in memory, with its values in files on FASTER, or left out."),
+            "The key-value store: with its values in pages on disk, in memory, in files on FASTER, or left out."),
         new ConfigurationField<DEngineOptions, long>("storage.faster_memory_bytes", new IntegerType<long>(4 << 20, 1L << 40, "bytes"),
             o => o.Storage.FasterMemoryBytes, (o, v) => o.Storage.FasterMemoryBytes = v,
             "Memory for the newest values of the state on FASTER; rounded down to a power of two."),

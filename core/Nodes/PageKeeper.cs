@@ -1,0 +1,131 @@
+using DEngine.Core.Elections;
+using DEngine.Core.Output;
+using DEngine.Core.Persistence;
+using DEngine.Core.Raft;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Core.Nodes;
+
+/// <summary>A value of this node's state cannot be read any more, or, with a null, all can again.</summary>
+/// <param name="Damage">With file and offset, for people.</param>
+/// <param name="HasPeers">Another voter has the data.</param>
+internal sealed record PagesDamaged(string? Damage, bool HasPeers) : NodeEvent
+{
+    /// <summary>Of one such value.</summary>
+    public ReadOnlyMemory<byte> Key { get; init; }
+}
+
+/// <summary>Stands between the loop and a paged store: it has values read before they are needed, and gets a damaged state from a peer (K6).</summary>
+internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts ports, MessageSender sender, RaftOptions options)
+{
+    private const int FetchedEntriesMax = 256;
+
+    /// <summary>In election timeouts. If all members are damaged, none can help, and they do not keep handing over.</summary>
+    private const int HandOverInterval = 30;
+
+    private readonly Func<TreeView> _live = () => store.Engine.Keys.Live.Present;
+    private ValueFetch? _fetch;
+
+    /// <summary>The state in which the next entry needs a damaged value; null: there is none.</summary>
+    private IValueStore? _stuckIn;
+    private bool _isDamageTold;
+    private TimeSpan _nextWantAt;
+    private TimeSpan _nextHandOverAt;
+    private TimeSpan _nextSweepAt;
+
+    public IPagedStore Store => store;
+
+    /// <summary>The next entry cannot be applied before values have been read, or the state has been replaced.</summary>
+    public bool IsWaiting => _fetch is not null || _stuckIn == store.Engine.Keys.Values;
+
+    /// <summary>Another member could lead, and give this one its state.</summary>
+    private bool HasPeers => raft.Membership.Voters.ToArray().Any(voter => voter != raft.Id && !raft.Membership.IsWitness(voter));
+
+    /// <summary>Whether all values that the next entry reads are held in memory.</summary>
+    public bool MayApply(in Entry entry) => !IsWaiting && store.Engine.Held.TryGather(entry, _live, static record => record.TryCopy());
+
+    /// <summary>Whether a command may read a value that a lone node knows it has lost. Once committed, it would stop that node for good.</summary>
+    public bool NeedsLostValue(ReadOnlySpan<byte> payload) => raft.IsStateDamaged && !HasPeers && HeldValues.KeysReadBy(payload) is [_, ..] read
+        && store.Lost.Any(lost => read.Exists(keys => keys.Contains(lost.KeyBytes)) && store.Engine.Keys.Live.Find(lost.KeyBytes) == lost);
+
+    /// <summary>After a run that has ended before an entry that <see cref="MayApply"/> has refused, and has been published.</summary>
+    /// <param name="index">Of that entry.</param>
+    /// <param name="mayBlock">The node is starting, and has no other thread yet.</param>
+    /// <param name="now">The instant of the pass.</param>
+    public void Fetch(long index, bool mayBlock, TimeSpan now)
+    {
+        if (IsWaiting) return;
+        var entries = new Entry[Math.Min(FetchedEntriesMax, raft.Log.LastIndex + 1 - index)];
+        for (int i = 0; i < entries.Length; i++) entries[i] = raft.Log[index + i];
+        ValueFetch fetch = _fetch = store.BeginFetch(entries);
+        raft.OnReadBegun(now);
+        if (!mayBlock) ports.Snapshots.Submit(new SnapshotRequest.ForStore(fetch));
+        else if (!fetch.Step()) OnFetched(fetch, now);
+    }
+
+    /// <exception cref="StorageDamagedException">The entry needs a value that no peer can give back.</exception>
+    public void OnFetched(ValueFetch fetch, TimeSpan now)
+    {
+        raft.OnReadEnded(now);
+        _fetch = null;
+        if (fetch.Source != store.Engine.Keys.Values) return;
+        if (fetch.Damage is null) store.Engine.Held.Take(fetch.Values);
+        else if (HasPeers) _stuckIn = fetch.Source;
+        else throw new StorageDamagedException($"{fetch.Damage}, and a committed entry needs it. {PageAdvice.ForLoneNode}");
+    }
+
+    /// <summary>At the end of a pass.</summary>
+    /// <param name="hasCheckpoints">The applied entries have reached feature level 0.3.</param>
+    /// <param name="now">The instant of the pass.</param>
+    /// <exception cref="StorageDamagedException">The pages are scratch files, so a start mends them.</exception>
+    public void Tick(bool hasCheckpoints, TimeSpan now)
+    {
+        if (now >= _nextSweepAt)
+        {
+            _nextSweepAt = now + options.ElectionTimeoutMin;
+            if (store.BeginSweep() is { } sweep) ports.Snapshots.Submit(new SnapshotRequest.ForStore(sweep));
+        }
+
+        string? damage = store.Damage;
+
+        // The state has been replaced, or the value could be read after all.
+        if (damage is null || _stuckIn != store.Engine.Keys.Values) _stuckIn = null;
+        raft.IsStateDamaged = damage is not null;
+        if (_isDamageTold != raft.IsStateDamaged) ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = store.Lost.FirstOrDefault()?.Key ?? default });
+        _isDamageTold = raft.IsStateDamaged;
+        if (damage is null) return;
+        if (!hasCheckpoints) throw new StorageDamagedException($"{damage}. {PageAdvice.BelowThirdLevel}");
+        if (!raft.IsLeader) AskLeader(now);
+    }
+
+    /// <summary>Before the messages of a pass leave, and with them the lease.</summary>
+    public void HandOverIfDamaged(TimeSpan now)
+    {
+        if (raft.IsStateDamaged && raft.IsLeader && now >= _nextHandOverAt && raft.TryHandOver(LeaderTrouble.StateDamaged, now)) _nextHandOverAt = now + (options.ElectionTimeoutMax * HandOverInterval);
+    }
+
+    private void AskLeader(TimeSpan now)
+    {
+        if (now < _nextWantAt || raft.Leader.IsNone || raft.Membership.Level < FeatureLevel.Third) return;
+        _nextWantAt = now + options.ElectionTimeoutMin;
+        sender.Send(raft.Leader, new StateWanted(raft.Term));
+    }
+}
+
+/// <summary>What an operator does about a damaged page.</summary>
+internal static class PageAdvice
+{
+    public const string ForLoneNode =
+        "No other voter has the data. Put a sound copy of the file back, or restore the newest backup with 'dengine snapshot restore': see docs/recovery.md.";
+
+    public const string ForPeers = "The node takes the state from a leader whose pages are sound. If no voter's are, put or delete the key, and compact.";
+
+    public const string ForRunningLoneNode =
+        "No other voter has the data. Put a sound copy of the file back; or put or delete the key, and compact; or restore the newest backup with 'dengine snapshot restore'.";
+
+    public const string BelowThirdLevel = "Nothing is lost: start the node again, and it writes its pages anew from its snapshot and its log. Check the disk.";
+}

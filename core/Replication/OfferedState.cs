@@ -1,0 +1,65 @@
+using DEngine.Core.Snapshots;
+
+namespace DEngine.Core.Replication;
+
+/// <summary>
+/// The one <see cref="StateOffer"/> of a leader whose own snapshot cannot be sent. It is made only for a peer that answers, because it costs a pass over the
+/// whole state, and it pins memory and pages.
+/// </summary>
+/// <param name="requests">Where the work on it is left.</param>
+internal sealed class OfferedState(Func<List<SnapshotRequest>> requests)
+{
+    private bool _isMeasured;
+    private bool _isInUse;
+    private TimeSpan _heardAt;
+
+    public StateOffer? Current { get; private set; }
+
+    /// <summary>Null: none, or its first pass is under way.</summary>
+    public StateOffer? Ready => _isMeasured ? Current : null;
+
+    /// <summary>A peer that answers needs a state that reaches this index, and there is none; 0: no peer does. Of the last pass.</summary>
+    public long WantedIndex { get; private set; }
+
+    public void BeginPass() => (_isInUse, WantedIndex) = (false, 0);
+
+    /// <summary>A peer needs a state that reaches an index, or is being sent this one.</summary>
+    public void OnNeeded(long index, bool isAnswering, TimeSpan now)
+    {
+        if (Current?.Last.Index >= index)
+        {
+            _isInUse = true;
+            if (isAnswering) _heardAt = now;
+        }
+        else if (isAnswering)
+        {
+            WantedIndex = Math.Max(Math.Max(WantedIndex, index), 1);
+        }
+    }
+
+    /// <summary>Closes what no peer needs, or only one that has been silent for so long.</summary>
+    public void EndPass(TimeSpan silenceMax, TimeSpan now)
+    {
+        if (!_isInUse || now - _heardAt > silenceMax) Close();
+    }
+
+    public void Begin(StateOffer offer, TimeSpan now)
+    {
+        (Current, _isMeasured, _heardAt) = (offer, false, now);
+        requests().Add(new SnapshotRequest.ForStore(offer));
+    }
+
+    public void OnMeasured(StateOffer offer)
+    {
+        if (offer != Current) return;
+        _isMeasured = true;
+        if (offer.Id.IsNone) Close();
+    }
+
+    public void Close()
+    {
+        if (Current is not { } offer) return;
+        Current = null;
+        requests().Add(new SnapshotRequest.ForStore(StoreJob.Of(offer.Close)));
+    }
+}

@@ -1,0 +1,24 @@
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Snapshots;
+
+/// <summary>
+/// A pinned state that peers get as a snapshot in the released format, though no file holds it. Its steps are a first pass, which finds its length and checksum.
+/// The snapshots' thread, but for <see cref="Last"/> and what the loop reads when the steps are done.
+/// </summary>
+internal abstract class StateOffer(LogPosition last) : StoreJob
+{
+    public override bool IsLong => true;
+
+    public LogPosition Last => last;
+
+    /// <summary>None: the first pass is under way, or has failed.</summary>
+    public SnapshotId Id { get; protected set; }
+
+    /// <summary>As <see cref="ISnapshotStorage.Read"/>, with a place of its own for each peer. It gives 0 if a value cannot be read.</summary>
+    public abstract int Read(NodeId peer, long offset, Span<byte> bytes);
+
+    /// <summary>Lets go of the state, and ends the first pass.</summary>
+    public abstract void Close();
+}

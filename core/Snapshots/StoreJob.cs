@@ -1,0 +1,24 @@
+namespace DEngine.Core.Snapshots;
+
+/// <summary>Disk work for a paged store, which the loop hands over and gets back when it is done.</summary>
+internal abstract class StoreJob
+{
+    /// <summary>A job of one step goes before all other work, in the order in which it came. A long one takes turns with it.</summary>
+    public virtual bool IsLong => false;
+
+    /// <returns>False: it is done.</returns>
+    /// <exception cref="IOException">The device failed.</exception>
+    public abstract bool Step();
+
+    /// <summary>A job of one step, whose outcome the loop does not need.</summary>
+    public static StoreJob Of(Action work) => new Once(work);
+
+    private sealed class Once(Action work) : StoreJob
+    {
+        public override bool Step()
+        {
+            work();
+            return false;
+        }
+    }
+}

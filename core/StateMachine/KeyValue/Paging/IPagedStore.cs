@@ -1,0 +1,68 @@
+using DEngine.Core.Replication;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>What the node needs of a store whose values lie in pages on disk. The loop's thread.</summary>
+internal interface IPagedStore : IStore
+{
+    /// <summary>What the next save adds to the pages, about.</summary>
+    long UnwrittenBytes { get; }
+
+    /// <summary>The versions whose values are known to be damaged.</summary>
+    IEnumerable<KeyValueRecord> Lost { get; }
+
+    /// <summary>Names a value of the state that cannot be read any more; null: none is known.</summary>
+    string? Damage { get; }
+
+    long DiskBytes { get; }
+
+    /// <summary>Of values that are in pages and also in memory.</summary>
+    long CacheBytes { get; }
+
+    /// <summary>Where a leader keeps entries that have left its memory.</summary>
+    IBacklogFiles Backlog { get; }
+
+    /// <summary>Whether dead or damaged pages are worth a save, though no entry calls for one.</summary>
+    /// <param name="snapshotBytes">What a save writes beside the pages, such as the application's state machines.</param>
+    bool WantsSave(long snapshotBytes);
+
+    /// <summary>Makes a capture for the node's own snapshot, and the work that precedes it.</summary>
+    /// <param name="isCheckpoint">The snapshot names the pages in place of holding the versions.</param>
+    /// <param name="capture">Captures the state machine that contains this store.</param>
+    /// <param name="snapshotBytes">As for <see cref="WantsSave"/>: so much more is worth cleaning in one go.</param>
+    SnapshotRequest.Save BeginSave(bool isCheckpoint, Func<SnapshotCapture> capture, long snapshotBytes);
+
+    /// <summary>Pins the published state for transfers.</summary>
+    /// <param name="capture">Captures the state machine that contains this store.</param>
+    StateOffer BeginOffer(Func<SnapshotCapture> capture);
+
+    /// <summary>Reads the values that the first of these entries needs in the published state, and as a guess those of the others.</summary>
+    ValueFetch BeginFetch(Entry[] entries);
+
+    /// <summary>Deletes the files that readers have let go of; null: there are none.</summary>
+    StoreJob? BeginSweep();
+}
+
+/// <summary>The pages that precede a snapshot. The snapshots' thread.</summary>
+internal interface IPageWriting : IDisposable
+{
+    /// <summary>Writes or cleans a portion. False: all pages of the captured state are durable.</summary>
+    /// <exception cref="Persistence.DiskFullException">What is left is written by the next save.</exception>
+    bool Step(bool isRoomShort);
+
+    /// <summary>The pieces of <see cref="SnapshotSection.Pages"/>, after the last step.</summary>
+    IEnumerable<byte[]> Manifest();
+}
+
+/// <summary>The pages of a checkpoint that is being loaded.</summary>
+internal interface IPageReading
+{
+    /// <summary>Takes a piece of <see cref="SnapshotSection.Pages"/>.</summary>
+    void Add(ReadOnlySpan<byte> piece);
+
+    /// <summary>Gives their versions to a state, in place of <see cref="StoreCapture.PagesMark"/>.</summary>
+    /// <exception cref="Persistence.StorageDamagedException">A page is missing or damaged.</exception>
+    void ReadInto(IStateRestore state);
+}

@@ -1,0 +1,46 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>Reads from disk what the next entry compares or keeps. It touches nothing but pages, so any thread may do it.</summary>
+/// <param name="root">Held, and the state just before the first entry.</param>
+/// <param name="entries">The values of all but the first only go into the cache, for those before them may change what they need.</param>
+/// <param name="pin">Keeps the state's pages; released at the end.</param>
+internal sealed class ValueFetch(PublishedRoot root, Entry[] entries, IDisposable pin) : StoreJob
+{
+    public HeldValues Values { get; } = new(root.Values);
+
+    /// <summary>The state that the values are of.</summary>
+    public IValueStore Source => root.Values;
+
+    /// <summary>Why a value cannot be read; null: all are there.</summary>
+    public string? Damage { get; private set; }
+
+    public override bool Step()
+    {
+        using (pin)
+        {
+            Damage = Gather(Values, entries[0]);
+            var ahead = new HeldValues(root.Values);
+            for (int i = 1; i < entries.Length && Damage is null && ahead.Bytes < StoreLimits.PageBytesMax; i++) _ = Gather(ahead, entries[i]);
+        }
+
+        return false;
+    }
+
+    private string? Gather(HeldValues values, in Entry entry)
+    {
+        try
+        {
+            _ = values.TryGather(entry, () => root.Tree, root.Values.Load);
+            return null;
+        }
+        catch (StorageDamagedException damaged)
+        {
+            return damaged.Message;
+        }
+    }
+}

@@ -1,0 +1,57 @@
+using System.Buffers;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Storage.Pages;
+
+/// <summary>Gives the versions of a checkpoint to a state. A paged store takes the pages over. Any other store gets them as the pieces of a whole snapshot.</summary>
+/// <param name="files">Of the directory.</param>
+/// <param name="store">Null: the state's store has no pages.</param>
+internal sealed class CheckpointLoad(PageFiles files, PagedStore? store) : IPageReading
+{
+    public Manifest Manifest { get; } = new();
+
+    public void Add(ReadOnlySpan<byte> piece) => Manifest.Add(piece);
+
+    public void ReadInto(IStateRestore state)
+    {
+        if (store is null)
+        {
+            ReadValuesInto(state);
+            return;
+        }
+
+        store.Loading = Manifest;
+        try
+        {
+            state.Read(StoreCapture.PagesMark);
+        }
+        finally
+        {
+            store.Loading = null;
+        }
+    }
+
+    private void ReadValuesInto(IStateRestore state)
+    {
+        var volume = new PageVolume(files);
+        try
+        {
+            foreach (ListedPage listed in Manifest.Pages) volume.Adopt(PageReader.Open(files.Reads, listed));
+            var piece = new ArrayBufferWriter<byte>();
+            foreach ((KeyValueRecord record, bool isChange) in PagedRestore.InOrder(volume.Pages, Manifest.FirstRevision))
+            {
+                StoreItem kind = !isChange ? StoreItem.Base : record.IsTombstone ? StoreItem.Delete : StoreItem.Put;
+                piece.ResetWrittenCount();
+                piece.Write(StoreCapture.Mark);
+                StoreCapture.WriteVersion(new FieldWriter(piece).Byte((byte)kind), kind, volume.LoadOnce(record));
+                state.Read(piece.WrittenSpan);
+            }
+        }
+        finally
+        {
+            volume.Close();
+        }
+    }
+}

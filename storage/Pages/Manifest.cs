@@ -1,0 +1,71 @@
+using System.Buffers;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Storage.Pages;
+
+/// <summary>What a checkpoint says of its pages (docs/snapshot-format.md): one piece for itself, then one for each page.</summary>
+internal sealed class Manifest
+{
+    private bool _hasBegun;
+
+    /// <summary>Of the oldest change that history keeps. The versions from it on lie in the pages in the order in which they were made.</summary>
+    public long FirstRevision { get; private set; }
+
+    public List<ListedPage> Pages { get; } = [];
+
+    public static IEnumerable<byte[]> Write(long firstRevision, IEnumerable<Page> pages, Func<Page, bool> hasLost)
+    {
+        var piece = new ArrayBufferWriter<byte>();
+        new FieldWriter(piece).Number(firstRevision);
+        yield return piece.WrittenSpan.ToArray();
+        foreach (Page page in pages)
+        {
+            piece.ResetWrittenCount();
+            (long number, long offset, int length, uint checksum, ulong hash) = page.Head;
+            new FieldWriter(piece).Number(number).Number(offset).Number(length).Number(checksum).Number((long)hash).Number(page.Records.Length).Bytes(BitsOf(page))
+                .Flags(hasLost(page));
+            yield return piece.WrittenSpan.ToArray();
+        }
+    }
+
+    /// <exception cref="InvalidDataException">Another version wrote it.</exception>
+    public void Add(ReadOnlySpan<byte> piece)
+    {
+        var fields = new FieldReader(piece.ToArray());
+        if (_hasBegun) Pages.Add(ReadPage(fields));
+        else (FirstRevision, _hasBegun) = (fields.Number(min: 1), true);
+        if (!fields.IsComplete) throw new InvalidDataException("A checkpoint's list of pages cannot be read: another version wrote it.");
+    }
+
+    private static ListedPage ReadPage(FieldReader fields)
+    {
+        var head = new PageHead(fields.Number(min: 1), fields.Number(min: 0), (int)fields.Number(0, int.MaxValue), (uint)fields.Number(0, uint.MaxValue), (ulong)fields.Number());
+        var page = new ListedPage(head, (int)fields.Number(1, PagePlace.SlotsMax), fields.Bytes(), fields.Flags(1)[0]);
+        fields.Require(page.Alive.IsEmpty || page.Alive.Length == (page.Slots + 7) / 8);
+        return page;
+    }
+
+    private static byte[] BitsOf(Page page)
+    {
+        KeyValueRecord?[] records = page.Records;
+        if (page.LiveCount == records.Length) return [];
+        byte[] bits = new byte[(records.Length + 7) / 8];
+        for (int slot = 0; slot < records.Length; slot++)
+        {
+            if (records[slot] is not null) bits[slot / 8] |= (byte)(1 << (slot % 8));
+        }
+
+        return bits;
+    }
+}
+
+/// <summary>A page as a checkpoint names it.</summary>
+/// <param name="Head">Of the file.</param>
+/// <param name="Slots">How many versions it holds.</param>
+/// <param name="Alive">A bit for each; empty: all are.</param>
+/// <param name="HasLost">A value in it could not be read.</param>
+internal readonly record struct ListedPage(PageHead Head, int Slots, ReadOnlyMemory<byte> Alive, bool HasLost)
+{
+    public bool IsAlive(int slot) => Alive.IsEmpty || (Alive.Span[slot / 8] >> (slot % 8) & 1) != 0;
+}

@@ -1,0 +1,65 @@
+using DEngine.Core.Scrub;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Storage.Disk;
+
+namespace DEngine.Storage.Pages;
+
+/// <summary>One pass over the pages of the published state, for damage that no reader meets. It reads the device, and not what the system has cached.</summary>
+internal sealed class PageScrub(PageFiles files, PagedStore store)
+{
+    /// <summary>Pages that are written during the pass are left to the next, or it might never end.</summary>
+    private readonly long _lastNumber = store.Volume.Pages.Select(static page => page.Number).Append(0).Max();
+    private Page? _page;
+    private int _slot;
+
+    public ScrubStep Step(int bytesMax)
+    {
+        PageVolume volume = store.Volume;
+        if (_page is null || _slot == _page.Records.Length || !volume.Pages.Contains(_page))
+        {
+            long after = _page?.Number ?? 0;
+            (_page, _slot) = (volume.Pages.Where(page => page.Number > after && page.Number <= _lastNumber).MinBy(static page => page.Number), 0);
+        }
+
+        if (_page is not { } page) return ScrubStep.Nothing;
+        bool wasFlawed = page.IsFlawed, hasLost = false;
+        using var reads = new OneFile(files.Disk, dropsCache: _slot == 0);
+        long bytes = 0;
+        if (_slot == 0)
+        {
+            _ = PageReader.ReadSummary(reads, page.Head, out bool isFlawed);
+            (page.IsFlawed, bytes) = (page.IsFlawed || isFlawed, page.Head.SummaryLength);
+        }
+
+        do
+        {
+            if (page.Records[_slot] is not { ValueLength: > KeyValueRecord.ResidentBytesMax } record) continue;
+            bytes += record.ValueLength;
+            hasLost |= !volume.TryVerify(page, record, reads);
+        }
+        while (++_slot < page.Records.Length && bytes < bytesMax);
+        if (page.IsFlawed && !hasLost && !volume.HasLostIn(page)) volume.WantsSave = true;
+        string repaired = page.IsFlawed && !wasFlawed && !hasLost ? $"{PageName.Of(page.Number)} is damaged, and is written again" : "";
+
+        // The node learns of a lost value from the store, as when a reader has met it.
+        return new ScrubStep(bytes, EndsPass: false, repaired);
+    }
+
+    private sealed class OneFile(IDisk disk, bool dropsCache) : IPageReads, IDisposable
+    {
+        private IDiskFile? _file;
+
+        public int Read(long page, long offset, Span<byte> bytes)
+        {
+            if (_file is null)
+            {
+                _file = disk.Open(PageName.Of(page));
+                if (dropsCache) _file.DropCache();
+            }
+
+            return _file.Read(offset, bytes);
+        }
+
+        public void Dispose() => _file?.Dispose();
+    }
+}

@@ -1,0 +1,175 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using DEngine.Core.Replication;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Storage.Pages;
+
+/// <summary>
+/// The key-value store with its keys in memory and its values in pages: the same commands, replies, digests and whole snapshots as <see cref="KeyValueStore"/>,
+/// byte for byte. One thread (the loop) applies and publishes; any thread reads, and may wait for the disk then.
+/// </summary>
+internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, IStoreHolder
+{
+    /// <summary>Versions that have died call for a save when they are this share of the pages.</summary>
+    private const int DroppedShare = 4;
+
+    private readonly PublishedRootCell<NoSteps> _published = new();
+    private readonly PageFiles _files;
+    private volatile PageVolume _volume;
+    private Func<PublishedRoot, IStateCapture>? _nextCapture;
+    private long _offers;
+
+    public PagedStore(PageFiles files)
+    {
+        _files = files;
+        _volume = new PageVolume(files);
+        Engine = new StoreEngine(files.Options.Fill, _volume);
+        Backlog = new BacklogFiles(files.Disk, files.Options);
+    }
+
+    public StoreEngine Engine { get; private set; }
+
+    public Action? OnChanged { get; set; }
+
+    public IBacklogFiles Backlog { get; }
+
+    /// <summary>That of the published state. Any thread.</summary>
+    public PageVolume Volume => _volume;
+
+    /// <summary>The checkpoint that a start is loading.</summary>
+    public Manifest? Loading { get; set; }
+
+    public ulong StateDigest => Engine.Digest;
+
+    public long UnwrittenBytes => _volume.Notes.KeptBytes + _volume.UnwrittenBytes;
+
+    public IEnumerable<KeyValueRecord> Lost => _volume.Lost;
+
+    public string? Damage => _volume.Damage;
+
+    public long DiskBytes => _volume.DiskBytes;
+
+    public long CacheBytes => _volume.Cache.Bytes;
+
+    IStore IStoreHolder.Store => this;
+
+    public bool TryGetAtOnce(ReadOnlySpan<byte> key, out ResidentRecord found) => ResidentRecord.TryHold(_published.Find(key), out found);
+
+    public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record)
+    {
+        KeyValueRecord? newest = _published.Find(key);
+        record = newest?.TryCopy();
+        if (newest is null || record is not null) return record is not null;
+        using IDisposable pin = _files.Eras.Pin();
+        PublishedRoot root = _published.Peek();
+        if (!TreeReader.TryFind<NoSteps>(root.Tree, key, out KeyValueRecord? found)) found = TreeReader.Find((root = _published.Hold()).Tree, key);
+        record = found is null ? null : root.Values.Load(found);
+        return record is not null;
+    }
+
+    public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output)
+    {
+        using IDisposable pin = _files.Eras.Pin();
+        return _published.Hold().Scan(prefix, after, limit, bytesMax, output);
+    }
+
+    public TResult Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read)
+    {
+        using IDisposable pin = _files.Eras.Pin();
+        return read(_published.Hold(), argument);
+    }
+
+    public TResult ReadChanges<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read)
+    {
+        using IDisposable pin = _files.Eras.Pin();
+        return read(_published.Peek(), argument);
+    }
+
+    /// <inheritdoc cref="KeyValueStore.Apply"/>
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => Engine.Apply(context, command, reply);
+
+    public void Publish(long appliedIndex)
+    {
+        long before = _published.Peek().Header.Revision;
+        _published.Publish(Engine.Freeze(appliedIndex), Engine.Keys.Live, Engine.Keys.Deleted);
+        if (Engine.Header.Revision != before) OnChanged?.Invoke();
+    }
+
+    public ulong ComputeDigest()
+    {
+        using IDisposable pin = _files.Eras.Pin();
+        return Engine.ComputeDigest();
+    }
+
+    public IStateCapture Capture()
+    {
+        if (_nextCapture is { } special) return special(_published.Hold());
+        PublishedRoot root = _published.Hold();
+        return new PinnedCapture(root, _files.Options.PieceBytes, _files.Pins.Pin(root.AppliedIndex));
+    }
+
+    public IStateRestore BeginRestore() => new PagedRestore(_files, new PageVolume(_files), () => Loading);
+
+    public void Restore(IStateRestore restore, long appliedIndex)
+    {
+        var built = (PagedRestore)restore;
+        PageVolume replaced = _volume;
+        (Engine, _volume) = (built.Engine, built.TakeVolume());
+        Publish(appliedIndex);
+        replaced.Close();
+    }
+
+    public bool WantsSave(long snapshotBytes) =>
+        _volume.WantsSave || _volume.Notes.DroppedBytes - snapshotBytes > Math.Max(_files.Options.DeadBytesMin, _volume.DiskBytes / DroppedShare);
+
+    public SnapshotRequest.Save BeginSave(bool isCheckpoint, Func<SnapshotCapture> capture, long snapshotBytes)
+    {
+        SnapshotCapture captured = isCheckpoint ? With(root => new StoreCapture(root, _files.Options.PieceBytes, isCheckpoint: true), capture) : capture();
+        _volume.Use();
+        var pages = new PageSave(_files, _volume, _volume.TakeNotes(), Engine.Keys.Changes.FirstRevision, snapshotBytes);
+        return new SnapshotRequest.Save(captured) { IsCheckpoint = isCheckpoint, Pages = pages };
+    }
+
+    public StateOffer BeginOffer(Func<SnapshotCapture> capture)
+    {
+        SnapshotCapture captured = With(static _ => new ListCapture([StoreCapture.PagesMark.ToArray()]), capture);
+        PublishedRoot root = _published.Hold();
+        return new PagedOffer(_files, captured, root, _files.Pins.Pin(root.AppliedIndex), PageName.Scratch("offer", _offers++));
+    }
+
+    public ValueFetch BeginFetch(Entry[] entries)
+    {
+        IDisposable pin = _files.Eras.Pin();
+        return new ValueFetch(_published.Hold(), entries, pin);
+    }
+
+    public StoreJob? BeginSweep() => _files.IsSweepDue ? StoreJob.Of(_files.Sweep) : null;
+
+    /// <summary>The capture reaches this store through whatever state machine contains it.</summary>
+    private SnapshotCapture With(Func<PublishedRoot, IStateCapture> own, Func<SnapshotCapture> capture)
+    {
+        _nextCapture = own;
+        try
+        {
+            return capture();
+        }
+        finally
+        {
+            _nextCapture = null;
+        }
+    }
+
+    private sealed class PinnedCapture(PublishedRoot root, int pieceBytes, IDisposable pin) : StoreCapture(root, pieceBytes)
+    {
+        public override void Dispose()
+        {
+            pin.Dispose();
+            base.Dispose();
+        }
+    }
+}

@@ -1,0 +1,210 @@
+using DEngine.Configuration;
+using DEngine.Hosting.Tests.Engine;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Hosting.Tests.Store;
+
+/// <summary>The default store on real files. A budget of 16 MiB has a cache of 1 MiB, and a checkpoint after each MiB of log.</summary>
+public sealed class PagedStoreTests
+{
+    private const int Keys = 300, ValueBytes = 50_000;
+
+    [Theory]
+    [InlineData(StateMachineKind.Paged)]
+    [InlineData(StateMachineKind.Memory)]
+    [InlineData(StateMachineKind.Faster)]
+    public async Task Values_and_history_in_pages_open_with_every_setting(StateMachineKind next)
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, Small);
+        long first = await cluster.Any.Client.PutAsync("k0", ValueOf(0, round: 7));
+        await FillAsync(cluster.Any.Client, round: 0);
+        await cluster.StopNodeAsync(1);
+        Assert.NotEmpty(PagesOf(cluster, 1));
+
+        IKeyValueClient store = (await cluster.StartNodeAsync(1, options => (options.Storage.StateMachine, options.Memory.MaxBytes) = (next, 0))).Client;
+
+        await VerifyAsync(store, round: 0);
+        Assert.Equal(ValueOf(0, round: 7), (await store.GetAtAsync("k0", first))?.ValueText);
+    }
+
+    [Fact]
+    public async Task Writes_compare_and_keep_values_that_are_on_disk()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, Small);
+        IKeyValueClient store = cluster.Any.Client;
+        await FillAsync(store, round: 0);
+
+        await store.CommitAsync(Txn.Do(Txn.Put("k1", "", new PutOptions { KeepValue = true })));
+        TxnResult same = await store.CommitAsync(Txn.If(Txn.Value("k2").Is(ValueOf(2, 0))).Then(Txn.Put("k2", "new")));
+        TxnResult other = await store.CommitAsync(Txn.If(Txn.Value("k3").Is(ValueOf(3, 1))).Then(Txn.Put("k3", "new")));
+
+        Assert.Equal((true, false), (same.Succeeded, other.Succeeded));
+        Assert.Equal((ValueOf(1, 0), 2L), await store.GetAsync("k1") is { } kept ? (kept.ValueText, kept.Version) : default);
+    }
+
+    [Fact]
+    public async Task Readers_get_whole_values_while_pages_are_cleaned_and_the_room_comes_back()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Store.KeepBytes) = (16 << 20, 1 << 20));
+        IKeyValueClient store = cluster.Any.Client;
+        await FillAsync(store, round: 0);
+        using var done = new CancellationTokenSource();
+        Task reading = Task.Run(async () =>
+        {
+            for (int key = 0; !done.IsCancellationRequested; key = (key + 10) % Keys) Assert.Equal(ValueOf(key, 0), (await store.GetAsync($"k{key}"))?.ValueText);
+        });
+
+        // Every page keeps a tenth of its values, so only cleaning frees it.
+        for (int round = 1; round <= 4; round++) await FillAsync(store, round, key => key % 10 != 0);
+        await done.CancelAsync();
+        await reading;
+        await store.DeleteRangeAsync(KeyRange.All);
+        await store.CompactAsync(await store.PutAsync("last", "1"));
+
+        await EngineCluster.UntilAsync(() => PagesOf(cluster, 1).Sum(page => new FileInfo(page) is { Exists: true } file ? file.Length : 0) < 20 << 20);
+    }
+
+    [Fact]
+    public async Task A_node_that_has_lost_a_page_serves_none_of_it_and_gets_the_state_from_a_peer()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, Small);
+        EmbeddedEngine leader = await cluster.LeaderAsync();
+        await FillAsync(leader.Client, round: 0);
+
+        Garble(PagesOf(cluster, (int)leader.NodeId)[0]);
+
+        await Assert.ThrowsAnyAsync<IOException>(() => VerifyAsync(leader.Client, round: 0));
+        await cluster.UntilLoggedAsync("No value in the pages is damaged any more");
+        await VerifyAsync(leader.Client, round: 0);
+        Assert.Empty(cluster.Fatal);
+    }
+
+    [Fact]
+    public async Task The_scrub_finds_what_no_one_reads_and_a_lone_node_names_the_backup()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Storage.ScrubIntervalSecs) = (16 << 20, 1));
+        await FillAsync(cluster.Any.Client, round: 0);
+
+        Garble(PagesOf(cluster, 1)[0]);
+
+        await cluster.UntilLoggedAsync("dengine snapshot restore");
+        Assert.Equal(ValueOf(100, 0), (await cluster.Any.Client.GetAsync("k100"))?.ValueText);
+    }
+
+    [Fact]
+    public async Task A_follower_that_was_away_gets_entries_and_no_snapshot()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, Small);
+        EmbeddedEngine leader = await cluster.LeaderAsync();
+        int away = (int)cluster.Running.First(engine => engine != leader).NodeId;
+        await FillAsync(leader.Client, round: 0);
+        await cluster.Engines[away - 1]!.Client.GetAsync("k0");
+        await cluster.StopNodeAsync(away);
+        await FillAsync(leader.Client, round: 1);
+
+        EmbeddedEngine returned = await cluster.StartNodeAsync(away);
+
+        await VerifyAsync(returned.Client, round: 1);
+        Assert.DoesNotContain(cluster.Loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory), line => line.Contains("Received a snapshot", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Before_the_upgrade_a_stopped_node_leaves_whole_snapshots_and_no_pages()
+    {
+        await using var cluster = new EngineCluster(1, options => options.Memory.MaxBytes = 64 << 20) { KnownLevel = FeatureLevel.Second };
+        await FillAsync((await cluster.StartNodeAsync(1)).Client, round: 0);
+        Assert.NotEmpty(PagesOf(cluster, 1));
+
+        await cluster.StopNodeAsync(1);
+
+        Assert.Empty(PagesOf(cluster, 1));
+        await VerifyAsync((await cluster.StartNodeAsync(1)).Client, round: 0);
+    }
+
+    [Fact]
+    public async Task Before_the_upgrade_a_node_takes_no_more_than_the_old_release_could_hold()
+    {
+        await using var cluster = new EngineCluster(1, Small) { KnownLevel = FeatureLevel.Second };
+        IKeyValueClient store = (await cluster.StartNodeAsync(1)).Client;
+
+        await Assert.ThrowsAsync<StorageFullException>(() => FillAsync(store, round: 0));
+    }
+
+    [Fact]
+    public async Task A_node_applies_again_when_its_page_can_be_read_again()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(2, Small);
+        EmbeddedEngine leader = await cluster.LeaderAsync();
+        await FillAsync(leader.Client, round: 0);
+        (string Path, byte[] Sound)[] pages = [.. cluster.Running.Select(node => PagesOf(cluster, (int)node.NodeId)[0]).Select(page => (page, File.ReadAllBytes(page)))];
+        foreach ((string page, _) in pages) Garble(page);
+        Task<TxnResult> comparing = leader.Client.CommitAsync(Txn.If(Txn.Value("k0").Is(ValueOf(0, 0))).Then(Txn.Put("seen", "1"))).AsTask();
+        await cluster.UntilLoggedAsync("Reads of that value fail here");
+
+        foreach ((string page, byte[] sound) in pages) await File.WriteAllBytesAsync(page, sound);
+        foreach (EmbeddedEngine node in cluster.Running) await node.Client.GetAsync("k0", ReadConsistency.Eventual);
+
+        Assert.True((await comparing).Succeeded);
+    }
+
+    [Fact]
+    public async Task A_lone_node_refuses_what_may_compare_a_lost_value_and_goes_on()
+    {
+        await using var cluster = new EngineCluster(1, Small) { RequestTimeout = TimeSpan.FromSeconds(3) };
+        IKeyValueClient store = (await cluster.StartNodeAsync(1)).Client;
+        await FillAsync(store, round: 0);
+        Garble(PagesOf(cluster, 1)[0]);
+        await Assert.ThrowsAnyAsync<IOException>(() => store.GetAsync("k0").AsTask());
+        await cluster.UntilLoggedAsync("Reads of that value fail here");
+
+        var refusal = await Assert.ThrowsAsync<NoLeaderException>(
+            () => store.CommitAsync(Txn.If(Txn.Value("k50").Is(ValueOf(50, 0)), Txn.Value("k0").Is("x")).Then(Txn.Put("k", "1"))).AsTask());
+
+        Assert.Contains("damaged", refusal.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<NotReadyException>(() => cluster.Any.WriteSnapshotAsync(Stream.Null));
+        await cluster.UntilLoggedAsync("its key is k0.");
+        await cluster.StopNodeAsync(1);
+        store = (await cluster.StartNodeAsync(1)).Client;
+        await Assert.ThrowsAsync<NoLeaderException>(() => store.CommitAsync(Txn.If(Txn.Value("k0").Is("x")).Then(Txn.Put("k", "1"))).AsTask());
+        await store.PutAsync("k0", "new");
+        Assert.Empty(cluster.Fatal);
+    }
+
+    [Fact]
+    public async Task A_page_that_is_deleted_while_it_is_open_is_written_again()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, Small);
+        await FillAsync(cluster.Any.Client, round: 0);
+        await cluster.Any.Client.GetAsync("k0");
+
+        File.Delete(PagesOf(cluster, 1)[0]);
+        await FillAsync(cluster.Any.Client, round: 0, key => key >= 200);
+        await cluster.StopNodeAsync(1);
+
+        await VerifyAsync((await cluster.StartNodeAsync(1)).Client, round: 0);
+    }
+
+    private static void Small(DEngineOptions options) => options.Memory.MaxBytes = 16 << 20;
+
+    private static string ValueOf(int key, int round) => $"{key}/{round}".PadRight(ValueBytes, (char)('a' + (key % 26)));
+
+    private static string[] PagesOf(EngineCluster cluster, int node) => [.. Directory.GetFiles(cluster.DirectoryOf(node), "*.page").Order(StringComparer.Ordinal)];
+
+    private static async Task FillAsync(IKeyValueClient store, int round, Func<int, bool>? which = null)
+    {
+        foreach (int key in Enumerable.Range(0, Keys).Where(which ?? (_ => true))) await store.PutAsync($"k{key}", ValueOf(key, round));
+    }
+
+    private static async Task VerifyAsync(IKeyValueClient store, int round)
+    {
+        for (int key = 0; key < Keys; key++) Assert.Equal(ValueOf(key, round), (await store.GetAsync($"k{key}", ReadConsistency.Linearizable))?.ValueText);
+    }
+
+    private static void Garble(string page)
+    {
+        using FileStream file = new(page, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+        file.Position = 100;
+        file.Write("garbage"u8);
+    }
+}
