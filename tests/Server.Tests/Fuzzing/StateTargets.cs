@@ -1,5 +1,6 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
@@ -53,6 +54,9 @@ internal static class StateTargets
         Applier applier = SampleState.Create();
         applier.Send(new CallerMark(CallerKind.User, applier.Access.State.FindUser(SampleState.User)!.Login), command);
         applier.Send(CallerMark.Trusted, command);
+
+        // A command for a state machine that is not here halts it, and a node takes no snapshot until it has looked for that one's last state.
+        if (MachineName.IsIn(command) && MachineControl.TryRead(command) is null) return;
         Assert.Equal(applier.ComputeDigest(), SnapshotTargets.Restore(SnapshotTargets.PiecesOf(applier), applier.Applied).ComputeDigest());
     }
 }
