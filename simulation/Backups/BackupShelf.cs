@@ -47,8 +47,13 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
         SnapshotCapture capture = node.CaptureForBackup();
         LogPosition applied = world.Branches.Of(node.Node!.Raft).PositionAt(node.Node.AppliedIndex);
         Backup? written = null;
-        _taken.Add(() => written ??= new Backup(node.Id, Write(capture), world.Checker.EntriesThrough(applied)));
+        SimulatedPages? pages = node.Pages;
+        byte[]? file = null;
+        _taken.Add(() => written ??= new Backup(node.Id, Bytes(), world.Checker.EntriesThrough(applied)));
+        pages?.Backups.Add(() => Bytes());
         world.Contents.Add(Quantity.OnlineBackups);
+
+        byte[] Bytes() => file ??= pages is null ? Write(capture) : pages.WithoutFaults(() => Write(capture));
     }
 
     private static byte[] Write(SnapshotCapture capture)
@@ -69,7 +74,7 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
         var file = new ArrayBufferWriter<byte>();
         var verifier = new SnapshotVerifier();
         LogPosition owed = node.Durable.Vouched;
-        bool hasBeginning = node.ReadTruth(copy).HasBeginning;
+        bool hasBeginning = node.ReadTruth(copy).HasBeginning && !node.HasDamagedPage;
         string warning;
         try
         {
@@ -78,7 +83,7 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
         }
         catch (IOException refusal)
         {
-            if (!hasBeginning && (owed.Index == 0 || node.IsHurt || node.Truth.Harm != default)) return;
+            if (!hasBeginning && (owed.Index == 0 || node.IsHurt || node.HasDamagedPage || node.Truth.Harm != default)) return;
             throw new ViolationException($"BAK the directory of {node.Id} has entries up to {owed}, and is not saved: {refusal.Message}");
         }
 

@@ -129,6 +129,20 @@ internal enum Quantity : byte
     /// <summary>Commands that a leader has refused for the memory budget.</summary>
     MemoryRefusals,
 
+    Checkpoints,
+
+    /// <summary>Entries that have waited for values from pages.</summary>
+    ValueFetches,
+
+    /// <summary>Blocks that a leader has read back for a follower that was away.</summary>
+    BacklogReads,
+
+    /// <summary>Paged states that a leader has made ready for a transfer.</summary>
+    OfferedStates,
+
+    /// <summary>States with damaged pages that a peer's has replaced.</summary>
+    MendedStates,
+
     /// <summary>Entries that have raised the oldest revision that can be read.</summary>
     Compactions,
 

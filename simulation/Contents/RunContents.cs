@@ -1,5 +1,7 @@
 using DEngine.Core.Nodes;
+using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Simulation.World;
 using DEngine.Storage.Snapshots;
@@ -43,6 +45,13 @@ internal sealed class RunContents
         var chunks = new SnapshotVerifier((in chunk, _) => pieces += chunk.Section == SnapshotSection.Sessions ? 1 : 0);
         chunks.Add(disk.Peek(SnapshotName.Of(snapshot.Last)));
         Reach(Quantity.SessionPieces, pieces);
+    }
+
+    public void OnStoreJob(StoreJob job)
+    {
+        if (job is ValueFetch) Add(Quantity.ValueFetches);
+        if (job is BacklogRead { Entries: not null }) Add(Quantity.BacklogReads);
+        if (job is StateOffer { Id.IsNone: false }) Add(Quantity.OfferedStates);
     }
 
     /// <summary>A node has taken a frame in.</summary>

@@ -39,6 +39,10 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
     private bool AreTooManyVotersWiped =>
         world.Checker.PossibleMemberships.Any(members => members.Voters.ToArray().Any(voter => !world.IsIntact(voter, members))) && !Nodes.Any(CanBeElected);
 
+    private bool HasNoSoundState =>
+        Nodes.Where(node => node is { Node.Raft.IsRecovering: false, LacksData: false } && world.TakesPart(node) && world.Members.IsVoter(node.Id)).ToArray() is [_, ..] whole
+        && Array.TrueForAll(whole, node => node.HasLostValue);
+
     private SimulatedNode[] Nodes => world.Nodes.ToArray();
 
     /// <summary>Takes the first that applies.</summary>
@@ -49,6 +53,7 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
         : world.Excuses.WrongStates.ExcusesUndecided() ? "a wrong state has spread, and the others are no quorum"
         : world.Excuses.Take(Excuse.OnlyWitnessLeft, makesNoProgress && IsOnlyWitnessLeft) ? "the servers that have what a witness has seen are gone"
         : world.Excuses.Take(Excuse.VotersWiped, AreTooManyVotersWiped) ? "voters have lost their directories, and the others can elect no leader"
+        : world.Excuses.Take(Excuse.NoSoundState, HasNoSoundState) ? "every node that could lead has lost a value in its pages"
         : null;
 
     private bool CanBeElected(SimulatedNode node) => node.Node is { Raft.Membership: Membership members }

@@ -42,7 +42,7 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
         while (isRolling && world.Members.Level == FeatureLevel.Newest && random.Chance(0.4)) PutBack(ref random);
     }
 
-    private void PutBack(ref DeterministicRandom random) => Install((int)random.Next(plan.NodeCount), FeatureLevel.First, ref random);
+    private void PutBack(ref DeterministicRandom random) => Install((int)random.Next(plan.NodeCount), plan.OldLevel, ref random);
 
     private void Install(int node, FeatureLevel level, ref DeterministicRandom random)
     {

@@ -15,11 +15,13 @@ internal sealed class DiskTruth
     private readonly List<(WrittenFile File, long Address)> _segments = [];
 
     private readonly int _mendBytesMax;
+    private readonly NamedPages _pages;
 
     public DiskTruth(SimulatedDisk disk, int mendBytesMax)
     {
         _mendBytesMax = mendBytesMax;
         Copy = VoteCopy.Read(disk);
+        _pages = new NamedPages(disk);
         foreach (string name in disk.Shown())
         {
             switch (name.Split('-', '.'))
@@ -147,7 +149,7 @@ internal sealed class DiskTruth
         bool IsHalfHit(int at) => file.Place(at, SectorBytes / 2, PlaceRole.Copy, default).WrongBits > 0;
     }
 
-    private bool IsReadable(List<DiskPlace> snapshot) => snapshot[^1].Role == PlaceRole.SnapshotEnd && !snapshot.Exists(IsBeyondRepair);
+    private bool IsReadable(List<DiskPlace> snapshot) => snapshot[^1].Role == PlaceRole.SnapshotEnd && !snapshot.Exists(IsBeyondRepair) && _pages.AreReadable(snapshot[0].File);
 
     private static bool ChangesBeginning(DiskPlace place) =>
         place.Role is PlaceRole.Drop or PlaceRole.Restart || ((place.HoldsEntry || place.Role == PlaceRole.Cut) && place.Position.Index <= 1);

@@ -200,4 +200,7 @@ internal enum Concern
 
     /// <summary>How long a sync in the background takes, and when it takes effect; by node and number.</summary>
     BackgroundSync,
+
+    /// <summary>In which runs the store has pages; and by node and life, which starts have none.</summary>
+    Pages = 3800,
 }

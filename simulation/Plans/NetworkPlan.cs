@@ -14,7 +14,8 @@ public sealed record NetworkPlan
     /// </summary>
     internal static readonly MessageKind[] PeerKinds = [.. Enum.GetValues<MessageKind>().Where(kind =>
         kind < MessageKind.ClientCommand
-        && kind is not (MessageKind.DigestNotice or MessageKind.DigestReport or MessageKind.MemoryNotice or MessageKind.StateRequest or MessageKind.StateChunk))];
+        && kind is not (MessageKind.DigestNotice or MessageKind.DigestReport or MessageKind.MemoryNotice or MessageKind.StateWanted
+            or MessageKind.StateRequest or MessageKind.StateChunk))];
 
     public required TimeSpan DelayMin { get; init; }
 

@@ -3,6 +3,7 @@ using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Identity;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans.Regimes;
 using DEngine.Simulation.World.Nodes;
@@ -60,15 +61,20 @@ public sealed record RunPlan
     /// <summary>Runs beside the store, and each addition carries a command for it; null: there is none.</summary>
     internal OwnMachine? Machine { get; init; }
 
-    /// <summary>So many nodes, the first ones, begin with a program that knows feature level 0.1 only.</summary>
+    /// <summary>So many nodes, the first ones, begin with a program that knows <see cref="OldLevel"/> only.</summary>
     internal int OldNodes { get; init; }
+
+    internal FeatureLevel OldLevel { get; init; } = FeatureLevel.First;
+
+    /// <summary>Only the newest program has pages.</summary>
+    internal PagePlan Pages { get; init; }
 
     /// <summary>Of the tree of each store.</summary>
     internal NodeFill TreeFill { get; init; } = NodeFill.Default;
 
     internal MemberAttributes AttributesOf(int position) => position is 2 or 4 && position <= 2 * Witnesses ? MemberAttributes.Witness : default;
 
-    internal NodeProgram FirstProgramOf(int position) => position < OldNodes ? NodeProgram.Old : NodeProgram.New;
+    internal NodeProgram FirstProgramOf(int position) => position < OldNodes ? new NodeProgram(OldLevel) : NodeProgram.New;
 
     /// <summary>The options of a node.</summary>
     internal NodeOptions OptionsOf(int position)

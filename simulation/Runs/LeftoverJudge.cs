@@ -27,6 +27,7 @@ internal static class LeftoverJudge
             if (left.Length == 0) left = FindUnsynced(node, plan, world.Queue.Now);
             if (left.Length == 0) left = FindOldSnapshots(world, node, plan.Disk.SnapshotsRetained);
             if (left.Length == 0) left = FindOldSegments(node, running.Raft.Log.FirstIndex);
+            if (left.Length == 0 && running.Raft.Offers.Current is null) left = node.Pages?.FindLeftovers(running.Raft.IsLeader) ?? "";
             if (left.Length > 0) return $"LEFT {node.Id} {left}";
         }
 

@@ -36,8 +36,9 @@ internal static class MembershipJudge
     {
         if (world.LeaderOr(-1) is not (>= 0 and var position)) return "";
         SimulatedNode leader = world.Nodes[position];
+        FeatureLevel before = world.Members.Level;
         if (!world.TakesPart(leader) || !leader.Upgrade()) return "";
-        bool IsOver() => !leader.IsLeader || world.Checker.CommittedMembership?.Level == FeatureLevel.Newest;
+        bool IsOver() => !leader.IsLeader || world.Checker.CommittedMembership?.Level > before;
         return world.RunUntil(world.Queue.Now + patience, IsOver) ? "" : $"LIVE the feature level is not raised, at peace: {Phases.Describe(world)}";
     }
 

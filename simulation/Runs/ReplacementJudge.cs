@@ -64,7 +64,9 @@ internal static class ReplacementJudge
                 world.Queue.Now + patience, () => world.Operator.OutcomeOf(node.Position).Stage != ReplacementStage.Waits || node.Aftermath == Aftermath.Down);
             outcome = world.Operator.OutcomeOf(node.Position);
             world.Operator.GiveUp();
-            if (outcome.Reason != ReplacementReason.WrongDirectory) break;
+
+            // The leader goes by what it has last heard of the node, which may be an old program (seed 1187).
+            if (outcome.Reason is not (ReplacementReason.WrongDirectory or ReplacementReason.Outdated)) break;
             world.RunUntil(world.Queue.Now + (patience / Attempts));
         }
 

@@ -36,9 +36,16 @@ internal static class ScrubJudge
                 return $"SCRUB {node.Id} has read again all that it has on disk, and there is still: {left}";
             if (truth.Places.Except(truth.Dropped).FirstOrDefault(place => place.WrongBits > 0) is { } missed)
                 return $"SCRUB {node.Id} has read again all that it has on disk, and has missed {missed}";
+            if (node.Pages?.FindRot() is { Length: > 0 } page && (!node.HasLostValue || CanBeMended(node)))
+                return $"SCRUB {node.Id} has read again all that it has on disk, and still uses the damaged {page}";
         }
 
         return "";
+
+        // A node waits for its state while the others are no quorum without it.
+        bool CanBeMended(SimulatedNode node) => world.TakesPart(node) && Array.FindAll(world.Nodes.ToArray(), other => other != node && world.TakesPart(other)) is var others
+            && Array.Exists(others, other => !other.IsWitness && !other.HasLostValue && world.Members.IsVoter(other.Id))
+            && (world.Members.IsQuorum(voter => Array.Exists(others, other => other.Id == voter)) || !world.Members.IsQuorum(voter => voter != node.Id));
 
         // No leader gives such a node back what it has lost, or tells it that its entries are committed, without which no snapshot takes their place.
         bool WaitsOutside(SimulatedNode node) => (node.IsIncomplete || node.Node!.AppliedIndex < node.Node.Raft.Log.LastIndex)

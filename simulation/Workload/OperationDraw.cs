@@ -89,7 +89,8 @@ internal sealed class OperationDraw(RunPlan plan, int client)
             case ClientFunction.Append:
                 return $"{client}-{number};";
             default:
-                string value = $"c{client}-{number}";
+                // Short values never leave memory.
+                string value = $"c{client}-{number}".PadRight(plan.Pages.PageBytes > 0 && number % 4 != 0 ? 40 : 0, '.');
                 return random.Chance(Load.LongValues) ? value.PadRight((int)random.Between(100, Load.ValueLengthMax), '.') : value;
         }
     }

@@ -5,6 +5,8 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.KeyValue;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Workload;
 
@@ -12,22 +14,23 @@ namespace DEngine.Simulation.Workload;
 /// The real key-value store, with appends and additions made of its puts. They come to it as any command does, through log and sessions, so that what
 /// happens to a command twice happens to them twice.
 /// </summary>
-internal sealed class WorkloadStore(NodeFill fill) : IStateMachine, IStoreHolder
+internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null) : IStateMachine, IStoreHolder
 {
-    private readonly KeyValueStore _store = new(pieceBytes: 128, fill);
+    private readonly IStateMachine _store = pages is null ? new KeyValueStore(PagePlan.PieceBytes, fill) : pages.Store;
     private byte[] _value = new byte[256];
     private byte[] _command = new byte[256];
     private long _applied;
     private long _looked;
 
-    public KeyValueStore Store => _store;
-
-    IStore IStoreHolder.Store => _store;
+    public IStore Store => (IStore)_store;
 
     /// <summary>The newest state that has been published.</summary>
     public PublishedRoot Root { get; private set; } = PublishedRoot.Initial;
 
     public KeyValueView View() => new(Root);
+
+    /// <summary>May be ahead of <see cref="View"/> within a run, for an append publishes in order to read.</summary>
+    public KeyValueView NewestView() => new(Newest());
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
@@ -87,12 +90,27 @@ internal sealed class WorkloadStore(NodeFill fill) : IStateMachine, IStoreHolder
 
     public ulong StateDigest => _store.StateDigest;
 
-    public ulong ComputeDigest() => _store.ComputeDigest();
+    public ulong ComputeDigest() => Store.Engine.ComputeDigest(pages?.Copies);
 
     private void OnPublished(long appliedIndex)
     {
-        Root = ((IStore)_store).Read(0, static (root, _) => root);
+        Root = Newest();
         _applied = _looked = appliedIndex;
+    }
+
+    private PublishedRoot Newest()
+    {
+        PublishedRoot root = Store.Read(0, static (root, _) => root);
+        return pages is null ? root : new PublishedRoot(root.Tree, root.AppliedIndex, root.Count, pages.Copies)
+        {
+            Deleted = root.Deleted,
+            Changes = root.Changes,
+            Leases = root.Leases,
+            Header = root.Header,
+            Digest = root.Digest,
+            LiveBytes = root.LiveBytes,
+            HistoryBytes = root.HistoryBytes,
+        };
     }
 
     /// <summary>What a key holds after everything applied so far. The store shows what it has published; readers of this one do not see it yet.</summary>
@@ -104,7 +122,7 @@ internal sealed class WorkloadStore(NodeFill fill) : IStateMachine, IStoreHolder
             _looked = _applied;
         }
 
-        return _store.View().TryGet(key, out KeyValueRecord? record) ? record.Value.Span : default;
+        return NewestView().TryGet(key, out KeyValueRecord? record) ? record.Value.Span : default;
     }
 
     private void Put(in ApplyContext context, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> reply)

@@ -1,3 +1,4 @@
+using DEngine.Core.Persistence;
 using DEngine.Core.Nodes;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Primitives;
@@ -62,6 +63,11 @@ internal sealed partial class SimulatedWorld
         {
             EndProcess(node, Unsynced.Stays, node.DownTime());
             OnMoment(node, Moment.Ended);
+        }
+        catch (StorageDamagedException damage)
+        {
+            if (!node.MayMeetDamage) throw new ViolationException($"PAGE {node.Id} ends for damage where there is none: {damage.Message}");
+            EndProcess(node, Unsynced.Stays, _plan.Node.Raft.ElectionTimeoutMin);
         }
         catch (StateDivergedException diverged)
         {

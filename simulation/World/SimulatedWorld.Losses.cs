@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Protocol.Messages;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World.Nodes;
@@ -18,7 +19,7 @@ internal sealed partial class SimulatedWorld
     public void AcceptLosses()
     {
         bool Counts(Member member) => _nodes[member.Id.Value - 1] is { IsIncomplete: false, IsGivenUp: false, Aftermath: not Aftermath.Down } node
-            && node.Identity == member.Identity;
+            && node.Identity == member.Identity && node.Node?.Raft.Recovery != RecoveryReason.Superseded;
 
         // So too where a server says that a witness is ahead of it: the one that has the entries may be recovering (seed 36729).
         bool isWitnessAhead = _nodes.Any(node => node.SaysWitnessIsAhead);

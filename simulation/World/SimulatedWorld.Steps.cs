@@ -140,7 +140,7 @@ internal sealed partial class SimulatedWorld
                 Queue.After(full.Duration, new SimulationEvent(EventKind.RoomAgain, Number: node.Position));
                 return true;
             case BitRotStep rot:
-                node.Rot(rot.Where, rot.Bytes);
+                node.Rot(rot.Where, rot.Bytes, rot.IsInValue);
                 return true;
             case DamageStep damage:
                 node.Damage(damage);

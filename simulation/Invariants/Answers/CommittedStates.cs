@@ -165,7 +165,7 @@ internal sealed class CommittedStates
 
     private void JudgeTree()
     {
-        int levels = _store.Store.Validate();
+        int levels = _store.Store.Engine.Keys.Validate();
         _contents.Reach(Quantity.TreeLevels, levels);
         if (levels < _levels) _contents.Add(Quantity.TreeShrinks);
         _levels = levels;
@@ -194,7 +194,7 @@ internal sealed class CommittedStates
             long bytes = 0;
             int end = found.Count + expected.Skip(found.Count).Take(limit)
                 .TakeWhile((record, place) => (bytes += record.Key.Length + record.Value.Length) <= bytesMax || place == 0).Count();
-            (long index, hasMore) = _store.Store.Scan(default, found.Count == 0 ? default : found[^1].Key.Span, limit, bytesMax, found);
+            (long index, hasMore) = ((IKeyValueReader)_store.Store).Scan(default, found.Count == 0 ? default : found[^1].Key.Span, limit, bytesMax, found);
             if (found.Count != end || hasMore != end < expected.Length || index != LastIndex)
                 throw new ViolationException($"SCAN a page at index {index} ends at key {found.Count} (more: {hasMore}); the model says {end} of {expected.Length}");
         }

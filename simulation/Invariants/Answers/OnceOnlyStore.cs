@@ -9,6 +9,7 @@ using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.Workload;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Disks;
+using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
@@ -16,7 +17,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// A node's store, watched: every value that clients write, every text that they append, every addition's name and every transaction is unique, so one that
 /// is applied a second time is seen at once. Compare-and-swaps that do not swap and deletions may repeat unnoticed, and are not judged.
 /// </summary>
-internal sealed class OnceOnlyStore(NodeId node, NodeFill fill) : IStateMachine, IStoreHolder
+internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? pages = null) : IStateMachine, IStoreHolder
 {
     private HashSet<ulong> _applied = [];
     private bool _isToGoWrong;
@@ -27,7 +28,7 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill) : IStateMachine,
     /// <summary>Counts the captures and restores that are begun from now on.</summary>
     public Holdings Holdings { get; set; } = new(node);
 
-    public WorkloadStore Inner { get; } = new(fill);
+    public WorkloadStore Inner { get; } = new(fill, pages);
 
     IStore IStoreHolder.Store => Inner.Store;
 

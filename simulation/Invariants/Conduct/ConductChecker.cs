@@ -4,7 +4,9 @@ using DEngine.Core.Orders;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Recovery;
+using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.Witnesses;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
@@ -182,6 +184,7 @@ internal sealed class ConductChecker
     public void OnSubmitted(SnapshotRequest request, bool isInPass)
     {
         if (request is SnapshotRequest.Save) _saving.OnSave(isOwn: isInPass, _now);
+        if (request is SnapshotRequest.ForStore { Job: ValueFetch or BacklogRead or StateOffer }) _disk.OnReadAsked(_now);
         if (request is not SnapshotRequest.Read read) return;
         _disk.OnReadAsked(_now);
         _peers.Refresh(_now);
@@ -193,7 +196,7 @@ internal sealed class ConductChecker
         _now = now;
         _saving.OnResult(result, now);
         _intake.OnResult(result);
-        if (result is SnapshotResult.BytesRead or SnapshotResult.Damaged) _disk.OnRead();
+        if (result is SnapshotResult.BytesRead or SnapshotResult.Damaged or SnapshotResult.ForStore { Job: ValueFetch or BacklogRead or StateOffer }) _disk.OnRead();
         if (result is SnapshotResult.ReadGoesOn) _disk.OnReadGoesOn(now);
     }
 

@@ -34,6 +34,9 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         if (!_open.Remove(token, out (bool IsRead, TimeSpan Since, int Upsets) request)) return;
         if (!isFailed || request.Upsets != _upsets || now - request.Since >= options.ForwardTimeout || !CanServe(request.IsRead)) return;
 
+        // The write may compare a value that is lost.
+        if (!request.IsRead && _raft.IsStateDamaged) return;
+
         // The own state machine may be waiting for an announcement, or for the end of a halt.
         if (!request.IsRead && node.Machines?.RefusalOf(MachineName.ToPrefix(OwnMachine.Name), now) is { MayPass: true }) return;
         throw new ViolationException($"WAIT {node.Id} fails a {(request.IsRead ? "read" : "write")}, although it serves and {_raft.Leader} leads");

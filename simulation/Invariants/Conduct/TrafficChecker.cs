@@ -24,7 +24,8 @@ internal sealed class TrafficChecker(RaftNode raft, RaftOptions options, PeerVie
     /// <summary>A leader asks its disk for a part of a snapshot, to send it.</summary>
     public void OnSnapshotRead(SnapshotRequest.Read read)
     {
-        if (read.Term == raft.Term && peers.Find(read.Peer) is { IsDoubtful: false, Acknowledged: > 0 } peer && peer.Acknowledged >= raft.Log.Base.Index)
+        if (read.Term == raft.Term && peers.Find(read.Peer) is { IsDoubtful: false, Acknowledged: > 0 } peer && peer.Acknowledged >= raft.Log.Base.Index
+            && peer.Progress.Owed.Index == 0)
             throw new ViolationException($"COST {raft.Id} sends {read.Peer} a snapshot, although its log goes on from entry {peer.Acknowledged}, which that has");
     }
 

@@ -32,7 +32,7 @@ internal static class Swarm
         plan = ForgeDraw.Draw(DirectoriesDraw.Draw(NativeClientPlan.Draw(RoomDraw.Draw(StopDraw.Draw(plan), scale))));
         plan = ClientRegimes.Draw(OutrunDraw.Draw(plan));
         plan = plan with { Network = plan.Network with { ResetsPeers = new Draws(plan.Seed).Of(Concern.Suspicion, 1).Chance(0.7) } };
-        return StorePlanDraw.Draw(ProgramsDraw.Draw(ThresholdDraw.Draw(DeploymentDraw.Draw(LossRegimes.Draw(CombinedRegimes.Draw(plan))))));
+        return PagesDraw.Draw(StorePlanDraw.Draw(ProgramsDraw.Draw(ThresholdDraw.Draw(DeploymentDraw.Draw(LossRegimes.Draw(CombinedRegimes.Draw(plan)))))));
     }
 
     private static RunPlan OfRegime(RunPlan plan, long scale, ref DeterministicRandom random) =>

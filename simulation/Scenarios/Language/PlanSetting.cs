@@ -7,6 +7,7 @@ using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Identity;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Storage.Wal;
@@ -62,6 +63,10 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("history-bytes", p => (int)p.Node.Store.HistoryBytesMax, (p, n) => WithStore(p, p.Node.Store with { HistoryBytesMax = n }), 0),
         Count("history-revisions", p => (int)p.Node.Store.HistoryRevisionsMax, (p, n) => WithStore(p, p.Node.Store with { HistoryRevisionsMax = n }), 0),
         Count("quota", p => (int)p.Node.Store.QuotaBytes, (p, n) => WithStore(p, p.Node.Store with { QuotaBytes = n }), 0),
+        Count("pages", p => p.Pages.PageBytes, (p, n) => p with { Pages = p.Pages with { PageBytes = n } }, 0, 4 << 20),
+        Count("page-cache", p => p.Pages.CacheBytes, (p, n) => p with { Pages = p.Pages with { CacheBytes = n } }, 0),
+        new("starts-in-memory", p => Text(p.Pages.InMemory), (p, w) => p with { Pages = p.Pages with { InMemory = w.Fraction("share", 1) } }),
+        Count("old-minor", p => p.OldLevel == FeatureLevel.First ? 1 : 2, (p, n) => p with { OldLevel = n == 1 ? FeatureLevel.First : FeatureLevel.Second }, 1, 2),
         Count("budget", p => (int)(p.Node.Memory?.Bytes ?? 0), (p, n) => WithMemory(p, n, p.Node.Memory?.DataBytes ?? n), 0),
         Count("budget-data", p => (int)(p.Node.Memory?.DataBytes ?? 0), (p, n) => WithMemory(p, p.Node.Memory?.Bytes ?? n, n), 0),
         new("mix", p => WriteMix(p.Workload), ReadMix),

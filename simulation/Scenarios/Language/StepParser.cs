@@ -152,6 +152,7 @@ internal sealed class StepParser(RunPlan plan)
     /// <summary>A place by its position among all bytes, by its role, or by its name.</summary>
     private static Step ReadDamage(int node, Words words)
     {
+        if (words.Skip("value")) return new BitRotStep(node, words.Number("number", 0, long.MaxValue), ReadExtent(words), IsInValue: true);
         if (words.Skip("at")) return new BitRotStep(node, words.Number("place", 0, long.MaxValue), ReadExtent(words));
         if (char.IsAsciiLetterUpper(words.Peek.FirstOrDefault())) return ReadDamageByRole(node, words);
         long? entry = words.Skip("entry") ? words.Number("index", 1, long.MaxValue) : null;

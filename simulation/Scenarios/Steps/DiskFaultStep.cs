@@ -26,4 +26,5 @@ internal sealed record DiskFullStep(int Node, long Room, TimeSpan Duration) : No
 /// <param name="Node">Whose disk.</param>
 /// <param name="Where">Which of the bits that qualify, in parts of 2^63.</param>
 /// <param name="Bytes">So many bytes from there on become garbage; 0: one bit turns over.</param>
-internal sealed record BitRotStep(int Node, long Where, int Bytes = 0) : NodeStep(Node);
+/// <param name="IsInValue">The damage begins with a value in the pages of the running node, and <paramref name="Where"/> counts those.</param>
+internal sealed record BitRotStep(int Node, long Where, int Bytes = 0, bool IsInValue = false) : NodeStep(Node);

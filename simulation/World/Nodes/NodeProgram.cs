@@ -6,7 +6,5 @@ namespace DEngine.Simulation.World.Nodes;
 /// <param name="Level">The newest feature level that it knows.</param>
 internal sealed record NodeProgram(FeatureLevel Level)
 {
-    public static NodeProgram Old { get; } = new(FeatureLevel.First);
-
     public static NodeProgram New { get; } = new(FeatureLevel.Newest);
 }

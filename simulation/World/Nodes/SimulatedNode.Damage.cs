@@ -1,3 +1,4 @@
+using System.Numerics;
 using DEngine.Core.Persistence;
 using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
@@ -10,6 +11,7 @@ using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Disks;
+using DEngine.Storage.Pages;
 using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
 using DEngine.Testing.Disk;
@@ -38,9 +40,9 @@ internal sealed partial class SimulatedNode
     /// <summary>
     /// Damages what was synced long enough ago: one bit, or so many bytes; false when there is nothing there yet.
     /// </summary>
-    public bool Rot(long where, int bytes)
+    public bool Rot(long where, int bytes, bool isInValue = false)
     {
-        if (Faults.Locate(Disk, where) is not { } place) return false;
+        if ((!isInValue ? Faults.Locate(Disk, where) : Node is null ? null : Pages?.LocateValue(where)) is not { } place) return false;
         byte[] content = Disk.Peek(place.File);
         if (place.Offset >= content.Length) return false;
         if (bytes == 0)
@@ -83,7 +85,16 @@ internal sealed partial class SimulatedNode
     public void Misdirect(MisdirectStep step) => Faults.Misdirected = new MisdirectedWrite(Disk, step, _plan.Disk.MendBytesMax);
 
     /// <summary>By the oracle it lacks something that it has acknowledged, or would if it started now.</summary>
-    public bool IsHurt => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsRotten && JudgeOfStart().Harm != PastHarm.None);
+    public bool IsHurt => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsRotten && JudgeOfStart().Harm != PastHarm.None) || HasLostValue;
+
+    /// <summary>A page is so damaged that only a peer may have one of its values.</summary>
+    public bool HasLostValue => _hitPages.Count > 0 && (Node is null ? HasDamagedPage : Pages?.HasLostValue() == true);
+
+    /// <summary>Also one that only a checkpoint names.</summary>
+    public bool HasDamagedPage => _hitPages.Any(IsBeyondRepair);
+
+    /// <summary>A read that has failed is damage as far as the node can know.</summary>
+    public bool MayMeetDamage => _hitPages.Count > 0 || Faults.HasFailedRead;
 
     /// <summary>Its next start may give back less than <see cref="Durable"/> holds.</summary>
     public bool MayHaveLostMore =>
@@ -92,6 +103,8 @@ internal sealed partial class SimulatedNode
     public DiskTruth ReadTruth(SimulatedDisk disk) => new(disk, _plan.Disk.MendBytesMax);
 
     public StartJudge JudgeOfStart() => new(Id, ReadTruth(Disk), _truth.Harm);
+
+    private bool IsBeyondRepair(long page) => Disk.Shown().Contains(PageName.Of(page)) && Disk.FlipsOf(PageName.Of(page)).Values.Sum(bits => BitOperations.PopCount(bits)) > 1;
 
     private void ShowMisdirectedWrite()
     {
@@ -105,6 +118,7 @@ internal sealed partial class SimulatedNode
     private void OnRotten(string file)
     {
         _truth = _truth with { IsRotten = true };
+        if (PageName.TryParse(file, out long page)) _hitPages.Add(page);
         _world.Contents.Add(Quantity.Damages);
         Home.Rotten.OnRot(Id, file, Disk.Peek(file));
         _hasNewDamage = true;
@@ -135,8 +149,10 @@ internal sealed partial class SimulatedNode
         try
         {
             bool isRepaired = BeginLife(copy).IsRepaired;
+            var pages = new SimulatedPages(Id, copy, PageOptions with { PageBytes = 4 << 20 }, hit: []);
             NodeRecovery found = NodeRecovery.Read(
-                new WriteAheadLog(copy, LogOptions()), new SnapshotFiles(copy), MachineOver(new OnceOnlyStore(Id, _plan.TreeFill)), _plan.Node.Sessions);
+                new WriteAheadLog(copy, LogOptions()), new PagedSnapshots(new SnapshotFiles(copy), pages.Files, pages.Store),
+                MachineOver(new OnceOnlyStore(Id, _plan.TreeFill, pages)), _plan.Node.Sessions);
             found.Restore?.Dispose();
             judge.OnStarted(found, Durable.Settled, ReadTruth(copy));
             Home.Recoveries.JudgeClaim(Position, Id, found, _mayLackUnsynced, judge.MayClaimDamage(Durable.Settled), judge.Harm);

@@ -1,6 +1,5 @@
 using DEngine.Core.Snapshots;
 using DEngine.Simulation.World.Disks;
-using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
 
 namespace DEngine.Simulation.World.Nodes;
@@ -24,7 +23,7 @@ internal sealed partial class SimulatedNode
         return capture;
     }
 
-    private void OnOpened(WriteAheadLog log, SnapshotFiles snapshots)
+    private void OnOpened(WriteAheadLog log, ISnapshotStorage snapshots)
     {
         _storages = [log, snapshots];
         Syncs.OnStarted();

@@ -37,11 +37,21 @@ internal sealed partial class SimulatedNode : IPassPort
     public bool ReadThroughGate(ThreadReadStep read)
     {
         byte[] key = Encoding.UTF8.GetBytes(read.Key);
-        KeyValueStore store = _store!.Inner.Store;
+        if (_store!.Inner.Store is not KeyValueStore store) return Running.Gate.Admits(read.Consistency, Now) && ReadsFromPages(key);
         if (!Running.Gate.TryGet(store, read.Consistency, Now, key, out KeyValueRecord? given)) return false;
         if (!Running.Gate.Admits(read.Consistency, Now)) throw new ViolationException($"READ {Id} serves a {read.Consistency} read that its gate refuses");
         store.View().TryGet(key, out KeyValueRecord? shown);
         return given == shown ? true : throw new ViolationException($"READ the gate of {Id} gives another record for {read.Key} than its store has");
+    }
+
+    /// <summary>Whether a caller's thread can read a key's value. If it can, that is the one which the checkers see.</summary>
+    private bool ReadsFromPages(byte[] key)
+    {
+        if (Pages is not { } pages) return true;
+        if (!pages.TryRead(key, out KeyValueRecord? given))
+            return MayMeetDamage ? false : throw new ViolationException($"PAGE {Id} cannot read a value, and nothing is damaged: {pages.Store.Damage}");
+        _ = _store!.Inner.NewestView().TryGet(key, out KeyValueRecord? shown);
+        return given?.Digest() == shown?.Digest() ? true : throw new ViolationException($"PAGE {Id} serves another value than it has written");
     }
 
     /// <summary>A read in each of so many passes.</summary>
@@ -70,7 +80,9 @@ internal sealed partial class SimulatedNode : IPassPort
         bool mustCampaign = !IsWitness && MembershipChecker.MustCampaign(Running.Raft, now);
         _conduct!.Begin(now);
         _administration!.BeforePass(now);
+        Pages?.IsOnLoop = true;
         _pass!.Run();
+        Pages?.IsOnLoop = false;
         if (Running.Raft.HoldsLeaseAt(now)) _leasedAt = began;
         _conduct.OnPass();
         _administration.OnPass();
@@ -126,6 +138,11 @@ internal sealed partial class SimulatedNode : IPassPort
         _threadRead = null;
 
         // It would hold the loop up, and nothing goes wrong any more.
-        if (!_world.IsSettled) _world.ReadOnThread(this, read);
+        if (_world.IsSettled) return;
+
+        // Other threads of the node go on meanwhile.
+        Pages?.IsOnLoop = false;
+        _world.ReadOnThread(this, read);
+        Pages?.IsOnLoop = _isInPass;
     }
 }

@@ -219,13 +219,16 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         SnapshotResult? result = _snapshots.FinishStep();
         Faults.Reads.EndStep(Id, result, _plan.Disk.PortionBytes);
         JudgeDiskStep();
+        Pages?.Copies.CopyNew();
+        if (result is SnapshotResult.ForStore done) _world.Contents.OnStoreJob(done.Job);
         if (result is SnapshotResult.Received) _world.OnMoment(this, Moment.Received);
         if (result is not SnapshotResult.Saved saved) return;
         Home.Checker.OnSnapshot(Position, Id, saved.Snapshot, isOwn: true);
         _world.Contents.OnSaved(Disk, saved.Snapshot);
         bool isAtEase = !IsRotten && !Faults.HasFailedRead && !_hasBeenTight && _plan.Disk.CapacityBytes == long.MaxValue;
         bool hasOlder = !Running.Raft.Snapshot.IsNone && Running.Raft.Snapshot.Last != saved.Snapshot.Last;
-        if (isAtEase && hasOlder && _plan.Disk.SnapshotsRetained > 1 && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
+        if (saved.IsCheckpoint) _world.Contents.Add(Quantity.Checkpoints);
+        if (isAtEase && hasOlder && !saved.IsCheckpoint && _plan.Disk.SnapshotsRetained > 1 && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
             throw new ViolationException($"SNAP {Id} has room, and keeps no older snapshot to fall back on");
         _world.OnMoment(this, Moment.Saved);
         if (saved.Snapshot.Last.Index > Running.Raft.DurableIndex) _world.OnMoment(this, Moment.Outrun);
@@ -234,6 +237,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public void OnSnapshotResult()
     {
         long applied = Running.AppliedIndex;
+        bool wasDamaged = Pages?.Store.Damage is not null;
         SnapshotResult result = _snapshots.TakeResult();
         _isDropDue |= result is SnapshotResult.Saved or SnapshotResult.Received;
         if (result is SnapshotResult.Received) SnapshotsReceived++;
@@ -246,7 +250,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         // What it does not take over it has not promised anything about.
         if (result is SnapshotResult.Received received && Running.Raft.Snapshot == received.Snapshot)
             Home.Checker.OnSnapshot(Position, Id, received.Snapshot, isOwn: false);
-        if (Running.AppliedIndex != applied && !HasGoneWrong && !LacksData) JudgeRestored();
+        bool isMended = wasDamaged && Pages!.Store.Damage is null && result is SnapshotResult.Received;
+        if (isMended) _world.Contents.Add(Quantity.MendedStates);
+        if ((Running.AppliedIndex != applied || isMended) && !HasGoneWrong && !LacksData) JudgeRestored();
         if (Running.AppliedIndex != applied) _world.OnMoment(this, Moment.Restored);
         OnInput();
     }
@@ -365,7 +371,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
         // A read of a wrong state that is not known to be wrong yet says nothing against the other nodes.
         if (status != ReadStatus.Ready) _world.Answer(this, (long)token, new Answer { ReadStatus = status });
-        else if (HasGoneWrong) _world.LoseAnswer((long)token);
+        else if (HasGoneWrong || !ReadsFromPages(Encoding.UTF8.GetBytes(_world.RequestOf((long)token).Key))) _world.LoseAnswer((long)token);
         else AnswerRead((long)token, appliedIndex);
     }
 
@@ -422,6 +428,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case MachineHalted halted:
                 OnHalted(halted);
                 break;
+            case PagesDamaged { Damage: { } damage } when !MayMeetDamage:
+                throw new ViolationException($"PAGE {Id} reports damage where there is none: {damage}");
             case MachineResumed:
                 _world.Contents.Add(Quantity.ResumedMachines);
                 break;
@@ -473,7 +481,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     private void CheckWakefulness()
     {
         if (_pumpScheduled) return;
-        if (Running.AppliedIndex < Running.Raft.CommitIndex)
+        if (Running.AppliedIndex < Running.Raft.CommitIndex && !Running.WaitsForValues)
             throw new ViolationException($"LIVE {Id} sleeps at applied index {Running.AppliedIndex}, with {Running.Raft.CommitIndex} entries committed");
         if (!Running.Raft.Effects.IsEmpty) throw new ViolationException($"LIVE {Id} sleeps with something decided that has not been carried out");
     }

@@ -7,6 +7,7 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -23,6 +24,7 @@ using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Disks;
 using DEngine.Simulation.World.Network;
 using DEngine.Storage.Identity;
+using DEngine.Storage.Pages;
 using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
 using DEngine.Testing.Disk;
@@ -68,6 +70,7 @@ internal sealed partial class SimulatedNode
     private bool _mayBeTorn;
     private bool _mayHaveDropped;
     private readonly MachineNote _machineNote = new();
+    private readonly HashSet<long> _hitPages = [];
 
     public SimulatedNode(SimulatedWorld world, RunPlan plan, int position)
     {
@@ -99,6 +102,11 @@ internal sealed partial class SimulatedNode
     public SimulatedDiskWorker DiskWorker => _worker;
 
     public SimulatedSnapshotWorker SnapshotWorker => _snapshots;
+
+    /// <summary>Null: the store of this life, or of the last, has no pages.</summary>
+    public SimulatedPages? Pages { get; private set; }
+
+    private PageOptions PageOptions => _plan.Pages.ToOptions(_plan.Disk, _plan.TreeFill);
 
     public TurningPoints Turns { get; } = new();
 
@@ -182,7 +190,13 @@ internal sealed partial class SimulatedNode
         _effectsUntilCrash = long.MaxValue;
         _passes.AsSpan().Clear();
         (_wasLogHurt, _readsReported, Faults.FailedReads) = (false, 0, 0);
-        _store = new OnceOnlyStore(Id, _plan.TreeFill);
+        bool hasPages = _plan.Pages.PageBytes > 0 && Program.Level == FeatureLevel.Newest && !_draws.Of(Concern.Pages, Position, Life).Chance(_plan.Pages.InMemory);
+        _hitPages.IntersectWith(PageCopies.In(Disk).Concat(new NamedPages(Disk).All));
+
+        // A store without pages reads every value at its start, and the oracle knows only what one with pages reads.
+        hasPages |= _hitPages.Count > 0;
+        Pages = hasPages ? new SimulatedPages(Id, Disk, PageOptions, _hitPages) : null;
+        _store = new OnceOnlyStore(Id, _plan.TreeFill, Pages);
         _conduct = null;
         Faults.Syncs = new SyncChecker(Id, _plan.Disk.PortionBytes);
         Faults.Files = null;
@@ -193,7 +207,8 @@ internal sealed partial class SimulatedNode
         _truth = _truth with { Harm = judge?.Harm ?? default };
         _truth = _truth with { Identity = life.Directory };
         var log = new WriteAheadLog(Disk, LogOptions() with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
-        var files = new SnapshotFiles(Disk) { ReserveBytes = _plan.Disk.ReserveBytes, PortionBytes = _plan.Disk.PortionBytes };
+        var snapshots = new SnapshotFiles(Disk) { ReserveBytes = _plan.Disk.ReserveBytes, PortionBytes = _plan.Disk.PortionBytes };
+        var files = new PagedSnapshots(snapshots, Pages?.Files ?? new PageFiles(Disk, new DiskPageReads(Disk), PageOptions), Pages?.Store);
         IStateMachine machine = MachineOver(_store);
         string? part = Disk.Shown().Where(name => name.EndsWith(".part", StringComparison.Ordinal)).Max(StringComparer.Ordinal);
         long operations = Disk.OperationCount;
@@ -218,6 +233,8 @@ internal sealed partial class SimulatedNode
         NodeStart start = recovery.Begin(Id, membership, OptionsOfProgram(), machine, life.Stamp with { Logins = _world.Administrators.RememberedBy(life.Directory) }) with { Listed = _world.FileOf(this) };
         _worker.Start(watched);
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
+        Pages?.Copies.CopyNew();
+        Pages?.HasStarted = true;
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
         _conduct = new ConductChecker(
             Node, _plan.OptionsOf(Position), this, reads, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.Rotten.WasHit(last), Now);
@@ -235,6 +252,7 @@ internal sealed partial class SimulatedNode
     /// </summary>
     public void Crash(Unsynced unsynced)
     {
+        Pages?.FinishBackups();
         DiskFaultStep? failure = Faults.TakeFailure();
         Faults.Misdirected = null;
         _mayBeTorn |= unsynced == Unsynced.Shuffled || Durable.IsWriting;
@@ -283,6 +301,7 @@ internal sealed partial class SimulatedNode
         _effectsUntilCrash = long.MaxValue;
         _slowness = 1;
         Faults.Disarm();
+        Pages?.FinishBackups();
         Hang(DiskPart.Whole, TimeSpan.Zero);
         PausedUntil = TimeSpan.Zero;
     }

@@ -12,6 +12,7 @@ using DEngine.Simulation.World;
 using DEngine.Simulation.World.Disks;
 using DEngine.Simulation.World.Nodes;
 using DEngine.Storage.Identity;
+using DEngine.Storage.Pages;
 using DEngine.Storage.Snapshots;
 using DEngine.Storage.Wal;
 using DEngine.Storage.Wal.Format;
@@ -88,7 +89,9 @@ internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
         copy.CapacityBytes = long.MaxValue;
         if (life.Directory != node.Identity || life.InLog == 0) throw new ViolationException($"IDN {node.Id} would start as {life}, on {node.Identity}");
         var log = new WriteAheadLog(copy, (options ?? node.LogOptionsForCopy()) with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
-        NodeRecovery found = NodeRecovery.Read(log, new SnapshotFiles(copy), new OnceOnlyStore(node.Id, plan.TreeFill), plan.Node.Sessions);
+        var pages = new SimulatedPages(node.Id, copy, new PageOptions { Fill = plan.TreeFill }, hit: []);
+        var snapshots = new PagedSnapshots(new SnapshotFiles(copy), pages.Files, pages.Store);
+        NodeRecovery found = NodeRecovery.Read(log, snapshots, new OnceOnlyStore(node.Id, plan.TreeFill, pages), plan.Node.Sessions);
         found.Restore?.Dispose();
         DirectoryIdentity.OnLogOpened(copy);
         return found;

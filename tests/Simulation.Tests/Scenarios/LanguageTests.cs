@@ -80,7 +80,7 @@ public sealed partial class LanguageTests
 
         // A budget and the transfer of a state machine's state cannot be made by hand.
         Assert.Equal(
-            [MessageKind.MemoryNotice, MessageKind.StateRequest, MessageKind.StateChunk],
+            [MessageKind.MemoryNotice, MessageKind.StateWanted, MessageKind.StateRequest, MessageKind.StateChunk],
             Enum.GetValues<MessageKind>().Where(kind => kind < MessageKind.ClientCommand).Except(FrameText.Fields.Keys));
         Assert.Empty(Enum.GetValues<DirectoryPart>().Except(needed.OfType<PartLossStep>().Select(loss => loss.Part)));
     }

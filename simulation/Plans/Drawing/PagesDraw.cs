@@ -1,0 +1,36 @@
+using DEngine.Core.Scrub;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Plans.Drawing;
+
+/// <summary>Draws in which runs the store has pages. They reach feature level 0.3, and their old programs may be release 0.2.0.</summary>
+internal static class PagesDraw
+{
+    private const double Share = 0.5, RotShare = 0.3;
+
+    public static RunPlan Draw(RunPlan plan)
+    {
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Pages);
+
+        // A wrong effect is put in by a restore on the loop.
+        if (!random.Chance(Share) || !plan.Node.Snapshots.IsEnabled || plan.Faults.WeightOf(FaultKind.WrongEffect) > 0) return plan;
+        int pageBytes = (plan.Workload is { KeyCount: > 50 } or { ValueLengthMax: > 100_000 } ? 4096 : 128) << (int)random.Next(6);
+
+        if (plan.NodeCount > 1 && !plan.Faults.SparesProcesses && random.Chance(RotShare)) plan = WithRot(plan, ref random);
+        return plan with
+        {
+            Pages = new PagePlan(pageBytes, CacheBytes: random.Chance(0.5) ? 0 : 256 << (int)random.Next(6), InMemory: random.Chance(0.25) ? 0.3 : 0),
+            OldLevel = random.Chance(0.6) ? FeatureLevel.Second : FeatureLevel.First,
+            Faults = plan is { IsForming: false, Faults.Updates: Updates.None } ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults,
+        };
+    }
+
+    /// <summary>Readers and the scrub find damage only if the node runs on with it, and has values in pages.</summary>
+    private static RunPlan WithRot(RunPlan plan, ref DeterministicRandom random) => plan with
+    {
+        Node = plan.Node with { Snapshots = plan.Node.Snapshots with { EntriesMax = Math.Min(plan.Node.Snapshots.EntriesMax, 30) } },
+        Disk = plan.Disk with { Scrub = plan.Disk.Scrub ?? new ScrubLimits(200_000, plan.Node.Raft.ElectionTimeoutMin, 2000) },
+        Faults = plan.Faults.With(FaultKind.BitRot, (int)random.Between(5, 30)) with { RotsAgain = false },
+    };
+}

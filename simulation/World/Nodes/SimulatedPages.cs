@@ -1,0 +1,125 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.World.Disks;
+using DEngine.Storage.Pages;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.World.Nodes;
+
+/// <summary>The paged store of one life of a node, and what is promised of it (K6, K7).</summary>
+internal sealed class SimulatedPages : IPageReads
+{
+    private readonly NodeId _node;
+    private readonly SimulatedDisk _disk;
+    private readonly DiskPageReads _reads;
+    private readonly HashSet<long> _hit;
+    private bool _isFaultless;
+
+    /// <param name="node">For messages.</param>
+    /// <param name="disk">The node's.</param>
+    /// <param name="options">The sizes.</param>
+    /// <param name="hit">The pages that a fault has struck, which the node may fail to read.</param>
+    public SimulatedPages(NodeId node, SimulatedDisk disk, PageOptions options, HashSet<long> hit)
+    {
+        (_node, _disk, _reads, _hit) = (node, disk, new DiskPageReads(disk), hit);
+        Files = new PageFiles(disk, this, options);
+        Store = new PagedStore(Files);
+        Copies = new PageCopies(disk);
+    }
+
+    public PageFiles Files { get; }
+
+    public PagedStore Store { get; }
+
+    public PageCopies Copies { get; }
+
+    /// <summary>Each writes a backup out whose capture pins pages.</summary>
+    public List<Action> Backups { get; } = [];
+
+    /// <summary>The loop is in a pass, and must not wait for a disk.</summary>
+    public bool IsOnLoop { get; set; }
+
+    /// <summary>The node has started: a page that is missing from now on has been deleted too early.</summary>
+    public bool HasStarted { get; set; }
+
+    public int Read(long page, long offset, Span<byte> bytes)
+    {
+        if (IsOnLoop) throw new ViolationException($"PAGE {_node} reads a page on its loop");
+        if (HasStarted && !_hit.Contains(page) && !_disk.Shown().Contains(PageName.Of(page))) throw new ViolationException($"PAGE {_node} has deleted page {page}, and a reader needs it");
+        return _isFaultless ? Copies.Read(page, offset, bytes) : _reads.Read(page, offset, bytes);
+    }
+
+    /// <summary>Its reads meet no fault and no damage. They still need their files.</summary>
+    public T WithoutFaults<T>(Func<T> read)
+    {
+        (bool wasOnLoop, IsOnLoop, _isFaultless) = (IsOnLoop, false, true);
+        T result = read();
+        (IsOnLoop, _isFaultless) = (wasOnLoop, false);
+        return result;
+    }
+
+    /// <summary>When the process ends, or the faults do.</summary>
+    public void FinishBackups()
+    {
+        Backups.ForEach(write => write());
+        Backups.Clear();
+    }
+
+    /// <summary>A caller's thread reads a key of the newest state from the disk.</summary>
+    /// <returns>False: the value is damaged, and the caller gets an error.</returns>
+    public bool TryRead(ReadOnlySpan<byte> key, out KeyValueRecord? record)
+    {
+        (bool wasOnLoop, IsOnLoop) = (IsOnLoop, false);
+        try
+        {
+            _ = Store.TryGet(key, out record);
+            return true;
+        }
+        catch (StorageDamagedException)
+        {
+            record = null;
+            return false;
+        }
+        finally
+        {
+            IsOnLoop = wasOnLoop;
+        }
+    }
+
+    /// <summary>Where one of the values begins that are in pages and alive; null: there is none.</summary>
+    public (string File, long Offset)? LocateValue(long which)
+    {
+        PagePlace[] places = [.. Store.Volume.Pages.SelectMany(StoredIn).Select(PagePlace.Of)];
+        return places.Length > 0 && places[which % places.Length] is var place ? (PageName.Of(place.Key), place.Offset + sizeof(uint)) : null;
+    }
+
+    /// <summary>Whether a value that is alive lies in more than one flipped bit, or in a file that is gone.</summary>
+    public bool HasLostValue() => _hit.Count > 0 && Store.Volume.Pages.Exists(page => _hit.Contains(page.Number) && WrongBitsIn(page) > 1);
+
+    /// <returns>A page of the state in which something alive is damaged; empty: none.</returns>
+    public string FindRot() => Store.Volume.Pages.Find(page => WrongBitsIn(page) > 0) is { } rotten ? PageName.Of(rotten.Number) : "";
+
+    /// <returns>What is on the disk of a node at peace, and of no use; empty: nothing.</returns>
+    public string FindLeftovers(bool isLeader)
+    {
+        HashSet<long> needed = [.. Store.Volume.Pages.Select(page => page.Number), .. new Oracle.NamedPages(_disk).All];
+        if (PageCopies.In(_disk).FirstOrDefault(page => !needed.Contains(page)) is > 0 and var unneeded) return $"keeps page {unneeded}, which neither its state nor a checkpoint names";
+        return !isLeader && _disk.Shown().FirstOrDefault(PageName.IsScratch) is { } scratch ? $"keeps {scratch}, and does not lead" : "";
+    }
+
+    private static IEnumerable<KeyValueRecord> StoredIn(Page page) => page.Records.OfType<KeyValueRecord>().Where(record => record.ValueLength > KeyValueRecord.ResidentBytesMax);
+
+    /// <summary>The most that any value of it has, or its summary if that has one at all.</summary>
+    private int WrongBitsIn(Page page)
+    {
+        string name = PageName.Of(page.Number);
+        if (!_disk.Shown().Contains(name)) return int.MaxValue;
+        IReadOnlyDictionary<long, byte> flips = _disk.FlipsOf(name);
+        int Count(long from, long length) => flips.Where(flip => flip.Key >= from && flip.Key < from + length).Sum(flip => System.Numerics.BitOperations.PopCount(flip.Value));
+        return StoredIn(page)
+            .Select(record => Count(PagePlace.Of(record).Offset + sizeof(uint), record.ValueLength) is > 0 and var bits ? bits + Count(PagePlace.Of(record).Offset, sizeof(uint)) : 0)
+            .Append(Math.Min(1, Count(page.Head.SummaryOffset, page.Head.SummaryLength))).Max();
+    }
+}

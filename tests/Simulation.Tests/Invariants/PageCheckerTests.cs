@@ -1,0 +1,45 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Simulation.World.Disks;
+using DEngine.Simulation.World.Nodes;
+using DEngine.Storage.Pages;
+using DEngine.Testing.Disk;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+public sealed class PageCheckerTests
+{
+    private const string Paged = "wait 50ms; upgrade n1; c0 put x 1 length 200; until c0 ok; snapshot n1; wait 100ms";
+
+    [Fact]
+    public void A_page_is_there_for_its_readers_and_is_not_read_on_the_loop()
+    {
+        var node = new Stage(Paged, "pages 128")[1];
+        SimulatedPages pages = node.Pages!;
+        Assert.True(pages.TryRead("x"u8, out _));
+
+        pages.IsOnLoop = true;
+        Red("PAGE", "on its loop", () => pages.Read(1, 0, new byte[1]));
+        pages.IsOnLoop = false;
+        node.Disk.Delete(PageName.Of(1));
+        Red("PAGE", "a reader needs it", () => pages.TryRead("x"u8, out _));
+    }
+
+    [Fact]
+    public void A_value_that_has_left_memory_is_in_a_page()
+    {
+        var copies = new PageCopies(new SimulatedDisk());
+        Red("PAGE", "is in no page", () => copies.Load(KeyValueRecord.Evicted("x"u8, 99, new RecordFacts(1, 1, 1, 0), step: 0, digest: 0)));
+    }
+
+    [Fact]
+    public void No_page_is_left_that_nothing_names()
+    {
+        var node = new Stage(Paged, "pages 128")[1];
+        Assert.Empty(node.Pages!.FindLeftovers(isLeader: true));
+
+        node.Disk.Create(PageName.Of(99)).Dispose();
+
+        Assert.Contains("keeps page 99", node.Pages.FindLeftovers(isLeader: true), StringComparison.Ordinal);
+    }
+}
