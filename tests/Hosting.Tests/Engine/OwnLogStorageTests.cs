@@ -20,7 +20,7 @@ public sealed class OwnLogStorageTests
 
         await cluster.StartNodeAsync(3);
         await cluster.WaitForLeaderAsync();
-        Assert.True(cluster[3].Metrics.SnapshotIndex > 50);
+        await EngineCluster.UntilAsync(() => cluster[3].Metrics.SnapshotIndex > 50);
         for (uint node = 1; node <= 3; node++) await cluster.StopNodeAsync(node);
         for (uint node = 1; node <= 3; node++) await cluster.StartNodeAsync(node);
         await cluster.WaitForLeaderAsync();
