@@ -47,7 +47,7 @@ internal sealed class Meter(int version) : IVersionedStateMachine
     public (ulong Sum, bool IsTainted) Published => _published;
 
     public void Arm(ref DeterministicRandom random) =>
-        (_mishap, _commandsToMishap) = (random.Chance(0.3) ? (Mishap)(1 + random.Next(4)) : Mishap.None, 1 + (int)random.Next(20));
+        (_mishap, _commandsToMishap) = (random.Chance(0.5) ? (Mishap)(1 + random.Next(4)) : Mishap.None, 1 + (int)random.Next(20));
 
     public bool CanApply(ReadOnlySpan<byte> command) => command is not [NewCommand] || version >= 2;
 
