@@ -40,7 +40,7 @@ internal static class FigureTable
         if (smallKeys == 0) return;
         Console.WriteLine();
         Console.WriteLine($"Memory for each key is the growth of RssAnon from {KeyMemoryRun.Few(smallKeys):N0} to {smallKeys:N0} keys, over the keys added.");
-        Console.WriteLine($"It includes the key, garbage, and as much of the value's {Records.SmallValueBytes} bytes as is cached or resident.");
+        Console.WriteLine($"It includes the key, garbage, and as much of the value's {Records.SmallValueBytes} bytes as is cached. DEngine writes a checkpoint after 2 MiB of log here.");
     }
 
     private static string Text(double? value) => value switch { null => "", 0 => "0", < 0 => $"-{Spread.Text(-value.Value)}", _ => Spread.Text(value.Value) };

@@ -8,6 +8,9 @@ namespace DEngine.Bench.Large;
 /// </summary>
 internal static class KeyMemoryRun
 {
+    /// <summary>The default leaves up to 270,000 of these values in the log and in memory, and another number at each count.</summary>
+    public const string ShortLog = "raft.snapshot.max_log_bytes_before_snapshot=2097152";
+
     /// <summary>For a snapshot or checkpoint that the last writes have begun.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(2);
 

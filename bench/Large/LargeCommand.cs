@@ -58,7 +58,8 @@ internal static class LargeCommand
             var figures = new NodeFigures(product.Name);
             columns.Add(figures);
             await SingleNodeRun.RunAsync(product, options.DataMb, data, figures, cancellationToken);
-            if (options.SmallKeys > 0) await KeyMemoryRun.RunAsync(product, options.SmallKeys, data, figures, cancellationToken);
+            Product shortLogged = product is ServerProduct ? (options with { Settings = [KeyMemoryRun.ShortLog, .. options.Settings] }).Server : product;
+            if (options.SmallKeys > 0) await KeyMemoryRun.RunAsync(shortLogged, options.SmallKeys, data, figures, cancellationToken);
         }
 
         FigureTable.Write(columns, options.SmallKeys);

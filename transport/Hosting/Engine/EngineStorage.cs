@@ -111,6 +111,7 @@ internal sealed class EngineStorage : IDisposable
             NodeRecovery found = NodeRecovery.Read(
                 storage.Log, storage.Snapshots, storage.StateMachine, EngineSettings.ToNode(options).Sessions, IsOnlyVoter(options.Cluster));
             storage.Recovery = storage.Life.IsRepaired ? found with { Storage = found.Storage with { Repairs = found.Storage.Repairs + 1 } } : found;
+            if (services.OwnsProcess && storage._pages is not null) ReturnGarbage();
             return storage;
         }
         catch
@@ -157,6 +158,13 @@ internal sealed class EngineStorage : IDisposable
         if (_logins is not { } logins || logins == _rememberedLogins) return;
         DirectoryIdentity.Remember(_disk, logins.Value);
         _rememberedLogins = logins;
+    }
+
+    /// <summary>Building a large index leaves more garbage than the index takes. Only now, before the node has peers or callers, does a pause cost nothing but its time.</summary>
+    private static void ReturnGarbage()
+    {
+        const long HeapBytesMin = 32 << 20;
+        if (GC.GetTotalMemory(forceFullCollection: false) > HeapBytesMin) GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
     }
 
     /// <summary>Before anything in the directory is used (Z8). A directory of release 0.1.0-preview is migrated first.</summary>
