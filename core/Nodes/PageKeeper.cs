@@ -28,6 +28,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     private const int HandOverInterval = 30;
 
     private readonly Func<TreeView> _live = () => store.Engine.Keys.Live.Present;
+    private readonly Func<KeyValueRecord, KeyValueRecord?> _inMemory = record => record.TryCopy() ?? store.Engine.Keys.Values.FindCached(record)?.TryCopy();
     private ValueFetch? _fetch;
 
     /// <summary>The state in which the next entry needs a damaged value; null: there is none.</summary>
@@ -46,11 +47,11 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     private bool HasPeers => raft.Membership.Voters.ToArray().Any(voter => voter != raft.Id && !raft.Membership.IsWitness(voter));
 
     /// <summary>Whether all values that the next entry reads are held in memory.</summary>
-    public bool MayApply(in Entry entry) => !IsWaiting && store.Engine.Held.TryGather(entry, _live, static record => record.TryCopy());
+    public bool MayApply(in Entry entry) => !IsWaiting && store.Engine.Held.TryGather(entry, _live, _inMemory);
 
     /// <summary>Whether a command may read a value that a lone node knows it has lost. Once committed, it would stop that node for good.</summary>
     public bool NeedsLostValue(ReadOnlySpan<byte> payload) => raft.IsStateDamaged && !HasPeers && HeldValues.KeysReadBy(payload) is [_, ..] read
-        && store.Lost.Any(lost => read.Exists(keys => keys.Contains(lost.KeyBytes)) && store.Engine.Keys.Live.Find(lost.KeyBytes) == lost);
+        && store.Lost.Any(lost => read.Exists(keys => keys.Contains(lost.KeyBytes)) && SameVersion.Instance.Equals(store.Engine.Keys.Live.Find(lost.KeyBytes), lost));
 
     /// <summary>After a run that has ended before an entry that <see cref="MayApply"/> has refused, and has been published.</summary>
     /// <param name="index">Of that entry.</param>
@@ -90,6 +91,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
             if (store.BeginSweep() is { } sweep) ports.Snapshots.Submit(new SnapshotRequest.ForStore(sweep));
         }
 
+        store.PackAtRest();
         string? damage = store.Damage;
 
         // The state has been replaced, or the value could be read after all.

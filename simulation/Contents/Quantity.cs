@@ -131,6 +131,9 @@ internal enum Quantity : byte
 
     Checkpoints,
 
+    /// <summary>The most versions that a node's index has had as rows at a checkpoint.</summary>
+    PackedVersions,
+
     /// <summary>Entries that have waited for values from pages.</summary>
     ValueFetches,
 

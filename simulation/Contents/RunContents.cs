@@ -47,6 +47,14 @@ internal sealed class RunContents
         Reach(Quantity.SessionPieces, pieces);
     }
 
+    public void OnCheckpoint(TreeNode index)
+    {
+        Add(Quantity.Checkpoints);
+        Reach(Quantity.PackedVersions, PackedIn(index));
+
+        static int PackedIn(TreeNode node) => node is BranchNode branch ? branch.Children.ToArray().Sum(PackedIn) : ((LeafNode)node).Objects.ToArray().Count(record => record is null);
+    }
+
     public void OnStoreJob(StoreJob job)
     {
         if (job is ValueFetch) Add(Quantity.ValueFetches);

@@ -38,11 +38,10 @@ internal sealed class CheckpointLoad(PageFiles files, PagedStore? store) : IPage
         var volume = new PageVolume(files);
         try
         {
-            foreach (ListedPage listed in Manifest.Pages) volume.Adopt(PageReader.Open(files.Reads, listed));
             var piece = new ArrayBufferWriter<byte>();
-            foreach ((KeyValueRecord record, bool isChange) in PagedRestore.InOrder(volume.Pages, Manifest.FirstRevision))
+            foreach (KeyValueRecord record in Manifest.Pages.SelectMany(volume.Adopt))
             {
-                StoreItem kind = !isChange ? StoreItem.Base : record.IsTombstone ? StoreItem.Delete : StoreItem.Put;
+                StoreItem kind = record.ModifyRevision < Manifest.FirstRevision ? StoreItem.Base : record.IsTombstone ? StoreItem.Delete : StoreItem.Put;
                 piece.ResetWrittenCount();
                 piece.Write(StoreCapture.Mark);
                 StoreCapture.WriteVersion(new FieldWriter(piece).Byte((byte)kind), kind, volume.LoadOnce(record));

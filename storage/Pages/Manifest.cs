@@ -1,5 +1,4 @@
 using System.Buffers;
-using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Storage.Pages;
@@ -9,7 +8,7 @@ internal sealed class Manifest
 {
     private bool _hasBegun;
 
-    /// <summary>Of the oldest change that history keeps. The versions from it on lie in the pages in the order in which they were made.</summary>
+    /// <summary>Of the oldest change that history keeps. The versions from it on are its changes, in the order of the pages.</summary>
     public long FirstRevision { get; private set; }
 
     public List<ListedPage> Pages { get; } = [];
@@ -23,7 +22,7 @@ internal sealed class Manifest
         {
             piece.ResetWrittenCount();
             (long number, long offset, int length, uint checksum, ulong hash) = page.Head;
-            new FieldWriter(piece).Number(number).Number(offset).Number(length).Number(checksum).Number((long)hash).Number(page.Records.Length).Bytes(BitsOf(page))
+            new FieldWriter(piece).Number(number).Number(offset).Number(length).Number(checksum).Number((long)hash).Number(page.Slots).Bytes(BitsOf(page))
                 .Flags(hasLost(page));
             yield return piece.WrittenSpan.ToArray();
         }
@@ -41,19 +40,18 @@ internal sealed class Manifest
     private static ListedPage ReadPage(FieldReader fields)
     {
         var head = new PageHead(fields.Number(min: 1), fields.Number(min: 0), (int)fields.Number(0, int.MaxValue), (uint)fields.Number(0, uint.MaxValue), (ulong)fields.Number());
-        var page = new ListedPage(head, (int)fields.Number(1, PagePlace.SlotsMax), fields.Bytes(), fields.Flags(1)[0]);
+        var page = new ListedPage(head, (int)fields.Number(1, Page.SlotsMax), fields.Bytes(), fields.Flags(1)[0]);
         fields.Require(page.Alive.IsEmpty || page.Alive.Length == (page.Slots + 7) / 8);
         return page;
     }
 
     private static byte[] BitsOf(Page page)
     {
-        KeyValueRecord?[] records = page.Records;
-        if (page.LiveCount == records.Length) return [];
-        byte[] bits = new byte[(records.Length + 7) / 8];
-        for (int slot = 0; slot < records.Length; slot++)
+        if (page.LiveCount == page.Slots) return [];
+        byte[] bits = new byte[(page.Slots + 7) / 8];
+        for (int slot = 0; slot < page.Slots; slot++)
         {
-            if (records[slot] is not null) bits[slot / 8] |= (byte)(1 << (slot % 8));
+            if (page.IsAlive(slot)) bits[slot / 8] |= (byte)(1 << (slot % 8));
         }
 
         return bits;

@@ -1,27 +1,39 @@
+using System.Collections;
 using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// A file of versions that never changes (docs/snapshot-format.md): their values, then a summary of all else. It is a part of the index too, for it knows which
-/// of its versions are alive. The snapshots' thread, but for what readers set when they meet damage.
+/// A file of versions that never changes (docs/snapshot-format.md): their values, then a summary of all else, in order of address. Memory has where each value
+/// begins, and which versions are alive. The snapshots' thread; once it is filled, any thread may look a value up, cache it, or note damage.
 /// </summary>
-/// <param name="head">What a checkpoint says of the file.</param>
+/// <param name="number">In the file's name.</param>
 /// <param name="slots">How many versions it holds.</param>
-internal sealed class Page(PageHead head, int slots)
+internal sealed class Page(long number, int slots)
 {
+    public const int SlotsMax = 1 << 18;
+
     /// <summary>About what a version takes in the summary beside its key.</summary>
     private const int EntryBytes = 24;
 
+    private readonly int[] _offsets = new int[slots + 1];
+    private readonly BitArray _alive = new(slots);
+
+    /// <summary>Null: they have no gaps.</summary>
+    private long[]? _addresses;
+    private KeyValueRecord?[]? _cached;
+    private int _filled;
     private volatile bool _isFlawed;
     private volatile string? _damage;
 
-    public PageHead Head => head;
+    /// <summary>What a checkpoint says of the file.</summary>
+    public PageHead Head { get; set; }
 
-    public long Number => head.Number;
+    public long Number => number;
 
-    /// <summary>In the order of the file; null: that version is dead.</summary>
-    public KeyValueRecord?[] Records { get; } = new KeyValueRecord?[slots];
+    public int Slots => slots;
+
+    public long FirstAddress { get; private set; }
 
     public int LiveCount { get; private set; }
 
@@ -29,8 +41,6 @@ internal sealed class Page(PageHead head, int slots)
 
     /// <summary>Of all that it holds, in the measure of <see cref="LiveBytes"/>.</summary>
     public long Bytes { get; private set; }
-
-    public long NewestRevision { get; private set; }
 
     public long OldestRevision { get; private set; } = long.MaxValue;
 
@@ -50,21 +60,43 @@ internal sealed class Page(PageHead head, int slots)
 
     public static long BytesOf(KeyValueRecord record) => EntryBytes + record.KeyLength + (long)record.ValueLength;
 
-    /// <summary>The page becomes the place of a version.</summary>
-    public void Add(int slot, long offset, KeyValueRecord record)
+    /// <summary>Fills the next slot.</summary>
+    public void Add(KeyValueRecord record, bool isAlive = true)
     {
-        Records[slot] = record;
-        (LiveCount, LiveBytes, NewestRevision) = (LiveCount + 1, LiveBytes + BytesOf(record), Math.Max(NewestRevision, record.ModifyRevision));
-        (Bytes, OldestRevision) = (Bytes + BytesOf(record), Math.Min(OldestRevision, record.ModifyRevision));
-        record.Place = new PagePlace(PagePlace.KeyOf(Number), slot, offset).Packed;
+        int slot = _filled++;
+        if (slot == 0) FirstAddress = record.Address;
+        if (_addresses is null && record.Address != FirstAddress + slot) _addresses = [.. Enumerable.Range(0, slots).Select(at => FirstAddress + at)];
+        _addresses?[slot] = record.Address;
+        _offsets[slot + 1] = _offsets[slot] + PageWriter.StoredBytesOf(record);
+        Bytes += BytesOf(record);
+        if (!isAlive) return;
+        _alive[slot] = true;
+        (LiveCount, LiveBytes, OldestRevision) = (LiveCount + 1, LiveBytes + BytesOf(record), Math.Min(OldestRevision, record.ModifyRevision));
     }
 
-    public void AddDead(int keyLength, int valueLength) => Bytes += EntryBytes + keyLength + (long)valueLength;
+    /// <param name="slot">Of a version that has died.</param>
+    /// <param name="bytes">Its <see cref="BytesOf"/>.</param>
+    public void Remove(int slot, long bytes) => (_alive[slot], LiveCount, LiveBytes) = (false, LiveCount - 1, LiveBytes - bytes);
 
-    public void Remove(int slot)
+    public bool IsAlive(int slot) => _alive[slot];
+
+    public bool HasAlive(long address) => SlotOf(address) is >= 0 and var slot && _alive[slot];
+
+    public long AddressOf(int slot) => _addresses?[slot] ?? (FirstAddress + slot);
+
+    /// <returns>Below 0: the file does not have that version.</returns>
+    public int SlotOf(long address) => address < FirstAddress || address > AddressOf(slots - 1) ? -1
+        : _addresses is null ? (int)(address - FirstAddress) : Array.BinarySearch(_addresses, address);
+
+    /// <summary>Of the value's checksum in the file. The value ends where the next slot's begins.</summary>
+    public int OffsetOf(int slot) => _offsets[slot];
+
+    /// <summary>The object that had the version's value when it was cached. It is a hint, so threads that race may lose one.</summary>
+    public KeyValueRecord? CachedAt(int slot) => _cached?[slot];
+
+    public void SetCached(int slot, KeyValueRecord? record)
     {
-        (LiveCount, LiveBytes) = (LiveCount - 1, LiveBytes - BytesOf(Records[slot]!));
-        Records[slot] = null;
+        if (record is not null || _cached is not null) Volatile.Write(ref (_cached ??= new KeyValueRecord?[slots])[slot], record);
     }
 }
 
@@ -77,26 +109,4 @@ internal sealed class Page(PageHead head, int slots)
 internal readonly record struct PageHead(long Number, long SummaryOffset, int SummaryLength, uint Checksum, ulong Hash)
 {
     public long FileBytes => SummaryOffset + SummaryLength;
-}
-
-/// <summary>A version's address, in one word, so that a reader sees the old one or the new one when the version is moved.</summary>
-/// <param name="Key">The low bits of the page's number, which no other page of the state shares; never 0.</param>
-/// <param name="Slot">Among the page's versions.</param>
-/// <param name="Offset">Of the value's checksum in the file.</param>
-internal readonly record struct PagePlace(int Key, int Slot, long Offset)
-{
-    /// <summary>Of a version that is in no page yet, and of one that has died before it got into one.</summary>
-    public const long Unwritten = 0, Dropped = 1;
-
-    public const int SlotsMax = 1 << SlotBits;
-    public const long OffsetMax = 1L << OffsetBits;
-
-    private const int KeyBits = 20, SlotBits = 18, OffsetBits = 26;
-
-    public long Packed => ((long)Key << (SlotBits + OffsetBits)) | ((long)Slot << OffsetBits) | Offset;
-
-    public static int KeyOf(long number) => (int)number & ((1 << KeyBits) - 1);
-
-    public static PagePlace Of(KeyValueRecord record) => record.Place is var packed
-        ? new((int)(packed >>> (SlotBits + OffsetBits)), (int)(packed >> OffsetBits) & (SlotsMax - 1), packed & (OffsetMax - 1)) : default;
 }

@@ -43,6 +43,9 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     /// <summary>What the checkpoint names that is being written, or may have been.</summary>
     public Manifest? Writing { get; set; }
 
+    /// <summary>For the simulator: a state has taken a page.</summary>
+    public Action<Page>? OnHeld { get; init; }
+
     /// <summary>A start is loading a snapshot.</summary>
     public bool IsStarting { get; set; }
 
@@ -64,10 +67,11 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
 
     public long NextNumber() => _nextNumber++;
 
-    public void Hold(long page)
+    public void Hold(Page page)
     {
-        _holders[page] = _holders.GetValueOrDefault(page) + 1;
-        _unheld.Remove(page);
+        _holders[page.Number] = _holders.GetValueOrDefault(page.Number) + 1;
+        _unheld.Remove(page.Number);
+        OnHeld?.Invoke(page);
     }
 
     /// <summary>A state has given pages up, which its readers may still need.</summary>

@@ -41,31 +41,34 @@ internal static class PageReader
         return !isFlawed || (isRead && TryFlipBack(summary, head.Checksum) && XxHash3.HashToUInt64(summary) == head.Hash) ? summary : null;
     }
 
-    /// <summary>Builds a page with the versions that are alive, and reads no value but the short ones of its summary.</summary>
+    /// <summary>Builds a page and the versions that are alive in it, and reads no value but the short ones of its summary.</summary>
     /// <exception cref="StorageDamagedException">The page is missing, or its summary is damaged.</exception>
-    public static Page Open(IPageReads reads, ListedPage listed)
+    public static (Page Page, List<KeyValueRecord> Alive) Open(IPageReads reads, ListedPage listed, long firstAddress)
     {
         byte[] summary = ReadSummary(reads, listed.Head, out bool isFlawed) ?? throw new StorageDamagedException(
             $"{PageName.Of(listed.Head.Number)} is missing, or damaged behind offset {listed.Head.SummaryOffset}");
-        var page = new Page(listed.Head, listed.Slots) { IsFlawed = isFlawed };
-        var fields = new FieldReader(summary);
-        long offset = 0;
-        for (int slot = 0; slot < listed.Slots; slot++)
+        var page = new Page(listed.Head.Number, listed.Slots) { Head = listed.Head, IsFlawed = isFlawed };
+        List<KeyValueRecord> alive = [];
+        foreach ((int slot, KeyValueRecord record) in Rows(summary, page.Number, page.Slots, slot => firstAddress + slot).Index())
         {
-            ReadOnlySpan<byte> key = fields.Bytes().Span;
-            (long revision, int step, long version) = (fields.Number(min: 1), (int)fields.Number(0, StoreLimits.PartsMax), fields.Number(min: 0));
-            var facts = new RecordFacts(revision - fields.Number(0, revision), revision, version, fields.Number());
-            int length = (int)fields.Number(0, int.MaxValue), stored = PageWriter.StoredBytesOf(length);
-            ReadOnlySpan<byte> rest = fields.Bytes().Span;
-            fields.Require(rest.Length == (stored == 0 ? length : sizeof(ulong)));
-            if (!fields.IsValid) break;
-            if (!listed.IsAlive(slot)) page.AddDead(key.Length, length);
-            else if (stored == 0) page.Add(slot, offset, new KeyValueRecord((byte[])[.. key, .. rest], key.Length, facts) { Step = step });
-            else page.Add(slot, offset, KeyValueRecord.Evicted(key, length, facts, step, BinaryPrimitives.ReadUInt64LittleEndian(rest)));
-            offset += stored;
+            page.Add(record, listed.IsAlive(slot));
+            if (page.IsAlive(slot)) alive.Add(record);
         }
 
-        return fields.IsComplete ? page : throw new InvalidDataException($"The summary of {PageName.Of(page.Number)} cannot be read: another version wrote it.");
+        return (page, alive);
+    }
+
+    /// <summary>The versions of a sound summary, dead or alive.</summary>
+    public static IEnumerable<KeyValueRecord> Rows(byte[] summary, long page, int slots, Func<int, long> addressOf)
+    {
+        var fields = new FieldReader(summary);
+        for (int slot = 0; slot < slots && VersionRow.Read(fields) is { } record; slot++)
+        {
+            record.Address = addressOf(slot);
+            yield return record;
+        }
+
+        if (!fields.IsComplete) throw new InvalidDataException($"The summary of {PageName.Of(page)} cannot be read: another version wrote it.");
     }
 
     private static bool TryRead(IPageReads reads, long page, long offset, Span<byte> bytes)

@@ -5,15 +5,15 @@ using DEngine.Storage.Snapshots;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// Writes the versions that are new since the last save, a page in each step. Then it cleans: what is alive in the emptiest pages moves to new ones. The pages
-/// of history stay where they are, because their order is that of the changes, and all in them is alive.
+/// Writes the versions that are new since the last save, a page in each step. Then it cleans: what is alive in the emptiest page, and in such of its
+/// neighbours as are worth it, moves to a new one in their place.
 /// </summary>
 /// <param name="files">Of the directory.</param>
 /// <param name="volume">Used until this is disposed of.</param>
 /// <param name="notes">Taken with the capture.</param>
-/// <param name="firstRevision">Of the oldest change in the captured state.</param>
+/// <param name="state">The captured one, held.</param>
 /// <param name="snapshotBytes">What the save writes beside the pages.</param>
-internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes notes, long firstRevision, long snapshotBytes) : IPageWriting
+internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes notes, PublishedRoot state, long snapshotBytes) : IPageWriting
 {
     /// <summary>
     /// Dead bytes may be so many sixteenths of the live ones. Under random overwrites a page is then a third alive when it is cleaned, so cleaning writes half
@@ -24,7 +24,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     /// <summary>A save that moves more than so many times what it has written leaves the rest to the next one, for the log waits for it.</summary>
     private const int MovedShareMax = 2, MovedPagesMin = 4;
 
-    /// <summary>Pages below an eighth of the size are put together when there are more than so many.</summary>
+    /// <summary>Pages below an eighth of the size are put together when more than so many of them follow another.</summary>
     private const int SmallPagesMax = 16, SmallShare = 8;
 
     private readonly long _movedBytesMax = (MovedShareMax * (notes.KeptBytes + snapshotBytes)) + (MovedPagesMin * volume.PageBytes);
@@ -43,18 +43,17 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         if (volume.UnwrittenBytes > 0 && !isRoomShort && !HasRoomFor(Math.Min(volume.UnwrittenBytes, volume.PageBytes), files.Options.ReserveBytes))
             throw new DiskFullException("No room for a page beside the log's reserve.");
         if (volume.TryWriteNext() || TryClean(isRoomShort)) return true;
-        volume.RetireEmpty();
 
         // Before the checkpoint names them (K7); also those of a restore, or of a save that failed.
         if (volume.Pages.Count > 0) SnapshotFiles.SyncDirectory(files.Disk);
         return false;
     }
 
-    public IEnumerable<byte[]> Manifest() => Pages.Manifest.Write(firstRevision, volume.Pages, volume.HasLostIn);
+    public IEnumerable<byte[]> Manifest() => Pages.Manifest.Write(state.Changes.FirstRevision, volume.Pages, volume.HasLostIn);
 
     public void Dispose() => volume.Close();
 
-    private static List<KeyValueRecord> AliveIn(IEnumerable<Page> pages) => [.. pages.SelectMany(static page => page.Records).OfType<KeyValueRecord>()];
+    private static double LiveShareOf(Page page) => (double)page.LiveBytes / page.Bytes;
 
     /// <summary>A page that another program has deleted may still be open or cached. No checkpoint is to name it unnoticed.</summary>
     private void MarkMissing()
@@ -67,9 +66,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
 
     private bool TryClean(bool isRoomShort)
     {
-        List<Page> candidates = volume.Pages.FindAll(page => page.LiveCount > 0 && !volume.HasLostIn(page));
-        Page? flawed = candidates.Find(static page => page.IsFlawed);
-        List<Page> victims = flawed is not null ? [flawed] : Victims(candidates.FindAll(page => page.NewestRevision < firstRevision), isRoomShort);
+        List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsFlawed && !volume.HasLostIn(page)) is { } flawed ? [flawed] : Victims(isRoomShort);
         long bytes = victims.Sum(static page => page.LiveBytes);
 
         // Half of a short disk's room stays for the checkpoint, without which nothing that was cleaned comes back.
@@ -83,7 +80,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         try
         {
             _movedBytes += bytes;
-            volume.Move(volume.Pages.IndexOf(victims[0]), AliveIn(victims));
+            volume.Merge(victims, victims.SelectMany(page => PageContents.Of(files.Reads, page, () => state)));
             return true;
         }
         catch (StorageDamagedException)
@@ -97,23 +94,35 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         }
     }
 
-    /// <summary>As many as fit into one new page.</summary>
-    private List<Page> Victims(List<Page> old, bool isRoomShort)
+    /// <summary>Neighbours that fit into one new page.</summary>
+    private List<Page> Victims(bool isRoomShort)
     {
-        long live = volume.Pages.Sum(static page => page.LiveBytes), dead = old.Sum(static page => page.Bytes - page.LiveBytes);
-        long excess = dead - (isRoomShort ? live / 16 * DeadShareOnShortDisk : Math.Max(live / 16 * DeadShare, files.Options.DeadBytesMin));
-        List<Page> small = old.FindAll(page => page.Bytes < volume.PageBytes / SmallShare);
-        IEnumerable<Page> choice = excess > 0 ? old.Where(static page => page.LiveCount < page.Records.Length).OrderBy(static page => (double)page.LiveBytes / page.Bytes)
-            : small.Count > SmallPagesMax ? small : [];
-        List<Page> victims = [];
-        (long bytes, int count) = (0, 0);
-        foreach (Page page in choice)
+        IReadOnlyList<Page> pages = volume.Pages;
+        int[] sound = [.. Enumerable.Range(0, pages.Count).Where(at => !volume.HasLostIn(pages[at]))];
+        long live = pages.Sum(static page => page.LiveBytes), dead = sound.Sum(at => pages[at].Bytes - pages[at].LiveBytes);
+        if (dead > (isRoomShort ? live / 16 * DeadShareOnShortDisk : Math.Max(live / 16 * DeadShare, files.Options.DeadBytesMin)))
+            return Around(sound.MinBy(at => LiveShareOf(pages[at])), page => IsSmall(page) || LiveShareOf(page) < (double)live / (live + dead));
+        int[] followers = Array.FindAll(sound, at => at > 0 && IsSmall(pages[at]) && IsSmall(pages[at - 1]) && !volume.HasLostIn(pages[at - 1]));
+        return followers.Length > SmallPagesMax && Around(followers[^1], IsSmall) is [_, _, ..] small ? small : [];
+    }
+
+    private bool IsSmall(Page page) => page.LiveBytes < volume.PageBytes / SmallShare;
+
+    /// <summary>The page at a position, and on each side those that are worth moving, the emptier side first.</summary>
+    private List<Page> Around(int position, Func<Page, bool> isWorthMoving)
+    {
+        IReadOnlyList<Page> pages = volume.Pages;
+        (int first, int last, long bytes, int count) = (position, position, pages[position].LiveBytes, pages[position].LiveCount);
+        while (Fits(first - 1) || Fits(last + 1))
         {
-            (bytes, count) = (bytes + page.LiveBytes, count + page.LiveCount);
-            if (victims.Count > 0 && (bytes > volume.PageBytes || count > PagePlace.SlotsMax)) break;
-            victims.Add(page);
+            bool takesEarlier = Fits(first - 1) && !(Fits(last + 1) && LiveShareOf(pages[last + 1]) < LiveShareOf(pages[first - 1]));
+            Page taken = pages[takesEarlier ? --first : ++last];
+            (bytes, count) = (bytes + taken.LiveBytes, count + taken.LiveCount);
         }
 
-        return victims;
+        return [.. pages.Take(first..(last + 1))];
+
+        bool Fits(int at) => at >= 0 && at < pages.Count && pages[at] is var page
+            && bytes + page.LiveBytes <= volume.PageBytes && count + page.LiveCount <= Page.SlotsMax && isWorthMoving(page) && !volume.HasLostIn(page);
     }
 }

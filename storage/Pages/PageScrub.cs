@@ -10,34 +10,37 @@ internal sealed class PageScrub(PageFiles files, PagedStore store)
     /// <summary>Pages that are written during the pass are left to the next, or it might never end.</summary>
     private readonly long _lastNumber = store.Volume.Pages.Select(static page => page.Number).Append(0).Max();
     private Page? _page;
-    private int _slot;
+
+    /// <summary>Those of the page that are still to be read; null: none.</summary>
+    private IEnumerator<KeyValueRecord>? _versions;
 
     public ScrubStep Step(int bytesMax)
     {
         PageVolume volume = store.Volume;
-        if (_page is null || _slot == _page.Records.Length || !volume.Pages.Contains(_page))
+        if (_versions is null || !volume.Pages.Contains(_page))
         {
             long after = _page?.Number ?? 0;
-            (_page, _slot) = (volume.Pages.Where(page => page.Number > after && page.Number <= _lastNumber).MinBy(static page => page.Number), 0);
+            (_page, _versions) = (volume.Pages.Where(page => page.Number > after && page.Number <= _lastNumber).MinBy(static page => page.Number), null);
         }
 
         if (_page is not { } page) return ScrubStep.Nothing;
         bool wasFlawed = page.IsFlawed, hasLost = false;
-        using var reads = new OneFile(files.Disk, dropsCache: _slot == 0);
-        long bytes = 0;
-        if (_slot == 0)
-        {
-            _ = PageReader.ReadSummary(reads, page.Head, out bool isFlawed);
-            (page.IsFlawed, bytes) = (page.IsFlawed || isFlawed, page.Head.SummaryLength);
-        }
-
+        using var reads = new OneFile(files.Disk, dropsCache: _versions is null);
+        long bytes = _versions is null ? page.Head.SummaryLength : 0;
+        _versions ??= PageContents.Of(reads, page, () => store.Read(0, static (root, _) => root)).GetEnumerator();
         do
         {
-            if (page.Records[_slot] is not { ValueLength: > KeyValueRecord.ResidentBytesMax } record) continue;
-            bytes += record.ValueLength;
-            hasLost |= !volume.TryVerify(page, record, reads);
+            if (!_versions.MoveNext())
+            {
+                _versions = null;
+            }
+            else if (_versions.Current is { HasLongValue: true } record && page.HasAlive(record.Address))
+            {
+                bytes += record.ValueLength;
+                hasLost |= !volume.TryVerify(page, record, reads);
+            }
         }
-        while (++_slot < page.Records.Length && bytes < bytesMax);
+        while (_versions is not null && bytes < bytesMax);
         if (page.IsFlawed && !hasLost && !volume.HasLostIn(page)) volume.WantsSave = true;
         string repaired = page.IsFlawed && !wasFlawed && !hasLost ? $"{PageName.Of(page.Number)} is damaged, and is written again" : "";
 

@@ -27,22 +27,30 @@ internal sealed class PageWriter(IDisk disk, int portionBytes)
 
     /// <param name="number">Of the new page.</param>
     /// <param name="count">Of its versions; 1 and up.</param>
-    /// <param name="whole">Gives the record at a position with its value, and its digest.</param>
+    /// <param name="versions">So many, in order of address, each with its value and its digest.</param>
     /// <exception cref="DiskFullException">Nothing is left of the page.</exception>
     /// <exception cref="StorageDamagedException">A value cannot be read. Nothing is left of the page.</exception>
-    public PageHead Write(long number, int count, Func<int, (KeyValueRecord Record, ulong Digest)> whole)
+    public Page Write(long number, int count, IEnumerable<(KeyValueRecord Record, ulong Digest)> versions)
     {
         (_buffered, _end, _synced) = (0, 0, 0);
         _summary.ResetWrittenCount();
         try
         {
             using IDiskFile file = disk.Create(PageName.Of(number));
-            for (int slot = 0; slot < count; slot++) Add(file, whole(slot));
+            var page = new Page(number, count);
+            foreach ((KeyValueRecord record, ulong digest) in versions)
+            {
+                page.Add(record);
+                Add(file, record, digest);
+            }
+
+            Invariant.Holds(page.LiveCount == count, "a new page has every version that it is made for", page.LiveCount, count);
             long valueBytes = _end + _buffered;
             Append(file, _summary.WrittenSpan);
             Flush(file);
             if (_synced < _end) SnapshotFiles.Sync(file);
-            return new PageHead(number, valueBytes, _summary.WrittenCount, Crc32C.Compute(_summary.WrittenSpan), XxHash3.HashToUInt64(_summary.WrittenSpan));
+            page.Head = new PageHead(number, valueBytes, _summary.WrittenCount, Crc32C.Compute(_summary.WrittenSpan), XxHash3.HashToUInt64(_summary.WrittenSpan));
+            return page;
         }
         catch (IOException error) when (error is DiskFullException or StorageDamagedException)
         {
@@ -56,27 +64,16 @@ internal sealed class PageWriter(IDisk disk, int portionBytes)
     }
 
     /// <summary>What a value takes before the summary.</summary>
-    public static int StoredBytesOf(int valueLength) => valueLength > KeyValueRecord.ResidentBytesMax ? ChecksumBytes + valueLength : 0;
+    public static int StoredBytesOf(KeyValueRecord record) => record.HasLongValue ? ChecksumBytes + record.ValueLength : 0;
 
-    private void Add(IDiskFile file, (KeyValueRecord Record, ulong Digest) version)
+    private void Add(IDiskFile file, KeyValueRecord record, ulong digest)
     {
-        (KeyValueRecord record, ulong digest) = version;
-        ReadOnlySpan<byte> value = record.Value.Span;
-        var fields = new FieldWriter(_summary);
-        fields.Bytes(record.KeyBytes).Number(record.ModifyRevision).Number(record.Step).Number(record.Version);
-        fields.Number(record.ModifyRevision - record.CreateRevision).Number(record.Lease).Number(value.Length);
-        Span<byte> word = stackalloc byte[sizeof(ulong)];
-        if (StoredBytesOf(value.Length) == 0)
-        {
-            fields.Bytes(value);
-            return;
-        }
-
-        BinaryPrimitives.WriteUInt64LittleEndian(word, digest);
-        fields.Bytes(word);
-        BinaryPrimitives.WriteUInt32LittleEndian(word, Crc32C.Compute(value));
-        Append(file, word[..ChecksumBytes]);
-        Append(file, value);
+        _ = VersionRow.Write(new FieldWriter(_summary), record, digest);
+        if (!record.HasLongValue) return;
+        Span<byte> checksum = stackalloc byte[ChecksumBytes];
+        BinaryPrimitives.WriteUInt32LittleEndian(checksum, Crc32C.Compute(record.Value.Span));
+        Append(file, checksum);
+        Append(file, record.Value.Span);
     }
 
     private void Append(IDiskFile file, ReadOnlySpan<byte> bytes)

@@ -13,6 +13,8 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, Func<Mani
     private bool _isFull;
     private bool _hasSwept;
 
+    public IndexPacker Packer => field ??= new IndexPacker(Engine.Keys, files.Options.UnpackedKeysMax);
+
     /// <summary>The store's from here on.</summary>
     public PageVolume TakeVolume()
     {
@@ -30,6 +32,7 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, Func<Mani
         }
 
         base.Read(piece);
+        Packer.Step();
         if (_isFull || volume.UnwrittenBytes + volume.Notes.KeptBytes < volume.PageBytes) return;
         volume.Apply(volume.TakeNotes());
         try
@@ -52,28 +55,20 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, Func<Mani
 
     private void Adopt(Manifest manifest)
     {
-        foreach (ListedPage listed in manifest.Pages) volume.Adopt(PageReader.Open(files.Reads, listed));
-
-        // Known damage stays known, or a lone node would take a write that it has refused before its restart.
-        foreach (Page page in volume.Pages.Where((_, at) => manifest.Pages[at].HasLost))
+        foreach (ListedPage listed in manifest.Pages)
         {
-            foreach (KeyValueRecord? record in page.Records)
+            foreach (KeyValueRecord record in volume.Adopt(listed))
             {
-                if (record is { ValueLength: > KeyValueRecord.ResidentBytesMax }) _ = volume.TryVerify(page, record, files.Reads);
+                // Known damage stays known, or a lone node would take a write that it has refused before its restart.
+                if (listed.HasLost && record.HasLongValue) _ = volume.TryVerify(volume.Pages[^1], record, files.Reads);
+                if (record.ModifyRevision < manifest.FirstRevision) Engine.Keys.AdoptBase(record);
+                else if (!Engine.Keys.TryAdoptChange(record)) throw new InvalidDataException("A checkpoint's history deletes a key that it does not have: another version wrote it.");
             }
+
+            Packer.Step();
         }
 
-        volume.WantsSave = volume.Pages.Exists(page => page.IsFlawed && !volume.HasLostIn(page));
-        foreach ((KeyValueRecord record, bool isChange) in InOrder(volume.Pages, manifest.FirstRevision))
-        {
-            if (!isChange) Engine.Keys.AdoptBase(record);
-            else if (!Engine.Keys.TryAdoptChange(record)) throw new InvalidDataException("A checkpoint's history deletes a key that it does not have: another version wrote it.");
-        }
+        Packer.PackAll();
+        volume.WantsSave = volume.Pages.Any(page => page.IsFlawed && !volume.HasLostIn(page));
     }
-
-    /// <summary>The versions that are older than history, which cleaning may have moved anywhere, and then the changes.</summary>
-    public static IEnumerable<(KeyValueRecord Record, bool IsChange)> InOrder(List<Page> pages, long firstRevision) =>
-        pages.SelectMany(static page => page.Records).OfType<KeyValueRecord>().Where(record => record.ModifyRevision < firstRevision).Select(static record => (record, false)).Concat(
-            pages.Where(page => page.NewestRevision >= firstRevision).SelectMany(static page => page.Records).OfType<KeyValueRecord>()
-                .Where(record => record.ModifyRevision >= firstRevision).Select(static record => (record, true)));
 }

@@ -22,6 +22,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     private readonly PageFiles _files;
     private volatile PageVolume _volume;
     private Func<PublishedRoot, IStateCapture>? _nextCapture;
+    private IndexPacker _packer;
     private long _offers;
 
     public PagedStore(PageFiles files)
@@ -29,6 +30,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
         _files = files;
         _volume = new PageVolume(files);
         Engine = new StoreEngine(files.Options.Fill, _volume);
+        _packer = new IndexPacker(Engine.Keys, files.Options.UnpackedKeysMax);
         Backlog = new BacklogFiles(files.Disk, files.Options);
     }
 
@@ -58,17 +60,17 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     IStore IStoreHolder.Store => this;
 
-    public bool TryGetAtOnce(ReadOnlySpan<byte> key, out ResidentRecord found) => ResidentRecord.TryHold(_published.Find(key), out found);
+    public bool TryGetAtOnce(ReadOnlySpan<byte> key, out ResidentRecord found)
+    {
+        KeyValueRecord? record = _published.Find(key, out PublishedRoot root);
+        return ResidentRecord.TryHold(record, out found) || (root.Values.FindCached(record!) is { } cached && ResidentRecord.TryHold(cached, out found));
+    }
 
     public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record)
     {
-        KeyValueRecord? newest = _published.Find(key);
-        record = newest?.TryCopy();
-        if (newest is null || record is not null) return record is not null;
+        if (TryGetAtOnce(key, out ResidentRecord resident)) return (record = resident.Record?.CopyWith(resident.Array!)) is not null;
         using IDisposable pin = _files.Eras.Pin();
-        PublishedRoot root = _published.Peek();
-        if (!TreeReader.TryFind<NoSteps>(root.Tree, key, out KeyValueRecord? found)) found = TreeReader.Find((root = _published.Hold()).Tree, key);
-        record = found is null ? null : root.Values.Load(found);
+        record = _published.Find(key, out PublishedRoot root) is { } found ? root.Values.Load(found) : null;
         return record is not null;
     }
 
@@ -96,6 +98,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     public void Publish(long appliedIndex)
     {
         long before = _published.Peek().Header.Revision;
+        _packer.Step();
         _published.Publish(Engine.Freeze(appliedIndex), Engine.Keys.Live, Engine.Keys.Deleted);
         if (Engine.Header.Revision != before) OnChanged?.Invoke();
     }
@@ -119,7 +122,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     {
         var built = (PagedRestore)restore;
         PageVolume replaced = _volume;
-        (Engine, _volume) = (built.Engine, built.TakeVolume());
+        (Engine, _packer, _volume) = (built.Engine, built.Packer, built.TakeVolume());
         Publish(appliedIndex);
         replaced.Close();
     }
@@ -131,7 +134,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     {
         SnapshotCapture captured = isCheckpoint ? With(root => new StoreCapture(root, _files.Options.PieceBytes, isCheckpoint: true), capture) : capture();
         _volume.Use();
-        var pages = new PageSave(_files, _volume, _volume.TakeNotes(), Engine.Keys.Changes.FirstRevision, snapshotBytes);
+        var pages = new PageSave(_files, _volume, _volume.TakeNotes(), _published.Hold(), snapshotBytes);
         return new SnapshotRequest.Save(captured) { IsCheckpoint = isCheckpoint, Pages = pages };
     }
 
@@ -146,6 +149,11 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     {
         IDisposable pin = _files.Eras.Pin();
         return new ValueFetch(_published.Hold(), entries, pin);
+    }
+
+    public void PackAtRest()
+    {
+        if (_packer.HasWork && Engine.AppliedIndex == _published.Peek().AppliedIndex) Publish(Engine.AppliedIndex);
     }
 
     public StoreJob? BeginSweep() => _files.IsSweepDue ? StoreJob.Of(_files.Sweep) : null;

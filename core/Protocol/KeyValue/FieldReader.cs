@@ -30,13 +30,18 @@ internal sealed class FieldReader(ReadOnlyMemory<byte> source)
     /// <summary>Any 64 bits, such as a lease's id.</summary>
     public long Number()
     {
+        ReadOnlySpan<byte> rest = _rest.Span;
         ulong value = 0;
-        for (int shift = 0; ; shift += 7)
+        for (int count = 0; count < rest.Length && (count < 9 || rest[count] <= 1); count++)
         {
-            byte next = Byte(shift == 63 ? (byte)1 : byte.MaxValue);
-            value |= (ulong)(next & 0x7F) << shift;
-            if (next < 0x80) return IsValid ? (long)value : 0;
+            value |= (ulong)(rest[count] & 0x7F) << (7 * count);
+            if (rest[count] >= 0x80) continue;
+            _rest = _rest[(count + 1)..];
+            return (long)value;
         }
+
+        Require(false);
+        return 0;
     }
 
     public long Number(long min, long max = long.MaxValue)

@@ -30,6 +30,9 @@ internal interface IValueStore : IValueReader
     /// <returns>The digest of its record.</returns>
     ulong Release(KeyValueRecord record);
 
+    /// <summary>The object of this version that has its value in memory, if one does. Any thread.</summary>
+    KeyValueRecord? FindCached(KeyValueRecord record) => null;
+
     /// <summary>A version has become part of the state. The writer's thread.</summary>
     void OnKept(KeyValueRecord record, ulong digest)
     {

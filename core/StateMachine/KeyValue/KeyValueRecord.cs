@@ -27,7 +27,6 @@ public sealed class KeyValueRecord
 
     /// <summary>The lengths of key and value, and the step.</summary>
     private readonly long _sizes;
-    private long _place;
 
     /// <summary>The bytes are the key and then the value, and never change.</summary>
     internal KeyValueRecord(ReadOnlyMemory<byte> bytes, int keyLength, in RecordFacts facts)
@@ -63,12 +62,11 @@ public sealed class KeyValueRecord
     /// <summary>The key and then the value.</summary>
     internal ReadOnlyMemory<byte> Bytes => _array.AsMemory(^(KeyLength + ValueLength)..);
 
-    /// <summary>Where a paged store has the value on disk; its own business.</summary>
-    internal long Place
-    {
-        get => Volatile.Read(ref _place);
-        set => Volatile.Write(ref _place, value);
-    }
+    /// <summary>A paged store has it in a page, and may let go of it.</summary>
+    internal bool HasLongValue => ValueLength > ResidentBytesMax;
+
+    /// <summary>Its number among the versions of a paged store, from 1, given before it is published. It stays when the version moves to another page.</summary>
+    internal long Address { get; set; }
 
     internal RecordFacts Facts { get; }
 

@@ -60,9 +60,12 @@ internal sealed class PublishedRootCell<TSteps>
     }
 
     /// <summary>Looks one key up in the newest published state, at no cost to the writer. Any thread.</summary>
-    internal KeyValueRecord? Find(ReadOnlySpan<byte> key)
+    internal KeyValueRecord? Find(ReadOnlySpan<byte> key) => Find(key, out _);
+
+    /// <inheritdoc cref="Find(ReadOnlySpan{byte})"/>
+    internal KeyValueRecord? Find(ReadOnlySpan<byte> key, out PublishedRoot root)
     {
-        if (!TreeReader.TryFind<TSteps>(Peek().Tree, key, out KeyValueRecord? record)) TreeReader.TryFind<TSteps>(Hold().Tree, key, out record);
+        if (!TreeReader.TryFind<TSteps>((root = Peek()).Tree, key, out KeyValueRecord? record)) TreeReader.TryFind<TSteps>((root = Hold()).Tree, key, out record);
         return record;
     }
 }

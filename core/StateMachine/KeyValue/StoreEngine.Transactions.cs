@@ -46,7 +46,7 @@ internal sealed partial class StoreEngine
     private StoreReply? RefusalByQuota(List<TxnOperation> operations, KeyValueRecord[]?[] deletions)
     {
         if (_header.QuotaBytes == 0 || !operations.Exists(static operation => operation is PutOperation)) return null;
-        long moreBytes = -deletions.SelectMany(static records => records ?? []).Distinct().Sum(Keys.BytesOf);
+        long moreBytes = -deletions.SelectMany(static records => records ?? []).Distinct(SameVersion.Instance).Sum(Keys.BytesOf);
         foreach (PutOperation put in operations.OfType<PutOperation>().Where(static put => !put.Options.KeepValue))
             moreBytes += put.Key.Length + put.Value.Length - (Keys.Live.Find(put.Key.Span) is { } current ? Keys.BytesOf(current) : 0);
         return ExceedsQuota(moreBytes) ? Refused(StoreStatus.QuotaExceeded, _header.QuotaBytes) : null;

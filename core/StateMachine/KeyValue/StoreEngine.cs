@@ -53,6 +53,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     /// <summary>History is compacted, but some of it is still in memory.</summary>
     public bool HasChangesToDrop => Keys.Changes.FirstRevision < _header.CompactRevision;
 
+    /// <summary>Of the last command, or of the last publish if that is later.</summary>
+    public long AppliedIndex => _lastApplied;
+
     /// <summary>The entry with this index is the first of feature level 0.2. Only a node's own store is told, for nothing would compact the history of another.</summary>
     public void OnSecondLevel(long index)
     {

@@ -9,38 +9,38 @@ namespace DEngine.Simulation.World.Disks;
 /// Every page that one life of a node has had, as it was written. Checkers read values here: they keep old states for as long as they like, must not meet
 /// faults, and must not fill the node's cache or find damage for it.
 /// </summary>
-internal sealed class PageCopies(SimulatedDisk disk) : IValueStore
+internal sealed class PageCopies(SimulatedDisk disk) : IValueStore, IPageReads
 {
     private readonly Dictionary<long, byte[]> _pages = [];
+
+    /// <summary>By the digest of their version, and so apart from the store's own way to find them.</summary>
+    private readonly Dictionary<ulong, ReadOnlyMemory<byte>> _values = [];
 
     /// <summary>The numbers of the pages in a directory.</summary>
     public static IEnumerable<long> In(SimulatedDisk disk) => disk.Shown().Select(name => PageName.TryParse(name, out long page) ? page : 0).Where(page => page > 0);
 
-    /// <summary>After each step that may have written one, and so before the next can delete it.</summary>
-    public void CopyNew()
+    /// <summary>When a state takes a page.</summary>
+    public void Copy(Page page)
     {
-        foreach (long page in In(disk).Where(page => !_pages.ContainsKey(page)))
+        byte[] bytes = _pages[page.Number] = disk.Peek(PageName.Of(page.Number));
+        foreach ((long at, byte bits) in disk.FlipsOf(PageName.Of(page.Number)).Where(flip => flip.Key < bytes.Length)) bytes[at] ^= bits;
+        int end = 0;
+        foreach (KeyValueRecord record in PageReader.Rows(PageReader.ReadSummary(this, page.Head, out _)!, page.Number, page.Slots, page.AddressOf))
         {
-            byte[] bytes = _pages[page] = disk.Peek(PageName.Of(page));
-            foreach ((long at, byte bits) in disk.FlipsOf(PageName.Of(page)).Where(flip => flip.Key < bytes.Length)) bytes[at] ^= bits;
+            end += PageWriter.StoredBytesOf(record);
+            if (record.HasLongValue) _values[record.Digest()] = bytes.AsMemory(end - record.ValueLength, record.ValueLength);
         }
     }
 
     public int Read(long page, long offset, Span<byte> bytes)
     {
-        if (!_pages.ContainsKey(page)) CopyNew();
         _pages[page].AsSpan((int)offset, bytes.Length).CopyTo(bytes);
         return bytes.Length;
     }
 
-    public KeyValueRecord Load(KeyValueRecord record)
-    {
-        if (record.TryCopy() is { } resident) return resident;
-        PagePlace place = PagePlace.Of(record);
-        if (!_pages.ContainsKey(place.Key)) CopyNew();
-        if (!_pages.TryGetValue(place.Key, out byte[]? page)) throw new ViolationException($"PAGE a value of revision {record.ModifyRevision} has left memory, and is in no page");
-        return record.CopyWith([.. record.KeyBytes, .. page.AsSpan((int)place.Offset + sizeof(uint), record.ValueLength)]);
-    }
+    public KeyValueRecord Load(KeyValueRecord record) => record.TryCopy() ?? (_values.TryGetValue(record.Digest(), out ReadOnlyMemory<byte> value)
+        ? record.CopyWith([.. record.KeyBytes, .. value.Span])
+        : throw new ViolationException($"PAGE a value of revision {record.ModifyRevision} has left memory, and is in no page"));
 
     public int LengthOf(KeyValueRecord record) => record.ValueLength;
 

@@ -219,7 +219,6 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         SnapshotResult? result = _snapshots.FinishStep();
         Faults.Reads.EndStep(Id, result, _plan.Disk.PortionBytes);
         JudgeDiskStep();
-        Pages?.Copies.CopyNew();
         if (result is SnapshotResult.ForStore done) _world.Contents.OnStoreJob(done.Job);
         if (result is SnapshotResult.Received) _world.OnMoment(this, Moment.Received);
         if (result is not SnapshotResult.Saved saved) return;
@@ -227,7 +226,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _world.Contents.OnSaved(Disk, saved.Snapshot);
         bool isAtEase = !IsRotten && !Faults.HasFailedRead && !_hasBeenTight && _plan.Disk.CapacityBytes == long.MaxValue;
         bool hasOlder = !Running.Raft.Snapshot.IsNone && Running.Raft.Snapshot.Last != saved.Snapshot.Last;
-        if (saved.IsCheckpoint) _world.Contents.Add(Quantity.Checkpoints);
+        if (saved.IsCheckpoint) _world.Contents.OnCheckpoint(Pages!.Store.Engine.Keys.Live.Root);
         if (isAtEase && hasOlder && !saved.IsCheckpoint && _plan.Disk.SnapshotsRetained > 1 && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
             throw new ViolationException($"SNAP {Id} has room, and keeps no older snapshot to fall back on");
         _world.OnMoment(this, Moment.Saved);

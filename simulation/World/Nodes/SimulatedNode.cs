@@ -233,7 +233,6 @@ internal sealed partial class SimulatedNode
         NodeStart start = recovery.Begin(Id, membership, OptionsOfProgram(), machine, life.Stamp with { Logins = _world.Administrators.RememberedBy(life.Directory) }) with { Listed = _world.FileOf(this) };
         _worker.Start(watched);
         Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
-        Pages?.Copies.CopyNew();
         Pages?.HasStarted = true;
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
         _conduct = new ConductChecker(

@@ -24,9 +24,9 @@ internal sealed class SimulatedPages : IPageReads
     public SimulatedPages(NodeId node, SimulatedDisk disk, PageOptions options, HashSet<long> hit)
     {
         (_node, _disk, _reads, _hit) = (node, disk, new DiskPageReads(disk), hit);
-        Files = new PageFiles(disk, this, options);
-        Store = new PagedStore(Files);
         Copies = new PageCopies(disk);
+        Files = new PageFiles(disk, this, options) { OnHeld = Copies.Copy };
+        Store = new PagedStore(Files);
     }
 
     public PageFiles Files { get; }
@@ -91,15 +91,15 @@ internal sealed class SimulatedPages : IPageReads
     /// <summary>Where one of the values begins that are in pages and alive; null: there is none.</summary>
     public (string File, long Offset)? LocateValue(long which)
     {
-        PagePlace[] places = [.. Store.Volume.Pages.SelectMany(StoredIn).Select(PagePlace.Of)];
-        return places.Length > 0 && places[which % places.Length] is var place ? (PageName.Of(place.Key), place.Offset + sizeof(uint)) : null;
+        (string File, long Offset)[] places = [.. Store.Volume.Pages.SelectMany(page => StoredIn(page).Select(value => (PageName.Of(page.Number), value.Offset)))];
+        return places.Length > 0 ? places[which % places.Length] : null;
     }
 
     /// <summary>Whether a value that is alive lies in more than one flipped bit, or in a file that is gone.</summary>
-    public bool HasLostValue() => _hit.Count > 0 && Store.Volume.Pages.Exists(page => _hit.Contains(page.Number) && WrongBitsIn(page) > 1);
+    public bool HasLostValue() => _hit.Count > 0 && Store.Volume.Pages.Any(page => _hit.Contains(page.Number) && WrongBitsIn(page) > 1);
 
     /// <returns>A page of the state in which something alive is damaged; empty: none.</returns>
-    public string FindRot() => Store.Volume.Pages.Find(page => WrongBitsIn(page) > 0) is { } rotten ? PageName.Of(rotten.Number) : "";
+    public string FindRot() => Store.Volume.Pages.FirstOrDefault(page => WrongBitsIn(page) > 0) is { } rotten ? PageName.Of(rotten.Number) : "";
 
     /// <returns>What is on the disk of a node at peace, and of no use; empty: nothing.</returns>
     public string FindLeftovers(bool isLeader)
@@ -109,7 +109,8 @@ internal sealed class SimulatedPages : IPageReads
         return !isLeader && _disk.Shown().FirstOrDefault(PageName.IsScratch) is { } scratch ? $"keeps {scratch}, and does not lead" : "";
     }
 
-    private static IEnumerable<KeyValueRecord> StoredIn(Page page) => page.Records.OfType<KeyValueRecord>().Where(record => record.ValueLength > KeyValueRecord.ResidentBytesMax);
+    private static IEnumerable<(long Offset, long Length)> StoredIn(Page page) => Enumerable.Range(0, page.Slots).Where(page.IsAlive)
+        .Select(slot => (Offset: (long)page.OffsetOf(slot) + sizeof(uint), Length: (long)page.OffsetOf(slot + 1) - page.OffsetOf(slot) - sizeof(uint))).Where(value => value.Length > 0);
 
     /// <summary>The most that any value of it has, or its summary if that has one at all.</summary>
     private int WrongBitsIn(Page page)
@@ -119,7 +120,7 @@ internal sealed class SimulatedPages : IPageReads
         IReadOnlyDictionary<long, byte> flips = _disk.FlipsOf(name);
         int Count(long from, long length) => flips.Where(flip => flip.Key >= from && flip.Key < from + length).Sum(flip => System.Numerics.BitOperations.PopCount(flip.Value));
         return StoredIn(page)
-            .Select(record => Count(PagePlace.Of(record).Offset + sizeof(uint), record.ValueLength) is > 0 and var bits ? bits + Count(PagePlace.Of(record).Offset, sizeof(uint)) : 0)
+            .Select(value => Count(value.Offset, value.Length) is > 0 and var bits ? bits + Count(value.Offset - sizeof(uint), sizeof(uint)) : 0)
             .Append(Math.Min(1, Count(page.Head.SummaryOffset, page.Head.SummaryLength))).Max();
     }
 }

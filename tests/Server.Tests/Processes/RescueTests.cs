@@ -109,17 +109,20 @@ public sealed class RescueTests
         }
     }
 
-    [Fact]
-    public async Task A_snapshot_of_a_node_is_restored_by_way_of_a_backup()
+    [Theory]
+    [InlineData("memory", "This is a node's own snapshot")]
+    [InlineData("paged", "This is a node's checkpoint")]
+    public async Task A_snapshot_of_a_node_is_restored_by_way_of_a_backup(string state, string refusal)
     {
-        using RealCluster cluster = await StartWithSnapshotAsync("wal");
+        using RealCluster cluster = await StartWithSnapshotAsync("wal", state);
         string own = Directory.GetFiles(cluster.DataOf(1), "*.snap").Max()!;
         string aside = Path.Combine(cluster.MakeDataOf(8), Path.GetFileName(own));
         File.Move(own, aside);
+        foreach (string page in Directory.GetFiles(cluster.DataOf(1), "*.page")) File.Move(page, Path.Combine(cluster.DataOf(8), Path.GetFileName(page)));
         Directory.Delete(cluster.DataOf(1), recursive: true);
         Session refused = await Session.Run("snapshot", "restore", aside, "--config", cluster.Configure(1));
         Assert.NotEqual(0, refused.ExitCode);
-        Assert.Contains("This is a node's own snapshot", refused.Error, StringComparison.Ordinal);
+        Assert.Contains(refusal, refused.Error, StringComparison.Ordinal);
 
         await Session.Run("snapshot", "save", cluster.DataOf(9), "--data-dir", cluster.DataOf(8));
         Assert.Equal(0, (await Session.Run("snapshot", "restore", cluster.DataOf(9), "--config", cluster.Configure(1))).ExitCode);
@@ -128,10 +131,10 @@ public sealed class RescueTests
     }
 
     /// <summary>A lone node that has stopped. Its log rests on a snapshot, and its last write is 29.</summary>
-    private static async Task<RealCluster> StartWithSnapshotAsync(string log)
+    private static async Task<RealCluster> StartWithSnapshotAsync(string log, string state = "paged")
     {
         RealCluster cluster = await RealCluster.StartAsync(
-            nodes: 1, $"[storage]\nlog = '{log}'\n[raft.snapshot]\nmax_log_entries_before_snapshot = 20\nretained_log_entries = 5");
+            nodes: 1, $"[storage]\nlog = '{log}'\nstate_machine = '{state}'\n[raft.snapshot]\nmax_log_entries_before_snapshot = 20\nretained_log_entries = 5");
         for (int i = 0; i < 30; i++) await cluster.PutAsync("count", $"{i}");
         await RealCluster.UntilAsync(async () =>
             JsonDocument.Parse((await cluster.Run("cluster", "--json")).Out).RootElement.GetProperty("first_index").GetInt64() > 1);

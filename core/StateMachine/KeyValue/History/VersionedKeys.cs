@@ -39,6 +39,9 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     /// <summary>Different revisions among <see cref="Changes"/>.</summary>
     public long HistoryRevisions { get; private set; }
 
+    /// <summary>Counts the changes that history has dropped or never had. Each may leave something to pack.</summary>
+    public long Settled { get; private set; }
+
     public StoreSize LiveSize => new(_liveKeyBytes + (Live.Count * StoreSize.KeyOverheadBytes), LiveBytes - _liveKeyBytes);
 
     public StoreSize HistorySize => new(HistoryBytes - _historyValueBytes, _historyValueBytes);
@@ -63,6 +66,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         if (!KeepsHistory)
         {
             Digest -= values.Release(removed);
+            Settled++;
             return removed;
         }
 
@@ -111,6 +115,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         }
 
         _changes.DropFirst(count);
+        Settled += count;
         Invariant.Holds(HistoryRevisions <= _changes.Count && (HistoryRevisions > 0 || _changes.Count == 0), "whole revisions are dropped (V4)", HistoryRevisions, _changes.Count);
         Invariant.Holds(_changes.Count == 0 ? HistoryBytes == 0 : HistoryBytes > 0, "the bytes of history are those of its changes (V4)", HistoryBytes, _changes.Count);
         return count;
@@ -142,6 +147,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         TreeSlot slot = Live.Seek(record.KeyBytes);
         if (slot.Record is { } twice) Uncount(twice);
         Live.Set(slot, record);
+        Settled++;
     }
 
     private void Bury(KeyValueRecord tombstone, KeyValueRecord removed)
@@ -166,9 +172,10 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
             change.Record.Previous = previous;
             Remember(change);
         }
-        else if (replaced is not null)
+        else
         {
-            Digest -= values.Release(replaced);
+            if (replaced is not null) Digest -= values.Release(replaced);
+            Settled++;
         }
 
         return change;

@@ -11,7 +11,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// </summary>
 internal sealed class HeldValues(IValueStore values) : IValueReader
 {
-    private readonly Dictionary<KeyValueRecord, KeyValueRecord> _held = [];
+    private readonly Dictionary<KeyValueRecord, KeyValueRecord> _held = new(SameVersion.Instance);
     private Func<KeyValueRecord, KeyValueRecord?>? _source;
     private bool _hasMissed;
     private long _index;
@@ -75,7 +75,7 @@ internal sealed class HeldValues(IValueStore values) : IValueReader
         }
 
         Bytes += loaded.ValueLength;
-        return record.ValueLength <= KeyValueRecord.ResidentBytesMax ? loaded : _held[record] = loaded;
+        return record.HasLongValue ? _held[record] = loaded : loaded;
     }
 
     private static IEnumerable<KeyRange> KeysReadBy(TxnOperation operation) => operation switch

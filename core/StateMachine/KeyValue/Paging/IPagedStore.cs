@@ -41,6 +41,9 @@ internal interface IPagedStore : IStore
     /// <summary>Reads the values that the first of these entries needs in the published state, and as a guess those of the others.</summary>
     ValueFetch BeginFetch(Entry[] entries);
 
+    /// <summary>Goes on with packing the index while no entries come.</summary>
+    void PackAtRest();
+
     /// <summary>Deletes the files that readers have let go of; null: there are none.</summary>
     StoreJob? BeginSweep();
 }

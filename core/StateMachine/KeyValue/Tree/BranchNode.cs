@@ -9,7 +9,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// </summary>
 internal sealed class BranchNode(long stamp) : TreeNode(stamp)
 {
-    /// <summary>All of a leaf, and a branch up to its separators.</summary>
+    /// <summary>A leaf up to its packed rows, and a branch up to its separators.</summary>
     private const int SearchedBytes = 448;
 
     private ChildSlots _children;

@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <inheritdoc cref="KeyValueTree{TSteps}"/>
@@ -85,6 +87,26 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
     /// <summary>Adds a record as it is; one with the same key gives way to it.</summary>
     internal void Add(KeyValueRecord record) => Set(Seek(record.KeyBytes), record);
 
+    /// <summary>Packs the leaf of a key, if that is worth its copy.</summary>
+    /// <param name="key">Need not exist.</param>
+    /// <param name="firstKept">The revision of the oldest change in history.</param>
+    /// <param name="block">For the work.</param>
+    /// <returns>The bound of the next leaf; null: this was the last.</returns>
+    internal byte[]? Pack(ReadOnlySpan<byte> key, long firstKept, ArrayBufferWriter<byte> block)
+    {
+        (TreeNode node, byte[]? next) = (Root, null);
+        while (node is BranchNode branch)
+        {
+            int position = branch.ChildFor(key);
+            (node, next) = (branch.Children[position], position + 1 < branch.Count ? branch.Separators[position + 1] : next);
+        }
+
+        if (!((LeafNode)node).IsWorthPacking(firstKept)) return next;
+        for (node = Root = Root.Own(_stamp); node is BranchNode branch;) node = branch.OwnChild(branch.ChildFor(key), _stamp);
+        ((LeafNode)node).Pack(firstKept, block);
+        return next;
+    }
+
     private bool MayOverwrite(TreeNode node) => node.Stamp > _heldStamp && _published is { TakesOverwrites: true };
 
     /// <summary>Makes the key's leaf the writer's own without the path to it; null: that cannot be done.</summary>
@@ -128,7 +150,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
         LeafNode leaf = TreeReader.LeafFor(Root, key, out BranchNode? parent);
         int found = leaf.Find(key);
         if (found < 0) return null;
-        KeyValueRecord removed = leaf.Records[found];
+        KeyValueRecord removed = leaf[found];
         leaf = (leaf.Count > fill.CountMin ? OwnAlone(leaf, parent, key) : null) ?? OwnLeafToShrink(key);
         leaf.RemoveAt(leaf.Find(key));
         Count--;
@@ -213,5 +235,5 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
 internal readonly record struct TreeSlot(LeafNode Leaf, int Found)
 {
     /// <summary>Null: the key is not in the tree.</summary>
-    public KeyValueRecord? Record => Found >= 0 ? Leaf.Records[Found] : null;
+    public KeyValueRecord? Record { get; } = Found >= 0 ? Leaf[Found] : null;
 }

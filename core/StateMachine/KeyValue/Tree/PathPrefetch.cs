@@ -34,7 +34,10 @@ internal static class PathPrefetch
             foreach (ref (ReadOnlyMemory<byte> Key, TreeNode Node) descent in descents) descent.Node = ((BranchNode)descent.Node).Descend(descent.Key.Span);
         }
 
-        foreach ((ReadOnlyMemory<byte> key, TreeNode leaf) in descents) KeyValueRecord.PrefetchFields(((LeafNode)leaf).RecordOf(key.Span));
+        foreach ((ReadOnlyMemory<byte> key, TreeNode leaf) in descents)
+        {
+            if (((LeafNode)leaf).Find(key.Span) is >= 0 and int found) KeyValueRecord.PrefetchFields(((LeafNode)leaf).Objects[found]);
+        }
     }
 
     private static ReadOnlyMemory<byte> KeyIn(ReadOnlyMemory<byte> payload)

@@ -39,10 +39,10 @@ internal sealed class TreeCursor
             Descend(above.Branch.Children[next], bound: default);
         }
 
-        ReadOnlySpan<KeyValueRecord> records = _leaf.Records;
+        ReadOnlySpan<KeyValueRecord?> records = _leaf.Objects;
         int ahead = _position + (BytesAhead * _direction);
-        if ((uint)ahead < (uint)records.Length) records[ahead].PrefetchBytes();
-        record = _view.Resolve(records[_position]);
+        if ((uint)ahead < (uint)records.Length) records[ahead]?.PrefetchBytes();
+        record = _view.Resolve(_leaf[_position]);
         _position += _direction;
         return true;
     }
@@ -58,7 +58,7 @@ internal sealed class TreeCursor
         }
 
         _leaf = _view.Resolve((LeafNode)node);
-        foreach (KeyValueRecord record in _leaf.Records) KeyValueRecord.PrefetchFields(record);
+        foreach (KeyValueRecord? record in _leaf.Objects) KeyValueRecord.PrefetchFields(record);
         int found = !bound.IsEmpty ? _leaf.Find(bound) : _direction > 0 ? 0 : _leaf.Count;
         _position = (found < 0 ? ~found : found) - (_direction > 0 ? 0 : 1);
     }

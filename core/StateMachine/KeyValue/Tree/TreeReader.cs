@@ -75,10 +75,9 @@ internal static class TreeReader
 
         LeafNode leaf = view.Resolve((LeafNode)node);
         int found = leaf.Find(start);
-        int position = found < 0 ? ~found : startIsExclusive ? found + 1 : found;
-        foreach (KeyValueRecord present in leaf.Records[position..])
+        for (int position = found < 0 ? ~found : startIsExclusive ? found + 1 : found; position < leaf.Count; position++)
         {
-            KeyValueRecord record = view.Resolve(present);
+            KeyValueRecord record = view.Resolve(leaf[position]);
             if (!record.KeyBytes.StartsWith(prefix)) return WalkState.PastPrefix;
             if (limit == 0) return WalkState.LimitReached;
             output.Add(record);

@@ -15,7 +15,7 @@ internal static class TreeValidator
         long seen = Check(root, fill, 0, null, null, ref leafDepth, ref previous);
         Invariant.Holds(seen == count, "the tree's count is the number of its records", seen, count);
         foreach (KeyValueRecord record in TreeReader.Range(root, KeyRange.All))
-            Invariant.Holds(TreeReader.Find(root, record.KeyBytes) == record, "a search finds every key");
+            Invariant.Holds(SameVersion.Instance.Equals(TreeReader.Find(root, record.KeyBytes), record), "a search finds every key");
         return leafDepth + 1;
     }
 
@@ -28,8 +28,9 @@ internal static class TreeValidator
 
         if (leafDepth < 0) leafDepth = depth;
         Invariant.Holds(leafDepth == depth, "all leaves are at one depth", leafDepth, depth);
-        foreach (KeyValueRecord record in ((LeafNode)node).Records)
+        for (int i = 0; i < node.Count; i++)
         {
+            KeyValueRecord record = ((LeafNode)node)[i];
             byte[] key = record.KeyBytes.ToArray();
             Invariant.Holds(previous is null || Compare(previous, key) < 0, "keys ascend");
             Invariant.Holds(lowest is null || Compare(lowest, key) <= 0, "no key is below its separator");

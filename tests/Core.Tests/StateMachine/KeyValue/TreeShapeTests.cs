@@ -90,7 +90,7 @@ public sealed class TreeShapeTests
         dropping.Insert(0, Record(1));
         removing.Insert(0, Record(1));
         branch.Insert(0, [1], Leaf(1));
-        WeakReference[] gone = [new(dropping.Records[0]), new(removing.Records[0]), new(branch.Children[0]), new(branch.Separators[0])];
+        WeakReference[] gone = [new(dropping[0]), new(removing[0]), new(branch.Children[0]), new(branch.Separators[0])];
         dropping.DropLast(1);
         removing.RemoveAt(0);
         branch.DropLast(1);

@@ -1,0 +1,66 @@
+namespace DEngine.Storage.Pages;
+
+/// <summary>
+/// The pages of one state, in order of address, which is the order of its changes. Only neighbours are merged, so an address finds its page by halving, and
+/// cleaning changes nothing in the index. The snapshots' thread changes it; any thread looks up.
+/// </summary>
+/// <param name="files">Keeps a page that has been given up until its readers have left.</param>
+internal sealed class PageList(PageFiles files)
+{
+    private volatile Page[] _pages = [];
+
+    /// <summary>Those that readers of older states may still need, the newest first: an older copy of a version may go before a newer one.</summary>
+    private volatile Page[] _retired = [];
+
+    public IReadOnlyList<Page> All => _pages;
+
+    /// <returns>Null: the version is in no page yet, or no longer.</returns>
+    public Page? Find(long address, out int slot)
+    {
+        Page[] pages = _pages;
+        int low = 0;
+        for (int high = pages.Length; low < high;)
+        {
+            int middle = (low + high) >>> 1;
+            if (pages[middle].FirstAddress <= address) low = middle + 1;
+            else high = middle;
+        }
+
+        if (low > 0 && (slot = pages[low - 1].SlotOf(address)) >= 0) return pages[low - 1];
+        foreach (Page page in _retired)
+        {
+            if ((slot = page.SlotOf(address)) >= 0) return page;
+        }
+
+        slot = -1;
+        return null;
+    }
+
+    public void Add(Page page)
+    {
+        files.Hold(page);
+        _pages = [.. _pages, page];
+    }
+
+    /// <param name="neighbours">In order.</param>
+    /// <param name="page">Has all that is alive in them.</param>
+    public void Replace(List<Page> neighbours, Page page)
+    {
+        files.Hold(page);
+        int first = Array.IndexOf(_pages, neighbours[0]);
+        Retire(neighbours, [.. _pages[..first], page, .. _pages[(first + neighbours.Count)..]]);
+    }
+
+    /// <summary>Gives up the pages in which nothing is alive.</summary>
+    public void RetireEmpty() => Retire([.. _pages.Where(static page => page.LiveCount == 0)], [.. _pages.Where(static page => page.LiveCount > 0)]);
+
+    public void RetireAll() => files.Retire(_pages, static _ => { });
+
+    private void Retire(List<Page> pages, Page[] rest)
+    {
+        // In this order, so that a reader finds each version in one of the two.
+        _retired = [.. pages, .. _retired];
+        _pages = rest;
+        files.Retire(pages, unread => _retired = Array.FindAll(_retired, page => page != unread));
+    }
+}
