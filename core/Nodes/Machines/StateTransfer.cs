@@ -18,6 +18,7 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
     private NodeId _lastAsked;
     private TimeSpan _nextFetchAt;
     private int _fetches;
+    private int _slowSources;
     private LogPosition _offered;
     private TimeSpan _offerEndsAt;
 
@@ -29,11 +30,16 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
         if (now >= _offerEndsAt) replica.DropOffer();
         if (!replica.WantsPeerState || now - _fetch?.HeardAt > 3 * _patience) _fetch = null;
 
+        // A peer whose disk hangs answers for ever that it is writing its state out. So does one with a large state for a while, and the next gets twice the time.
+        if (_fetch is { Image: null } waiting && now - waiting.BegunAt > 10 * _patience * (1L << _slowSources) && NextSource() != waiting.Source)
+            (_fetch, _slowSources) = (null, _slowSources + 1);
+        if (replica.IsRunning) _slowSources = 0;
+
         // Code that halts again and again must not keep a peer busy writing its state out.
         if (replica.IsRunning && now - _nextFetchAt > _patience * (1 << PausesDoubledMax)) _fetches = 0;
         if (_fetch is null && replica.WantsPeerState && now >= _nextFetchAt && NextSource() is { IsNone: false } source)
         {
-            _fetch = new Fetch(_lastAsked = source, appliedIndex) { HeardAt = now };
+            _fetch = new Fetch(_lastAsked = source, appliedIndex) { BegunAt = now, HeardAt = now };
             _nextFetchAt = now + (_patience / 4 * (1 << Math.Min(_fetches++, PausesDoubledMax)));
         }
 
@@ -120,6 +126,8 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
         public MachineImage? Image { get; set; }
 
         public ArrayBufferWriter<byte> Piece { get; } = new();
+
+        public TimeSpan BegunAt { get; init; }
 
         public TimeSpan HeardAt { get; set; }
 
