@@ -25,8 +25,8 @@ namespace DEngine.Storage.Backups;
 /// <param name="bootId">Names the present run of the machine.</param>
 internal sealed class DirectoryBackup(IDisk copy, long bootId)
 {
-    /// <summary>Opens the log if it is no write-ahead log, given the life that it must know of; null: it is one.</summary>
-    public Func<uint, ILogStorage>? OtherLog { get; init; }
+    /// <summary>Opens the log if it is no write-ahead log, given the life that it must know of and its <see cref="WriteAheadLogOptions.KeepEntry"/>; null: it is one.</summary>
+    public Func<uint, Func<Entry, Entry>, ILogStorage>? OtherLog { get; init; }
 
     /// <summary>The directory that such a log says it belongs to; none: it does not say.</summary>
     public NodeIdentity OwnerOfOtherLog { get; init; }
@@ -59,11 +59,12 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         NodeIdentity owner = OtherLog is null ? WriteAheadLog.OwnerOf(copy) : OwnerOfOtherLog;
         bool isMixed = !owner.IsNone && !directory.Identity.IsNone && owner != directory.Identity;
         uint life = directory.InLog;
-        using ILogStorage log = OtherLog?.Invoke(life)
-            ?? new WriteAheadLog(copy, Log with { Owner = owner, IsForReading = true, BootId = bootId, LifeKnown = life });
+        using var payloads = new ScratchPayloads(copy);
+        using ILogStorage log = OtherLog?.Invoke(life, payloads.Keep)
+            ?? new WriteAheadLog(copy, Log with { Owner = owner, IsForReading = true, BootId = bootId, LifeKnown = life, KeepEntry = payloads.Keep });
         using PagedSnapshots snapshots = PagedSnapshots.ForReading(copy);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);
-        Applier applier = ApplyAll(found, machine);
+        Applier applier = ApplyAll(found, payloads, machine);
         if (RootAccount.IsMissing(directory.Logins, applier.Access.State, found.Members?.Losses ?? default)) Append(applier, RootAccount.Requiring);
         if (RootPassword is { } password) Append(applier, RootAccount.Resetting(password));
         (machine as IMachineSetHolder)?.Set.PrepareCapture(snapshots, found.Snapshot);
@@ -91,11 +92,11 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         applier.Publish();
     }
 
-    private Applier ApplyAll(NodeRecovery found, IStateMachine machine)
+    private Applier ApplyAll(NodeRecovery found, ScratchPayloads payloads, IStateMachine machine)
     {
         Applier applier = new(machine, Sessions);
         if (found.Restore is { } restore) applier.Restore(restore, found.Snapshot.Last);
-        while (applier.AppliedIndex < found.Log.LastIndex) _ = applier.Apply(found.Log[applier.AppliedIndex + 1], out _);
+        while (applier.AppliedIndex < found.Log.LastIndex) _ = applier.Apply(payloads.Load(found.Log[applier.AppliedIndex + 1]), out _);
         applier.Publish();
         if (applier.LacksData) throw new IOException(BackupRestore.OfWitness);
         return applier.AppliedIndex > 0 ? applier : throw new IOException(found.Storage.Damage.Length == 0

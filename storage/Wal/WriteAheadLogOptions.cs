@@ -1,5 +1,6 @@
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 
 namespace DEngine.Storage.Wal;
@@ -70,6 +71,9 @@ public sealed record WriteAheadLogOptions
     /// No node runs on the log, its entries are only to be read: then it does not matter that its last vote is not known, and the log is not refused for that.
     /// </summary>
     public bool IsForReading { get; init; }
+
+    /// <summary>Gives what the opening keeps and reports in place of each entry that it reads, for a tool that cannot hold all payloads. Null: the entry.</summary>
+    internal Func<Entry, Entry>? KeepEntry { get; init; }
 
     /// <summary>The most memory that is kept from one write to the next: twice what one write has, unless a single entry is larger.</summary>
     internal long KeptBytesMax { get; init; } = 32 << 20;

@@ -1,4 +1,5 @@
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Storage.Wal;
 
 namespace DEngine.Storage.Faster.Log;
@@ -28,6 +29,9 @@ public sealed record FasterLogOptions
 
     /// <inheritdoc cref="WriteAheadLogOptions.LifeKnown"/>
     public uint LifeKnown { get; init; }
+
+    /// <inheritdoc cref="WriteAheadLogOptions.KeepEntry"/>
+    internal Func<Entry, Entry>? KeepEntry { get; init; }
 
     /// <summary>All pages in memory together, in bytes.</summary>
     internal long MemoryBytes => (long)PageBytes * PagesInMemory;

@@ -35,7 +35,7 @@ public sealed partial class FasterLogStorage
         CheckOwner(commit);
         if (commit.Life > 0 && commit.Life < _options.LifeKnown) commit = commit with { Recovery = RecoveryReason.Superseded };
         CheckFiles(commit);
-        var replay = new FasterReplay(commit);
+        var replay = new FasterReplay(commit, _options.KeepEntry);
         using (var pages = new FasterLogPages(_disk, Prefix, commit)) replay.Run(pages);
         Start(commit);
         Resume(commit, replay);

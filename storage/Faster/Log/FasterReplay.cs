@@ -13,7 +13,9 @@ internal readonly record struct EntryPlace(long Address, uint ChainBefore);
 /// <summary>
 /// Reads the records of a commit back and lets each supersede what it supersedes. Believes only what proves itself, down to the last record of the commit.
 /// </summary>
-internal sealed class FasterReplay(FasterCommit commit)
+/// <param name="commit">Says which records count.</param>
+/// <param name="keepEntry">See <see cref="FasterLogOptions.KeepEntry"/>.</param>
+internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keepEntry)
 {
     private readonly List<Entry> _entries = [];
     private readonly List<EntryPlace> _places = [];
@@ -67,6 +69,7 @@ internal sealed class FasterReplay(FasterCommit commit)
         payload.CopyTo(_payload.AsSpan(_payload.Length - _missing));
         _missing -= payload.Length;
         _chain = checksum;
+        if (keepEntry is not null && _missing == 0 && record.Kind != FasterRecordKind.Truncate) _entries[^1] = keepEntry(_entries[^1]);
     }
 
     /// <summary>The payload is filled in by this record and its continuations.</summary>

@@ -208,7 +208,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
                 break;
             case RecordKind.Fill:
                 Gaps.Fill(address.Sequence);
-                Fill(record.ToEntry(payload));
+                Fill(EntryOf(record, payload));
                 break;
             case RecordKind.Life:
                 OnLife(new LogLife(record.Index, (RecoveryReason)record.Term), address);
@@ -248,9 +248,15 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         _isStartKnown = true;
     }
 
+    private Entry EntryOf(in RecordHeader record, ReadOnlySpan<byte> payload)
+    {
+        Entry entry = record.ToEntry(payload);
+        return options.KeepEntry?.Invoke(entry) ?? entry;
+    }
+
     private void AddEntry(in RecordHeader record, ReadOnlySpan<byte> payload)
     {
-        _entries.Add(record.ToEntry(payload));
+        _entries.Add(EntryOf(record, payload));
         if (!_isStartKnown) _extent = new LogExtent(record.Index, record.Index);
         else if (record.Index == _extent.Last + 1) _extent.Append(record.Index);
         else _extent = new LogExtent(_extent.First, record.Index);

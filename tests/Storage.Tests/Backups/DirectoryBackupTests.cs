@@ -74,7 +74,7 @@ public sealed class DirectoryBackupTests : SnapshotDirectory
     {
         using var log = new MemoryLog();
         if (otherLog is not null) log.Write(otherLog);
-        var backup = new DirectoryBackup(Disk, bootId: 1) { Log = LogHarness.Tiny, OtherLog = otherLog is null ? null : _ => log };
+        var backup = new DirectoryBackup(Disk, bootId: 1) { Log = LogHarness.Tiny, OtherLog = otherLog is null ? null : (_, _) => log };
         return backup.Write(new KeyValueStore(), bytes => _backup.AddRange(bytes.Span));
     }
 }

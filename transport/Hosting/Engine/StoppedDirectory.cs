@@ -31,7 +31,7 @@ internal static class StoppedDirectory
 
     /// <summary>Reads the newest snapshot and the whole log behind it. The last entries may not have been committed: no other node is left to say so.</summary>
     /// <param name="directory">The node's: db_root_dir and its id.</param>
-    /// <param name="beside">A path beside which the copy is made, under a new name, and removed; needs as much room as the directory takes, twice if it has to be migrated.</param>
+    /// <param name="beside">A path beside which the copy is made, under a new name, and removed; needs up to three times the room that the directory takes, and once more if it has to be migrated.</param>
     /// <param name="receive">Told the bytes of the snapshot, in order; valid during the call.</param>
     /// <param name="services">With the application's state machines; null: there are none.</param>
     /// <param name="rootPassword">Root's password in the snapshot; null: it stays as it is.</param>
@@ -89,7 +89,7 @@ internal static class StoppedDirectory
         using StateMachineSet store = new HostedMachines(services).Beside(empty);
         var backup = new DirectoryBackup(disk, MachineRun.Id)
         {
-            OtherLog = FasterLogStorage.IsIn(disk) ? life => new FasterLogStorage(disk, new FasterLogOptions { LifeKnown = life }) : null,
+            OtherLog = FasterLogStorage.IsIn(disk) ? (life, keep) => new FasterLogStorage(disk, new FasterLogOptions { LifeKnown = life, KeepEntry = keep }) : null,
             OwnerOfOtherLog = FasterLogStorage.OwnerOf(disk),
             RootPassword = rootPassword,
             HasMachineNote = new MachineNote(MachineNote.Memory, WriteAheadLog.OwnerOf(disk)).IsThere,

@@ -1,3 +1,4 @@
+using DEngine.Server.Tests.Etcd.Admin;
 using DEngine.Server.Tests.Processes;
 using static DEngine.Server.Tests.Limits.BeyondHeap.LargeStore;
 
@@ -22,5 +23,30 @@ public sealed class LargeLogTests
 
         Assert.Contains(KeyOf(79), said, StringComparison.Ordinal);
         Assert.Contains("entries 1 to ", said, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("wal")]
+    [InlineData("faster")]
+    public async Task A_log_is_saved_and_recovered_in_a_heap_that_is_smaller_than_it(string log)
+    {
+        const int Puts = 120;
+        string[] command = [.. WithHeapOf(64), RealNode.Executable];
+        using ScratchDirectory directory = new();
+        string backup = Path.Combine(directory.Path, "backup");
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, $"[storage]\nlog = '{log}'\n[raft.snapshot]\nenable = false");
+        await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience }))
+        {
+            for (int number = 0; number < Puts; number++) await client.PutAsync(KeyOf(number), ValueOf(number));
+        }
+
+        await cluster[1].KillAsync();
+
+        await RunAsync([.. command, "snapshot", "save", backup, "--data-dir", cluster.DataOf(1)]);
+        await RunAsync([.. command, "recover", "--config", cluster.Configure(1), "--yes"]);
+
+        Assert.Contains($"{Puts + 1} keys", await RunAsync([.. command, "snapshot", "inspect", backup]), StringComparison.Ordinal);
+        cluster.Start(1);
+        Assert.Equal(ValueOf(Puts - 1), (await cluster.Run("get", KeyOf(Puts - 1))).Out.TrimEnd());
     }
 }

@@ -224,7 +224,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         if (_copy > CopyFate.Unreadable || _segment > SegmentFate.BetweenNames) return;
         Prepare(SnapshotEntries + 1);
         bool isOther = _random.Chance(0.2), hasEntries = !isOther && _segment != SegmentFate.Gone;
-        var backup = new DirectoryBackup(_disk, bootId: 1) { OtherLog = isOther ? _ => new MemoryLog() : null, Log = new() { SegmentBytes = 4096 } };
+        var backup = new DirectoryBackup(_disk, bootId: 1) { OtherLog = isOther ? (_, _) => new MemoryLog() : null, Log = new() { SegmentBytes = 4096 } };
         (byte[] second, string warning) = ([], "");
         Exception? error = ErrorOf(() => second = Save(backup, out warning));
         if (error?.Message != (_isWitness && hasEntries ? BackupRestore.OfWitness : null)) throw Broken($"is saved with \"{error?.Message}\"");

@@ -1,0 +1,56 @@
+using System.Buffers.Binary;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Disk;
+
+namespace DEngine.Storage.Backups;
+
+/// <summary>
+/// The commands of a log in a temporary file, for the log may not fit into memory, and only its end tells which entries count. Other entries stay whole: they
+/// are short, and a start reads the members from them. One thread.
+/// </summary>
+/// <param name="disk">Has the file from the first command until this is disposed of.</param>
+internal sealed class ScratchPayloads(IDisk disk) : IDisposable
+{
+    private const string Name = "payloads.scratch";
+
+    /// <summary>A reference is the payload's offset, length and checksum.</summary>
+    private const int LengthAt = 8, ChecksumAt = 12, ReferenceBytes = 16;
+
+    private IDiskFile? _file;
+    private long _end;
+
+    /// <summary>The entry with a reference in place of its command. A log does this with all of its entries, or with none.</summary>
+    public Entry Keep(Entry entry)
+    {
+        if (entry.Kind != EntryKind.Command) return entry;
+        ReadOnlySpan<byte> payload = entry.Payload.Span;
+        byte[] reference = new byte[ReferenceBytes];
+        BinaryPrimitives.WriteInt64LittleEndian(reference, _end);
+        BinaryPrimitives.WriteInt32LittleEndian(reference.AsSpan(LengthAt), payload.Length);
+        BinaryPrimitives.WriteUInt32LittleEndian(reference.AsSpan(ChecksumAt), Crc32C.Compute(payload));
+        (_file ??= disk.Create(Name)).Write(_end, payload);
+        _end += payload.Length;
+        return entry with { Payload = reference };
+    }
+
+    /// <summary>The entry as it was in the log.</summary>
+    /// <exception cref="IOException">The file does not have what was written.</exception>
+    public Entry Load(Entry entry)
+    {
+        if (_file is null || entry.Kind != EntryKind.Command) return entry;
+        ReadOnlySpan<byte> reference = entry.Payload.Span;
+        byte[] payload = new byte[BinaryPrimitives.ReadInt32LittleEndian(reference[LengthAt..])];
+        bool isSound = _file.Read(BinaryPrimitives.ReadInt64LittleEndian(reference), payload) == payload.Length
+            && Crc32C.Compute(payload) == BinaryPrimitives.ReadUInt32LittleEndian(reference[ChecksumAt..]);
+        return isSound ? entry with { Payload = payload } : throw new IOException($"The temporary file {Name} was damaged while it was in use. Save to another disk.");
+    }
+
+    public void Dispose()
+    {
+        if (_file is null) return;
+        _file.Dispose();
+        _file = null;
+        disk.Delete(Name);
+    }
+}
