@@ -25,6 +25,9 @@ namespace DEngine.Storage.Backups;
 /// <param name="bootId">Names the present run of the machine.</param>
 internal sealed class DirectoryBackup(IDisk copy, long bootId)
 {
+    public const string WaysOut =
+        "Save the directory of another node, put a sound copy of the file back, or restore the newest backup with 'dengine snapshot restore'.";
+
     /// <summary>Opens the log if it is no write-ahead log, given the life that it must know of and its <see cref="WriteAheadLogOptions.KeepEntry"/>; null: it is one.</summary>
     public Func<uint, Func<Entry, Entry>, ILogStorage>? OtherLog { get; init; }
 
@@ -43,9 +46,16 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     /// <summary>Root's password in the backup; null: it stays as it is.</summary>
     public PasswordHash? RootPassword { get; init; }
 
+    /// <summary>Has the state machine's store. Null: that has no pages, so a checkpoint with any damaged value is passed over for an older snapshot.</summary>
+    public DirectoryPages? Pages { get; init; }
+
+    /// <summary>The failure of an attempt with <see cref="Pages"/>. It is thrown again unless this attempt reaches as far.</summary>
+    public LostValueException? EarlierFailure { get; init; }
+
     /// <param name="machine">Empty.</param>
     /// <param name="receive">Told the bytes of the backup, in order; valid during the call.</param>
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
+    /// <exception cref="LostValueException">The saved state or an entry needs a damaged value.</exception>
     /// <exception cref="IOException">The directory holds no data, or cannot be read.</exception>
     public string Write(IStateMachine machine, Action<ReadOnlyMemory<byte>> receive)
     {
@@ -62,8 +72,9 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         using var payloads = new ScratchPayloads(copy);
         using ILogStorage log = OtherLog?.Invoke(life, payloads.Keep)
             ?? new WriteAheadLog(copy, Log with { Owner = owner, IsForReading = true, BootId = bootId, LifeKnown = life, KeepEntry = payloads.Keep });
-        using PagedSnapshots snapshots = PagedSnapshots.ForReading(copy);
+        using PagedSnapshots snapshots = Pages?.CreateSnapshots() ?? PagedSnapshots.ForReading(copy);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);
+        if (found.Log.LastIndex < EarlierFailure?.LastIndex) throw EarlierFailure;
         Applier applier = ApplyAll(found, payloads, machine);
         if (RootAccount.IsMissing(directory.Logins, applier.Access.State, found.Members?.Losses ?? default)) Append(applier, RootAccount.Requiring);
         if (RootPassword is { } password) Append(applier, RootAccount.Resetting(password));
@@ -96,11 +107,27 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     {
         Applier applier = new(machine, Sessions);
         if (found.Restore is { } restore) applier.Restore(restore, found.Snapshot.Last);
-        while (applier.AppliedIndex < found.Log.LastIndex) _ = applier.Apply(payloads.Load(found.Log[applier.AppliedIndex + 1]), out _);
-        applier.Publish();
+        try
+        {
+            while (applier.AppliedIndex < found.Log.LastIndex)
+            {
+                _ = applier.Apply(payloads.Load(found.Log[applier.AppliedIndex + 1]), out _);
+                Pages?.WriteIfDue(applier);
+            }
+
+            applier.Publish();
+
+            // Bytes of the backup cannot be taken back, so damage is looked for while the caller can still begin again.
+            if (found.Restore is { IsCheckpoint: true }) Pages?.ReadAllValues();
+        }
+        catch (StorageDamagedException) when (Pages?.Store is { Damage: { } damage } store)
+        {
+            throw new LostValueException(damage, store.Lost.First().Key, found.Log.LastIndex);
+        }
+
         if (applier.LacksData) throw new IOException(BackupRestore.OfWitness);
         return applier.AppliedIndex > 0 ? applier : throw new IOException(found.Storage.Damage.Length == 0
             ? "There is no entry in the directory, and nothing to save."
-            : $"Nothing can be saved, for the first entries cannot be read: {found.Storage.Damage}. Keep the directory.");
+            : $"Nothing can be saved, for the first entries cannot be read: {found.Storage.Damage}. Keep the directory. {WaysOut}");
     }
 }

@@ -103,7 +103,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     }
 
     /// <summary>As in a URL, so that no key can forge a line.</summary>
-    private static string ShownKey(ReadOnlySpan<byte> key) => string.Concat(key[..Math.Min(key.Length, 200)].ToArray().Select(
+    public static string ShownKey(ReadOnlySpan<byte> key) => string.Concat(key[..Math.Min(key.Length, 200)].ToArray().Select(
         static part => part is > 0x20 and < 0x7F and not (byte)'%' ? $"{(char)part}" : $"%{part:X2}"));
 
     private void OnRefused(RefusedWord refused)

@@ -41,6 +41,68 @@ internal static class StoppedDirectory
     /// </exception>
     public static string Read(string directory, string beside, Action<ReadOnlyMemory<byte>> receive, EngineServices? services = null, string? rootPassword = null)
     {
+        PasswordHash? password = rootPassword is null ? null : StoreAuth.Hash(rootPassword, PasswordHash.DefaultIterations);
+        try
+        {
+            return OnCopy(directory, beside, copy =>
+            {
+                using var pages = new DirectoryPages(copy);
+                return Write(copy, pages.Store, pages, earlierFailure: null);
+            });
+        }
+        catch (LostValueException lost)
+        {
+            return ReadFromOlder(lost);
+        }
+
+        // An older snapshot or the log may still have the value.
+        string ReadFromOlder(LostValueException lost)
+        {
+            try
+            {
+                return OnCopy(directory, beside, copy =>
+                {
+                    using var values = new ScratchValues(copy);
+                    return Write(copy, new KeyValueStore(KeyValueStore.PieceBytes, NodeFill.Default, values), pages: null, lost);
+                });
+            }
+            catch (LostValueException)
+            {
+                throw new IOException(
+                    $"Nothing was saved, for a value that is needed is lost: {lost.Message}; its key is {EngineObserver.ShownKey(lost.Key.Span)}. "
+                    + $"{DirectoryBackup.WaysOut} If the node can still run, you may instead put or delete the key, compact, and save again.");
+            }
+        }
+
+        string Write(RealDisk copy, IStateMachine empty, DirectoryPages? pages, LostValueException? earlierFailure)
+        {
+            using StateMachineSet machines = new HostedMachines(services).Beside(empty);
+            var backup = new DirectoryBackup(copy, MachineRun.Id)
+            {
+                OtherLog = FasterLogStorage.IsIn(copy) ? (life, keep) => new FasterLogStorage(copy, new FasterLogOptions { LifeKnown = life, KeepEntry = keep }) : null,
+                OwnerOfOtherLog = FasterLogStorage.OwnerOf(copy),
+                RootPassword = password,
+                HasMachineNote = new MachineNote(MachineNote.Memory, WriteAheadLog.OwnerOf(copy)).IsThere,
+                Pages = pages,
+                EarlierFailure = earlierFailure,
+            };
+            string missing = backup.Write(machines, receive);
+            return copy.Exists(LostLogNote.Name) ? LostLogNote.What : missing;
+        }
+    }
+
+    /// <summary>It can be restored and counted in the memory of its keys, and neither read nor saved.</summary>
+    public static KeyValueStore StoreForJudging() => new(KeyValueStore.PieceBytes, NodeFill.Default, CheckedValues.Instance);
+
+    /// <summary>Makes a directory from a backup, see <see cref="BackupRestore"/>. It is empty or absent before.</summary>
+    public static void Restore(Stream source, SnapshotId snapshot, string directory, IStateMachine machine, long bump)
+    {
+        using RealDisk disk = new(directory);
+        BackupRestore.Restore(source, snapshot, disk, directory, machine, bump);
+    }
+
+    private static string OnCopy(string directory, string beside, Func<RealDisk, string> read)
+    {
         string[] files = Directory.Exists(directory) ? [.. Directory.EnumerateFiles(directory).Where(path => IsOfNode(Path.GetFileName(path)))] : [];
         if (files.Length == 0)
             throw new IOException($"{directory} is not the data directory of a node: that is db_root_dir and the node's id, such as db/1");
@@ -63,38 +125,11 @@ internal static class StoppedDirectory
             }
 
             OldDirectory.Migrate(copy, new DirectoryOwner("", NodeId.None), new WriteAheadLogOptions { BootId = MachineRun.Id }, NullLogger.Instance);
-
-            // The values of a node with pages or on FASTER may not fit into memory.
-            using var values = new ScratchValues(copy);
-            return Read(copy, new KeyValueStore(KeyValueStore.PieceBytes, NodeFill.Default, values), receive, services, rootPassword is null ? null : StoreAuth.Hash(rootPassword, PasswordHash.DefaultIterations));
+            return read(copy);
         }
         finally
         {
             Directory.Delete(scratch, recursive: true);
         }
-    }
-
-    /// <summary>It can be restored and counted in the memory of its keys, and neither read nor saved.</summary>
-    public static KeyValueStore StoreForJudging() => new(KeyValueStore.PieceBytes, NodeFill.Default, CheckedValues.Instance);
-
-    /// <summary>Makes a directory from a backup, see <see cref="BackupRestore"/>. It is empty or absent before.</summary>
-    public static void Restore(Stream source, SnapshotId snapshot, string directory, IStateMachine machine, long bump)
-    {
-        using RealDisk disk = new(directory);
-        BackupRestore.Restore(source, snapshot, disk, directory, machine, bump);
-    }
-
-    private static string Read(RealDisk disk, KeyValueStore empty, Action<ReadOnlyMemory<byte>> receive, EngineServices? services, PasswordHash? rootPassword)
-    {
-        using StateMachineSet store = new HostedMachines(services).Beside(empty);
-        var backup = new DirectoryBackup(disk, MachineRun.Id)
-        {
-            OtherLog = FasterLogStorage.IsIn(disk) ? (life, keep) => new FasterLogStorage(disk, new FasterLogOptions { LifeKnown = life, KeepEntry = keep }) : null,
-            OwnerOfOtherLog = FasterLogStorage.OwnerOf(disk),
-            RootPassword = rootPassword,
-            HasMachineNote = new MachineNote(MachineNote.Memory, WriteAheadLog.OwnerOf(disk)).IsThere,
-        };
-        string missing = backup.Write(store, receive);
-        return disk.Exists(LostLogNote.Name) ? LostLogNote.What : missing;
     }
 }

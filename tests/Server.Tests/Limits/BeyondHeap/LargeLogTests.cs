@@ -26,15 +26,16 @@ public sealed class LargeLogTests
     }
 
     [Theory]
-    [InlineData("wal")]
-    [InlineData("faster")]
-    public async Task A_log_is_saved_and_recovered_in_a_heap_that_is_smaller_than_it(string log)
+    [InlineData("wal", false)]
+    [InlineData("faster", false)]
+    [InlineData("wal", true)]
+    public async Task A_directory_is_saved_and_recovered_in_a_heap_that_is_smaller_than_it(string log, bool hasCheckpoints)
     {
         const int Puts = 120;
         string[] command = [.. WithHeapOf(64), RealNode.Executable];
         using ScratchDirectory directory = new();
         string backup = Path.Combine(directory.Path, "backup");
-        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, $"[storage]\nlog = '{log}'\n[raft.snapshot]\nenable = false");
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, $"[storage]\nlog = '{log}'\n[raft.snapshot]\nenable = {(hasCheckpoints ? "true" : "false")}");
         await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience }))
         {
             for (int number = 0; number < Puts; number++) await client.PutAsync(KeyOf(number), ValueOf(number));
