@@ -1,3 +1,4 @@
+using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
@@ -7,6 +8,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Runtime.EventLoop;
 using DEngine.StateMachines;
 using DEngine.Storage.Backups;
+using DEngine.Storage.Pages;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine;
@@ -15,6 +17,10 @@ public sealed partial class EmbeddedEngine
 {
     /// <summary>Each holds on to every value that is overwritten while it lasts (S3).</summary>
     private const int BackupsMax = 2;
+
+    private const string DamagedBackupAdvice =
+        "If no other node has the data, put a sound copy of the file back; or put or delete the key that the node's log names, and compact; or restore the "
+        + "newest backup with 'dengine snapshot restore'.";
 
     private static readonly TimeSpan BackupPatience = TimeSpan.FromSeconds(30);
 
@@ -32,6 +38,7 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="NoLeaderException">No leader could confirm what is up to date.</exception>
     /// <exception cref="NotReadyException">The node is stopping or has stopped, its state is in doubt, or it has applied nothing.</exception>
     /// <exception cref="OverloadedException">Two backups are being written already, or one of a store that fills the memory.</exception>
+    /// <exception cref="IOException">A value turns out to be damaged on this node's disk. The message names the file.</exception>
     public Task<long> WriteSnapshotAsync(
         Stream destination, ReadConsistency consistency = ReadConsistency.Linearizable, CancellationToken cancellationToken = default) =>
         WriteSnapshotAsync(by: null, destination, consistency, cancellationToken);
@@ -59,7 +66,7 @@ public sealed partial class EmbeddedEngine
     {
         _ = await Service.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
 
-        // Once bytes have left, a failure can only end the connection.
+        // Once bytes have left, a failure has no status of its own over HTTP.
         if (_loop.Counters[NodeNumber.PagesDamaged] != 0)
             throw new NotReadyException("A value in this node's pages is damaged, so it can make no backup. Its log says more. Ask another node.");
         using SnapshotCapture capture = await CaptureAsync(by, cancellationToken).ConfigureAwait(false);
@@ -173,6 +180,10 @@ public sealed partial class EmbeddedEngine
             // A state that is not what its own digest says is nothing to go on with.
             OnFatal(wrong);
             throw new NotReadyException("This node has to stop: its state is wrong.");
+        }
+        catch (StorageDamagedException damaged) when (_storage.Reader is PagedStore)
+        {
+            throw new StorageDamagedException($"{damaged.Message}. The backup is not whole. {DamagedBackupAdvice}");
         }
     }
 }

@@ -1,3 +1,4 @@
+using DEngine.Core.Persistence;
 using DEngine.Protocol.Messages;
 
 namespace DEngine.Server.Http;
@@ -17,6 +18,13 @@ internal sealed class SnapshotApi(NodeHandle node)
             node.TellStanding(context);
         if (HttpMethods.IsHead(context.Request.Method))
             return;
-        await engine.WriteSnapshotAsync(Callers.AdministratorOf(context), response.BodyWriter.AsStream(), consistency, context.RequestAborted).ConfigureAwait(false);
+        try
+        {
+            await engine.WriteSnapshotAsync(Callers.AdministratorOf(context), response.BodyWriter.AsStream(), consistency, context.RequestAborted).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is StorageDamagedException or DEngineException && response.HasStarted && LateError.IsAskedFor(context.Request))
+        {
+            await response.BodyWriter.WriteAsync(LateError.Encode(ApiError.From(e)), context.RequestAborted).ConfigureAwait(false);
+        }
     }
 }

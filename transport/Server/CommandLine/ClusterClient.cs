@@ -224,6 +224,8 @@ internal sealed partial class ClusterClient : IDisposable
                 request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _token);
             if (NeedsLeader(path))
                 request.Headers.Add(LeaderRelay.Header, "leader");
+            if (path.StartsWith("/snapshot", StringComparison.Ordinal))
+                request.Headers.Add(LateError.Header, LateError.InBody);
             if (LastEventId is { } seen && receive is not null)
                 request.Headers.Add(WatchApi.LastEventHeader, $"{seen}");
             if (WatchedHistory is not null)

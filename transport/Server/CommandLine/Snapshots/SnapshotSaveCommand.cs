@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using DEngine.Engine;
 using DEngine.Server.CommandLine.KeyValue;
+using DEngine.Server.Http;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine.Server.CommandLine.Snapshots;
@@ -31,8 +32,10 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         {
             using BackupFile file = new(path, parsed.GetValue(_force));
             SnapshotVerifier verifier = new();
+            LateError ending = new();
             void Receive(ReadOnlyMemory<byte> bytes)
             {
+                ending.Add(bytes.Span);
                 verifier.Add(bytes.Span);
                 file.Write(bytes.Span);
             }
@@ -45,6 +48,8 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
                 return reply;
 
             verifier.Complete();
+            if (!verifier.IsWhole && ending.Find() is { } json && ClusterClient.ReadError(reply with { Body = json }) is var error)
+                throw new UnreachableException($"nothing was saved: {error.Message}", error.Error);
             if (!verifier.IsWhole)
                 throw new CommandFailedException(ExitCode.No, $"what came is not a whole snapshot, and was not kept: {verifier.Damage[0]}. Try again, or another node");
             file.Complete();
