@@ -11,7 +11,7 @@ public sealed class LargeLogTests
     [Fact]
     public async Task A_log_is_inspected_in_a_heap_that_is_smaller_than_it()
     {
-        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "[raft.snapshot]\nenable = false");
         await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience }))
         {
             for (int number = 0; number < 80; number++) await client.PutAsync(KeyOf(number), ValueOf(number));
