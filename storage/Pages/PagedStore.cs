@@ -18,12 +18,16 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     /// <summary>Versions that have died call for a save when they are this share of the pages.</summary>
     private const int DroppedShare = 4;
 
+    /// <summary>About what a change takes in memory.</summary>
+    private const int ChangeBytes = 256;
+
     private readonly PublishedRootCell<NoSteps> _published = new();
     private readonly PageFiles _files;
     private volatile PageVolume _volume;
     private Func<PublishedRoot, IStateCapture>? _nextCapture;
     private IndexPacker _packer;
     private long _offers;
+    private int _changesAtSave;
 
     public PagedStore(PageFiles files)
     {
@@ -59,6 +63,10 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     public long CacheBytes => _volume.Cache.Bytes;
 
     IStore IStoreHolder.Store => this;
+
+    /// <summary>A start would build much history from the last checkpoint, only to drop it.</summary>
+    private bool HasHistoryShrunk =>
+        _changesAtSave - Engine.Keys.Changes.Count > Math.Max(_files.Options.DeadBytesMin / ChangeBytes, Engine.Keys.Live.Count / DroppedShare) && !Engine.HasChangesToDrop;
 
     public bool TryGetAtOnce(ReadOnlySpan<byte> key, out ResidentRecord found)
     {
@@ -123,17 +131,19 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
         var built = (PagedRestore)restore;
         PageVolume replaced = _volume;
         (Engine, _packer, _volume) = (built.Engine, built.Packer, built.TakeVolume());
+        _changesAtSave = Engine.Keys.Changes.Count;
         Publish(appliedIndex);
         replaced.Close();
     }
 
     public bool WantsSave(long snapshotBytes) =>
-        _volume.WantsSave || _volume.Notes.DroppedBytes - snapshotBytes > Math.Max(_files.Options.DeadBytesMin, _volume.DiskBytes / DroppedShare);
+        _volume.WantsSave || HasHistoryShrunk || _volume.Notes.DroppedBytes - snapshotBytes > Math.Max(_files.Options.DeadBytesMin, _volume.DiskBytes / DroppedShare);
 
     public SnapshotRequest.Save BeginSave(bool isCheckpoint, Func<SnapshotCapture> capture, long snapshotBytes)
     {
         SnapshotCapture captured = isCheckpoint ? With(root => new StoreCapture(root, _files.Options.PieceBytes, isCheckpoint: true), capture) : capture();
         _volume.Use();
+        _changesAtSave = Engine.Keys.Changes.Count;
         var pages = new PageSave(_files, _volume, _volume.TakeNotes(), _published.Hold(), snapshotBytes);
         return new SnapshotRequest.Save(captured) { IsCheckpoint = isCheckpoint, Pages = pages };
     }
