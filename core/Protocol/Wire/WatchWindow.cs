@@ -12,6 +12,7 @@ internal static class WatchWindow
     /// <summary>About the bytes of memory that a batch holds.</summary>
     public static int WeightOf(WatchBatch batch)
     {
+        if (batch.Unread is { } unread) return unread.Weight;
         int weight = ItemWeight;
         foreach (KeyEvent change in batch.Events) weight += ItemWeight + BytesOf(change.Entry) + BytesOf(change.Previous.GetValueOrDefault());
         return weight;

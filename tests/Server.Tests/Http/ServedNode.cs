@@ -52,7 +52,7 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
             ReadConsistency = { LeaseDurationMs = 300 },
         };
         Configure?.Invoke(options);
-        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, Memory) { WatchMemory = WatchMemory };
+        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, Memory) { GatheredMemory = WatchMemory };
         HandedOverConnections connections = new(NullLogger.Instance);
         Dictionary<string, HttpRoute> routes = Routes.Api(_node, limits, options.ReadConsistency);
         Paths = [.. routes.Keys];

@@ -1,5 +1,6 @@
 using DEngine.Configuration;
 using DEngine.Engine;
+using DEngine.Network.Answers;
 using DEngine.Network.Limits;
 using DEngine.Protocol.KeyValue;
 using DEngine.Store;
@@ -84,18 +85,22 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
     /// <summary>The same for the longest transaction, which is at least as long as a swap.</summary>
     public long TxnBodyBytesMax { get; } = (2 * new TxnRules(KeyBytesMax, ValueBytesMax).TransactionBytesMax) + (StoreLimits.PartsMax * 256L);
 
-    /// <summary>For the events of watches. Their readers may stall for long, and must not take the room of requests.</summary>
-    public ByteBudget WatchMemory { get; init; } = Memory;
+    /// <summary>For entries and events that are sent from the store.</summary>
+    public AnswerRoom Room { get; init; } = new(16 << 20);
 
-    /// <summary>Of one answer that cannot be sent in pages.</summary>
-    public long AnswerBytesMax { get; init; } = AnswerLimit.MessageBytesMax;
+    /// <summary>For answers of etcd's API that are gathered whole. Their readers may stall for long, and must not take the room of requests.</summary>
+    public ByteBudget GatheredMemory { get; init; } = Memory;
+
+    /// <summary>Of one such answer.</summary>
+    public long GatheredBytesMax { get; init; } = AnswerLimit.MessageBytesMax;
 
     public HeldConnections Held { get; } = new();
 
     public static RequestLimits Of(DEngineOptions options) =>
         new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(2 * MemoryPlan.PendingWriteBytesOf(options)))
         {
-            WatchMemory = new ByteBudget(8 * MemoryPlan.PendingWriteBytesOf(options)),
-            AnswerBytesMax = AnswerLimit.BytesOf(options),
+            Room = new AnswerRoom(6 * MemoryPlan.PendingWriteBytesOf(options)),
+            GatheredMemory = new ByteBudget(2 * MemoryPlan.PendingWriteBytesOf(options)),
+            GatheredBytesMax = AnswerLimit.BytesOf(options),
         };
 }

@@ -14,26 +14,35 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     public static StoreCalls Of(IKeyValueClient client) => (client as IStoreClient)?.Calls ?? throw new NotSupportedException(
         $"{client.GetType().Name} implements only the first members of IKeyValueClient. Implement the others too, by passing them on to a client of DEngine.");
 
-    public async Call<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options, CancellationToken cancellationToken)
+    public Call<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options, CancellationToken cancellationToken) =>
+        GetRangeAsync(keys, options, leavesLongUnread: false, cancellationToken);
+
+    /// <remarks>See <see cref="StoreQuery.LeavesLongUnread"/>.</remarks>
+    public async Call<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options, bool leavesLongUnread, CancellationToken cancellationToken)
     {
         options ??= RangeOptions.Default;
         ThrowIf(rules.MistakeOf(keys) ?? TxnRules.MistakeOf(options));
-        return (await QueryAsync(new StoreQuery.Ranges([new RangeQuery(keys, options)]), options.Consistency, cancellationToken)).Pages[0];
+        var query = new StoreQuery.Ranges([new RangeQuery(keys, options)]) { LeavesLongUnread = leavesLongUnread };
+        return (await QueryAsync(query, options.Consistency, cancellationToken)).Pages[0];
     }
 
-    public async Call<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency, CancellationToken cancellationToken)
+    public Call<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency, CancellationToken cancellationToken) =>
+        CommitAsync(transaction, consistency, leavesLongUnread: false, cancellationToken);
+
+    /// <remarks>See <see cref="StoreQuery.LeavesLongUnread"/>.</remarks>
+    public async Call<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency, bool leavesLongUnread, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(transaction);
         ThrowIf(rules.MistakeOf(transaction));
         CommandBuffer command = new StoreCommand.Transact(transaction).Encode();
         if (command.Length > rules.TransactionBytesMax)
             throw new InvalidRequestException($"The transaction has {command.Length} bytes; at most {rules.TransactionBytesMax} are allowed.", ErrorCodes.TooLarge);
-        if (transaction.IsReadOnly) return await EvaluateAsync(transaction, consistency, cancellationToken);
+        if (transaction.IsReadOnly) return await EvaluateAsync(transaction, consistency, leavesLongUnread, cancellationToken);
 
         var outcome = new TxnOutcome(transaction, await ExecuteAsync(command, cancellationToken));
         try
         {
-            return outcome.ToResult(await ReadPagesAsync(outcome, [], cancellationToken));
+            return outcome.ToResult(await ReadPagesAsync(outcome, [], leavesLongUnread, cancellationToken));
         }
         catch (Exception error) when (error is DEngineException or OperationCanceledException or ObjectDisposedException or IOException)
         {
@@ -65,21 +74,21 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         if (mistake is not null) throw mistake.ToException();
     }
 
-    private async Call<TxnResult> EvaluateAsync(Txn transaction, ReadConsistency? consistency, CancellationToken cancellationToken)
+    private async Call<TxnResult> EvaluateAsync(Txn transaction, ReadConsistency? consistency, bool leavesLongUnread, CancellationToken cancellationToken)
     {
-        StoreAnswer answer = await QueryAsync(new StoreQuery.Evaluate(transaction), consistency, cancellationToken);
+        StoreAnswer answer = await QueryAsync(new StoreQuery.Evaluate(transaction) { LeavesLongUnread = leavesLongUnread }, consistency, cancellationToken);
         var outcome = new TxnOutcome(transaction, answer.Reply!);
-        return outcome.ToResult(await ReadPagesAsync(outcome, [.. answer.Pages], cancellationToken));
+        return outcome.ToResult(await ReadPagesAsync(outcome, [.. answer.Pages], leavesLongUnread, cancellationToken));
     }
 
     /// <summary>Reads the pages that are missing. Each names its revision, so any node that has reached it gives the same, and needs no quorum for it.</summary>
-    private async Call<List<RangeResult>> ReadPagesAsync(TxnOutcome outcome, List<RangeResult> pages, CancellationToken cancellationToken)
+    private async Call<List<RangeResult>> ReadPagesAsync(TxnOutcome outcome, List<RangeResult> pages, bool leavesLongUnread, CancellationToken cancellationToken)
     {
         for (long bytes = 0; pages.Count < outcome.Reads.Count;)
         {
             if (bytes > StoreLimits.ResultBytesMax)
                 throw new InvalidRequestException($"The entries that the transaction reads exceed {StoreLimits.ResultBytesMax >> 20} MiB. Read them in several.", ErrorCodes.TooLarge);
-            var query = new StoreQuery.Ranges([.. outcome.Reads.Skip(pages.Count)]);
+            var query = new StoreQuery.Ranges([.. outcome.Reads.Skip(pages.Count)]) { LeavesLongUnread = leavesLongUnread };
             StoreAnswer answer = await QueryAsync(query, ReadConsistency.Eventual, cancellationToken);
             pages.AddRange(answer.Pages);
             if (pages.Count < outcome.Reads.Count) bytes += answer.Pages.Sum(static page => page.Entries.Sum(static entry => (long)entry.Key.Length + entry.Value.Length));

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using DEngine.Etcd.Serving;
 using DEngine.Server.Http;
 using Google.Protobuf;
 using Grpc.Core;
@@ -13,8 +14,9 @@ internal static class GatewayAnswers
     /// <summary>A longer answer leaves in parts, for its JSON is charged to no budget.</summary>
     private const int PartBytes = 32 << 10;
 
-    public static Task WriteAsync(HttpContext context, IMessage answer) => answer.CalculateSize() > PartBytes
-        ? SendInPartsAsync(context, answer)
+    public static Task WriteAsync(HttpContext context, IMessage answer) =>
+        context.Features.Get<LongAnswer>() is { } lists ? LongJson.AnswerAsync(lists, answer, context)
+        : answer.CalculateSize() > PartBytes ? SendInPartsAsync(context, answer)
         : SendAsync(context, StatusCodes.Status200OK, json => ProtoJsonWriter.WriteFields(json, answer));
 
     public static Task WriteErrorAsync(HttpContext context, Status error, int? httpStatus = null) =>
@@ -43,14 +45,16 @@ internal static class GatewayAnswers
     /// <summary>Writes <c>{"name":{…}}</c> as one chunk, because some clients parse each chunk by itself.</summary>
     public static async Task WriteLineAsync(HttpContext context, string name, Action<Utf8JsonWriter> write, CancellationToken cancellationToken)
     {
-        if (!context.Response.HasStarted) context.Response.ContentType = ApiResponse.Json;
         ReadOnlyMemory<byte> line = Line(json =>
         {
             json.WriteStartObject(name);
             write(json);
             json.WriteEndObject();
         });
-        _ = await context.Response.BodyWriter.WriteAsync(line, cancellationToken).ConfigureAwait(false);
+        await LineChunks.BeginAsync(context, line.Length).ConfigureAwait(false);
+        context.Response.BodyWriter.Write(line.Span);
+        LineChunks.End(context);
+        _ = await context.Response.BodyWriter.FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public static async Task SendAsync(HttpContext context, int status, Action<Utf8JsonWriter> write)

@@ -31,7 +31,9 @@ internal sealed class JsonGateway
         }
         catch (Exception error) when (!context.RequestAborted.IsCancellationRequested)
         {
-            await GatewayAnswers.WriteErrorAsync(context, Translate(error, _node, context)).ConfigureAwait(false);
+            Status status = Translate(error, _node, context);
+            if (context.Response.HasStarted) context.Abort();
+            else await GatewayAnswers.WriteErrorAsync(context, status).ConfigureAwait(false);
         }
     }
 
@@ -118,6 +120,8 @@ internal sealed class JsonGateway
             {
                 await GatewayAnswers.WriteStreamErrorAsync(context, Translate(error, node, context)).ConfigureAwait(false);
             }
+
+            await LineChunks.EndStreamAsync(context).ConfigureAwait(false);
         }
 
         private HeldConnections.Place? TakePlace(HttpContext context, IMethod method) =>

@@ -9,21 +9,25 @@ namespace DEngine.Etcd.Gateway;
 /// <summary>Writes an answer as etcd's gateway does: the fields' own names, 64-bit numbers as strings, no zero values, and no spaces, for scripts match on it.</summary>
 internal static class ProtoJsonWriter
 {
-    public static void WriteFields(Utf8JsonWriter json, IMessage message)
+    /// <param name="json">Inside the message's object.</param>
+    /// <param name="message">What to write.</param>
+    /// <param name="tryWrite">Is asked for each field, also of inner messages. True: it has written that field itself.</param>
+    public static void WriteFields(Utf8JsonWriter json, IMessage message, Func<IMessage, FieldDescriptor, bool>? tryWrite = null)
     {
         foreach (FieldDescriptor field in message.Descriptor.Fields.InFieldNumberOrder())
         {
+            if (tryWrite?.Invoke(message, field) == true) continue;
             object? value = field.Accessor.GetValue(message);
             if (IsOmitted(message, field, value)) continue;
             json.WritePropertyName(field.Name);
             if (!field.IsRepeated)
             {
-                WriteValue(json, field, value);
+                WriteValue(json, field, value, tryWrite);
                 continue;
             }
 
             json.WriteStartArray();
-            foreach (object item in (IList)value) WriteValue(json, field, item);
+            foreach (object item in (IList)value) WriteValue(json, field, item, tryWrite);
             json.WriteEndArray();
         }
     }
@@ -58,13 +62,13 @@ internal static class ProtoJsonWriter
 
     private static int NumberOf(object value) => Convert.ToInt32(value, CultureInfo.InvariantCulture);
 
-    private static void WriteValue(Utf8JsonWriter json, FieldDescriptor field, object value)
+    private static void WriteValue(Utf8JsonWriter json, FieldDescriptor field, object value, Func<IMessage, FieldDescriptor, bool>? tryWrite = null)
     {
         switch (value)
         {
             case IMessage message:
                 json.WriteStartObject();
-                WriteFields(json, message);
+                WriteFields(json, message, tryWrite);
                 json.WriteEndObject();
                 break;
             case ByteString bytes:

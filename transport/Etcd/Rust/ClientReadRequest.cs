@@ -24,6 +24,12 @@ internal sealed partial class ClientReadRequest
         for (ReadOnlySequence<byte> rest = new(_encoded); Take(ref rest, size) is { Count: > 0 } keys;) yield return keys;
     }
 
+    /// <summary>The keys from a position in the encoding on, each with the position behind it.</summary>
+    public IEnumerable<(ReadOnlyMemory<byte> Key, int Next)> KeysFrom(int position)
+    {
+        for (ReadOnlySequence<byte> rest = new(_encoded.AsMemory(position)); Take(ref rest, size: 1) is [var key];) yield return (key, _encoded.Length - (int)rest.Length);
+    }
+
     private static List<ReadOnlyMemory<byte>> Take(ref ReadOnlySequence<byte> rest, int size)
     {
         List<ReadOnlyMemory<byte>> keys = [];

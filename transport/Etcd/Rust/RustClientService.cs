@@ -1,6 +1,7 @@
 using DEngine.Etcd.Rpc.Rust;
-using DEngine.Etcd.Services.Keys;
 using DEngine.Etcd.Serving;
+using DEngine.Network.Answers;
+using DEngine.Network.Limits;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using Google.Protobuf;
@@ -25,37 +26,31 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         new ClientResponse { WriteResult = new() { Succeeded = await WriteAsync(node.Enter(context).Client, request.Command, context.CancellationToken).ConfigureAwait(false) } });
 
     /// <summary>All keys are read at one revision. Those that do not exist are left out.</summary>
-    public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context)
-    {
-        AnswerMemory memory = new(node, context);
-        return AnswerAsync(() => WholeRange.ReadCurrentAsync(memory, () => ReadAsync(request, memory, context)));
-    }
+    public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context) =>
+        AnswerAsync(() => CurrentRead.RunAsync(() => ReadAsync(request, context)));
 
-    public override Task<ScanResponse> HandleClientScan(ScanRequest request, ServerCallContext context)
-    {
-        AnswerMemory memory = new(node, context);
-        return WholeRange.ReadCurrentAsync(memory, () => ScanAsync(request, memory, context));
-    }
+    public override Task<ScanResponse> HandleClientScan(ScanRequest request, ServerCallContext context) => CurrentRead.RunAsync(() => ScanAsync(request, context));
 
     public override async Task Watch(WatchRequest request, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
-        IKeyValueClient client = node.Enter(context).Client;
+        EtcdCall call = node.Enter(context);
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
         KeyRange keys = request.Prefix ? KeyRange.Prefix(request.Key.Memory) : KeyRange.Key(request.Key.Memory);
-        using MemoryShare memory = new(node.Limits.WatchMemory, context.GetHttpContext());
+        KeyWatchOptions options = new() { WithPrevious = request.PrevKv, WithProgress = true, LeavesLongUnread = true };
         long? revision = null;
         try
         {
-            await foreach (WatchBatch batch in client.WatchAsync(keys, new() { WithPrevious = request.PrevKv, WithProgress = true }, ending.Token).ConfigureAwait(false))
+            await foreach (WatchBatch batch in call.Client.WatchAsync(keys, options, ending.Token).ConfigureAwait(false))
             {
                 // The first batch says that the watch has begun. Clients learn that from the headers, and then scan.
                 if (revision is null)
                     await context.WriteResponseHeadersAsync([]).ConfigureAwait(false);
+                else if (batch.Unread is { } unread)
+                    await LongProto.WriteEachAsync(new EventList(call.Engine.Service, batch.Revision, unread), ItemMessage.RustEvent, node.Limits.Room, context.GetHttpContext(), ending.Token)
+                        .ConfigureAwait(false);
                 else if (batch.Events.Count == 0)
                     await responseStream.WriteAsync(new() { EventType = EventKind.Progress, Revision = (ulong)batch.Revision }, ending.Token).ConfigureAwait(false);
-                await memory.HoldAsync(batch.Events.Sum(change => AnswerMemory.BytesOf(change.Entry) + (change.Previous?.Value.Length ?? 0)), ending.Token).ConfigureAwait(false);
-                foreach (KeyEvent change in batch.Events) await responseStream.WriteAsync(ToResponse(change), ending.Token).ConfigureAwait(false);
-                _ = memory.TryHold(0);
+                foreach (KeyEvent change in batch.Events) await responseStream.WriteAsync(ItemMessage.RustEventOf(change), ending.Token).ConfigureAwait(false);
                 revision = batch.Revision;
             }
         }
@@ -136,47 +131,49 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         _ => throw new InvalidRequestException($"There is no consistency policy {request.ConsistencyPolicy}; there are 0, 1 and 2."),
     };
 
-    private static Pair ToPair(KeyValueEntry entry) => new() { Key = UnsafeByteOperations.UnsafeWrap(entry.Key), Value = UnsafeByteOperations.UnsafeWrap(entry.Value) };
-
-    private static WatchResponse ToResponse(in KeyEvent change) => new()
+    /// <summary>Each chunk of keys is asked for, which checks the caller's rights. Once the entries are long, all are sent from the store.</summary>
+    private async Task<ClientResponse> ReadAsync(ClientReadRequest request, ServerCallContext context)
     {
-        Key = UnsafeByteOperations.UnsafeWrap(change.Entry.Key),
-        Value = UnsafeByteOperations.UnsafeWrap(change.Entry.Value),
-        EventType = change.Type == KeyEventType.Put ? EventKind.Put : EventKind.Delete,
-        Revision = (ulong)change.Entry.Revision,
-        PrevValue = UnsafeByteOperations.UnsafeWrap(change.Previous?.Value ?? default),
-    };
-
-    private async Task<ClientResponse> ReadAsync(ClientReadRequest request, AnswerMemory memory, ServerCallContext context)
-    {
-        IKeyValueClient client = node.Enter(context, insistsOnConsistency: false).Client;
+        EtcdCall call = node.Enter(context, insistsOnConsistency: false);
         ReadConsistency? consistency = ConsistencyOf(request);
         ClientResponse response = new() { ReadData = new() };
-        RangeOptions options = new();
+        (RangeOptions options, bool isLong) = (new(), false);
         foreach (List<ReadOnlyMemory<byte>> keys in request.KeysInChunks(StoreLimits.OperationsMax))
         {
+            isLong |= options.Revision > 0 && response.CalculateSize() > ByteBudget.FreeBytes;
             Txn reads = Txn.Do(keys.Select(key => Txn.Get(key, options)));
-            TxnResult result = await client.CommitAsync(reads, consistency, context.CancellationToken).ConfigureAwait(false);
-            if (result.AreValuesUnavailable) throw EtcdErrors.Own(StatusCode.ResourceExhausted, "the values are too long for one answer; ask for fewer keys");
-            KeyValueEntry[] entries = [.. result.Responses.SelectMany(static read => read.Entries)];
-            memory.Add(entries);
-            response.ReadData.Results.AddRange(entries.Select(ToPair));
+            TxnResult result = await call.Store.CommitAsync(reads, consistency, leavesLongUnread: true, context.CancellationToken).ConfigureAwait(false);
             options = options with { Revision = options.Revision > 0 ? options.Revision : result.Revision };
+            isLong |= result.Responses.Any(static read => read.IsUnread);
+            if (isLong) continue;
+            KeyValueEntry[] entries = [.. result.Responses.SelectMany(static read => read.Entries)];
+            AnswerMemory.Hold(node, context, entries);
+            response.ReadData.Results.AddRange(entries.Select(ItemMessage.PairOf));
         }
 
+        if (!isLong) return response;
+        response.ReadData.Results.Clear();
+        SendFromStore(response.ReadData, ClientResponse.Types.Read.ResultsFieldNumber, new KeyList(call.Engine.Service, options.Revision, request.KeysFrom), context);
         return response;
     }
 
-    private async Task<ScanResponse> ScanAsync(ScanRequest request, AnswerMemory memory, ServerCallContext context)
+    private async Task<ScanResponse> ScanAsync(ScanRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context, insistsOnConsistency: false);
         KeyRange keys = KeyRange.Prefix(request.Prefix.Memory);
         RangeOptions options = new() { Limit = StoreLimits.PageEntriesMax };
-        RangeResult page = await call.Client.GetRangeAsync(keys, options, context.CancellationToken).ConfigureAwait(false);
-        IReadOnlyList<KeyValueEntry> entries = page.Entries;
-        memory.Add(entries);
-        RangeQuery query = new(keys, options with { Revision = page.Revision });
-        if (page.More) (entries, _) = new WholeRange(call.Engine, memory, context.CancellationToken).Read(query, entries, long.MaxValue);
-        return new ScanResponse { Revision = (ulong)page.Revision, Entries = { entries.Select(ToPair) } };
+        RangeResult page = await call.Store.GetRangeAsync(keys, options, leavesLongUnread: true, context.CancellationToken).ConfigureAwait(false);
+        AnswerMemory.Hold(node, context, page.Entries);
+        ScanResponse response = new() { Revision = (ulong)page.Revision };
+        if (page.More) SendFromStore(response, ScanResponse.EntriesFieldNumber, new RangeList(call.Engine.Service, new(keys, options with { Revision = page.Revision })), context);
+        else response.Entries.AddRange(page.Entries.Select(ItemMessage.PairOf));
+        return response;
+    }
+
+    private void SendFromStore(IMessage owner, int field, StoredList pairs, ServerCallContext context)
+    {
+        LongAnswer answer = new(node.Limits.Room);
+        _ = answer.Add(owner, field, ItemMessage.Pair, pairs);
+        answer.BelongTo(context, isWrite: false);
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Services.Keys;
 using DEngine.Etcd.Serving;
+using DEngine.Network.Answers;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using Grpc.Core;
@@ -18,10 +19,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     {
         EtcdCall call = node.Enter(context);
         ReadConsistency consistency = request.Serializable ? call.Serializable : call.Linearizable;
-        AnswerMemory memory = new(node, context);
-        return Requests.IsPlainGet(request)
-            ? GetAsync(call, KeyRange.Key(request.Key.Memory), consistency, memory, context.CancellationToken)
-            : RangeAsync(call, request, consistency, memory, context);
+        return Requests.IsPlainGet(request) ? GetAsync(call, request, consistency, context) : RangeAsync(call, request, consistency, context);
     }
 
     public override async Task<PutResponse> Put(PutRequest request, ServerCallContext context)
@@ -36,7 +34,9 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         }
 
         Rpc.TxnResponse done = await WriteAsync(call, new RequestOp { RequestPut = request }, context).ConfigureAwait(false);
-        return new PutResponse { Header = done.Header, PrevKv = done.Responses[0].ResponsePut.PrevKv };
+        PutResponse response = done.Responses[0].ResponsePut;
+        response.Header = done.Header;
+        return response;
     }
 
     public override async Task<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, ServerCallContext context)
@@ -60,11 +60,10 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
 
         // A transaction of conditions alone is linearizable, for it has no way to ask for that.
         bool isSerializable = ranges.Length > 0 && Array.TrueForAll(ranges, static range => range.Serializable);
-        AnswerMemory memory = new(node, context);
-        return await (Array.Exists(ranges, static range => range.Revision > 0) ? RunAsync() : WholeRange.ReadCurrentAsync(memory, RunAsync)).ConfigureAwait(false);
+        return await (Array.Exists(ranges, static range => range.Revision > 0) ? RunAsync() : CurrentRead.RunAsync(RunAsync)).ConfigureAwait(false);
 
         // A write that is done never fails as compacted, so it is not repeated.
-        Task<Rpc.TxnResponse> RunAsync() => CommitAsync(call, request, isSerializable ? call.Serializable : call.Linearizable, memory, context.CancellationToken);
+        Task<Rpc.TxnResponse> RunAsync() => CommitAsync(call, request, isSerializable ? call.Serializable : call.Linearizable, context);
     }
 
     /// <summary>Nothing is left to wait for when the store has answered, so "physical" changes nothing.</summary>
@@ -84,39 +83,53 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     }
 
     /// <summary>The commonest read needs no options and no further pages. It is still a query, which gives the entry and the header's revision from one state.</summary>
-    private static async Task<RangeResponse> GetAsync(EtcdCall call, KeyRange key, ReadConsistency consistency, AnswerMemory memory, CancellationToken cancellationToken)
+    private static async Task<RangeResponse> GetAsync(EtcdCall call, RangeRequest request, ReadConsistency consistency, ServerCallContext context)
     {
-        RangeResult page = await call.Store.GetRangeAsync(key, PlainGets[consistency], cancellationToken).ConfigureAwait(false);
-        memory.Add(page.Entries);
-        RangeResponse response = Answers.RangeOf(page.Entries, more: false, count: null);
-        response.Header = call.Header(page.StoreRevision);
-        return response;
+        RangeResult page = await call.Store.GetRangeAsync(request.Key.Memory, PlainGets[consistency], leavesLongUnread: true, context.CancellationToken).ConfigureAwait(false);
+        try
+        {
+            RangeResponse response = page.IsUnread
+                ? new Answers(call, context).Range(request, new RangeQuery(request.Key.Memory, PlainGets[consistency]), page)
+                : Answers.RangeOf(page.Entries, more: false, count: null);
+            AnswerMemory.Hold(call.Node, context, page.Entries);
+            response.Header = call.Header(page.StoreRevision);
+            return response;
+        }
+        catch (RevisionCompactedException)
+        {
+            return await RangeAsync(call, request, consistency, context).ConfigureAwait(false);
+        }
     }
 
-    private static Task<RangeResponse> RangeAsync(EtcdCall call, RangeRequest request, ReadConsistency consistency, AnswerMemory memory, ServerCallContext context)
+    private static Task<RangeResponse> RangeAsync(EtcdCall call, RangeRequest request, ReadConsistency consistency, ServerCallContext context)
     {
-        KeyRange keys = Requests.RangeOf(request.Key, request.RangeEnd);
-        RangeOptions options = Requests.OptionsOf(request) with { Consistency = consistency };
-        return options.Revision > 0 ? ReadAsync() : WholeRange.ReadCurrentAsync(memory, ReadAsync);
+        RangeQuery query = Requests.QueryOf(request, consistency);
+        return query.Options.Revision > 0 ? ReadAsync() : CurrentRead.RunAsync(ReadAsync);
 
         async Task<RangeResponse> ReadAsync()
         {
-            RangeResult page = await call.Store.GetRangeAsync(keys, options, context.CancellationToken).ConfigureAwait(false);
-            if (options.Revision > page.StoreRevision) await ThrowIfFutureAsync(call, options.Revision, context).ConfigureAwait(false);
-            RangeResponse response = new Answers(call.Engine, memory, context.CancellationToken).Range(request, keys, options, page);
-            response.Header = call.Header(Math.Max(page.StoreRevision, options.Revision));
+            RangeResult page = await ReadPageAsync(call, query, context).ConfigureAwait(false);
+            RangeResponse response = new Answers(call, context).Range(request, query, page);
+            response.Header = call.Header(Math.Max(page.StoreRevision, query.Options.Revision));
             return response;
         }
     }
 
-    private static async Task<Rpc.TxnResponse> CommitAsync(
-        EtcdCall call, TxnRequest request, ReadConsistency? consistency, AnswerMemory memory, CancellationToken cancellationToken)
+    private static async ValueTask<RangeResult> ReadPageAsync(EtcdCall call, RangeQuery query, ServerCallContext context)
+    {
+        RangeResult page = await call.Store.GetRangeAsync(query.Keys, query.Options, leavesLongUnread: true, context.CancellationToken).ConfigureAwait(false);
+        if (query.Options.Revision > page.StoreRevision) await ThrowIfFutureAsync(call, query.Options.Revision, context).ConfigureAwait(false);
+        AnswerMemory.Hold(call.Node, context, page.Entries);
+        return page;
+    }
+
+    private static async Task<Rpc.TxnResponse> CommitAsync(EtcdCall call, TxnRequest request, ReadConsistency? consistency, ServerCallContext context)
     {
         Txn transaction = Requests.TxnOf(request);
         TxnResult result;
         try
         {
-            result = await call.Store.CommitAsync(transaction, consistency, cancellationToken).ConfigureAwait(false);
+            result = await call.Store.CommitAsync(transaction, consistency, leavesLongUnread: true, context.CancellationToken).ConfigureAwait(false);
         }
         catch (InvalidRequestException) when (call.Store.Rules.MistakeOf(transaction) is { } mistake)
         {
@@ -132,7 +145,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         if (result.AreValuesUnavailable) throw EtcdErrors.TimedOut();
         try
         {
-            Rpc.TxnResponse response = new Answers(call.Engine, memory, cancellationToken).Txn(request, result);
+            Rpc.TxnResponse response = new Answers(call, context).Txn(request, result, isWrite: !transaction.IsReadOnly);
             response.Header = call.WriteHeader(result.StoreRevision);
             return response;
         }
@@ -142,6 +155,6 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         }
     }
 
-    private Task<Rpc.TxnResponse> WriteAsync(EtcdCall call, RequestOp write, ServerCallContext context) =>
-        CommitAsync(call, new TxnRequest { Success = { write } }, null, new AnswerMemory(node, context), context.CancellationToken);
+    private static Task<Rpc.TxnResponse> WriteAsync(EtcdCall call, RequestOp write, ServerCallContext context) =>
+        CommitAsync(call, new TxnRequest { Success = { write } }, null, context);
 }

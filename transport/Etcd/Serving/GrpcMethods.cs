@@ -1,6 +1,8 @@
 using System.Collections.Frozen;
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Etcd.Services;
 using DEngine.Protocol.KeyValue;
+using Google.Protobuf;
 using Grpc.AspNetCore.Server;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
@@ -75,18 +77,33 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
     /// <summary>Adds methods whose exceptions become etcd's errors.</summary>
     private sealed class Binder(ServiceMethodProviderContext<EtcdServices> methods, EtcdNode node) : ServiceBinderBase
     {
-        public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, Grpc.Core.UnaryServerMethod<TRequest, TResponse>? handler) =>
-            methods.AddUnaryMethod(ProtoReader.Guard(method), [], async (_, request, context) =>
+        [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]
+        public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, Grpc.Core.UnaryServerMethod<TRequest, TResponse>? handler)
+        {
+            // The library wants a message back, and encodes it whole. This one stands for an answer that has been sent, and is not encoded.
+            TResponse sent = Activator.CreateInstance<TResponse>();
+            Marshaller<TResponse> responses = Marshallers.Create(
+                (response, context) =>
+                {
+                    if (!ReferenceEquals(response, sent)) method.ResponseMarshaller.ContextualSerializer(response, context);
+                },
+                method.ResponseMarshaller.ContextualDeserializer);
+            Method<TRequest, TResponse> served = new(method.Type, method.ServiceName, method.Name, method.RequestMarshaller, responses);
+            methods.AddUnaryMethod(ProtoReader.Guard(served), [], async (_, request, context) =>
             {
                 try
                 {
-                    return await handler!(request, context).ConfigureAwait(false);
+                    TResponse response = await handler!(request, context).ConfigureAwait(false);
+                    if (context.GetHttpContext().Features.Get<LongAnswer>() is not { } answer) return response;
+                    await LongProto.AnswerAsync(answer, (IMessage)response, context).ConfigureAwait(false);
+                    return sent;
                 }
                 catch (Exception error) when (error is not RpcException)
                 {
                     throw EtcdErrors.From(error, node, context.GetHttpContext());
                 }
             });
+        }
 
         public override void AddMethod<TRequest, TResponse>(
             Method<TRequest, TResponse> method, Grpc.Core.ServerStreamingServerMethod<TRequest, TResponse>? handler) =>

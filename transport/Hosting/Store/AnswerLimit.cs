@@ -4,13 +4,13 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Store;
 
-/// <summary>Bounds an answer that cannot be sent in pages. The store may be far larger than the heap, so its size is no bound.</summary>
+/// <summary>Bounds an answer that is gathered whole, such as the list of all leases.</summary>
 internal static class AnswerLimit
 {
     /// <summary>A message is one block of memory, at the node and at the client.</summary>
     public const long MessageBytesMax = 512 << 20;
 
-    /// <summary>An answer from the disk is in memory twice, as values and as a message, and so takes a quarter of the budget.</summary>
+    /// <summary>An answer is in memory twice, as objects and as a message, and so takes a quarter of the budget.</summary>
     private const int BudgetShare = 8;
 
     /// <summary>However small the budget is, a page of the store fits, and so does the longest value.</summary>

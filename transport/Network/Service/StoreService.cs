@@ -5,6 +5,7 @@ using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Access;
+using DEngine.Network.Answers;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
@@ -64,6 +65,9 @@ internal sealed class StoreService
     /// <summary>Runs a watch, which ends only with an exception.</summary>
     public Func<StoreService, RequestContext, WatchRequest, CancellationToken, IAsyncEnumerable<WatchBatch>> Watches { get; init; } =
         static (_, _, _, _) => throw RequestErrors.NoStore();
+
+    /// <summary>Whether what has been read can be found again by its revision. False below feature level 0.2.</summary>
+    public bool HasHistory => Store?.ReadChanges(0, static (root, _) => root.Header.HasHistory) == true;
 
     public TimeSpan Now => _clock.Now;
 
@@ -153,8 +157,11 @@ internal sealed class StoreService
             return new(null, request.Query switch
             {
                 null => null,
+                StoreQuery.Scan { LeavesLongUnread: true } scan when HasHistory => ShortAnswers.Scan(_reader, scan),
                 StoreQuery.Scan scan => QueryReader.Scan(_reader, scan),
                 StoreQuery.Users users => AnswerUsers(caller, users, Access.State),
+                StoreQuery.Ranges { LeavesLongUnread: true } or StoreQuery.Evaluate { LeavesLongUnread: true } =>
+                    (Store ?? throw RequestErrors.NoStore()).Read(request.Query, ShortAnswers.Answer),
                 var query => (Store ?? throw RequestErrors.NoStore()).Read(query, QueryReader.Answer),
             });
         }

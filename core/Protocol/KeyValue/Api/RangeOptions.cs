@@ -61,4 +61,7 @@ public sealed record RangeResult(IReadOnlyList<KeyValueEntry> Entries, bool More
 {
     /// <summary>The revision of the store's last change when it was read.</summary>
     public long StoreRevision { get; init; }
+
+    /// <summary>The range has entries, and all were left in the store. Only a query that asks for that gets such a page.</summary>
+    internal bool IsUnread => More && Entries.Count == 0;
 }

@@ -56,4 +56,7 @@ public sealed class TxnResponse(TxnResponseKind kind, IReadOnlyList<KeyValueEntr
 
     /// <summary>What <see cref="Entries"/> were read by, for a caller that wants the next page; null: nothing was read.</summary>
     internal RangeQuery? Query { get; init; }
+
+    /// <inheritdoc cref="RangeResult.IsUnread"/>
+    internal bool IsUnread => More && Entries.Count == 0;
 }

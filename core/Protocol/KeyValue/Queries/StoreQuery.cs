@@ -14,6 +14,9 @@ internal sealed record RangeQuery(KeyRange Keys, RangeOptions Options)
 /// <summary>A question that any node with data answers from one published state, off its loop.</summary>
 internal abstract record StoreQuery
 {
+    /// <summary>Its caller is inside the node, and sends long pages from the store: see <see cref="RangeResult.IsUnread"/>. Not on the wire.</summary>
+    public bool LeavesLongUnread { get; init; }
+
     /// <summary>The answer has the pages of the first ranges: at least one, and as many as fit into the bytes of one page.</summary>
     internal sealed record Ranges(IReadOnlyList<RangeQuery> Queries) : StoreQuery;
 

@@ -39,6 +39,16 @@ public sealed class GrpcNode : IAsyncLifetime
         return stream.Current;
     }
 
+    /// <summary>A unary range, called as a stream, which is the same on the wire. So its client takes the answer only when it is asked to.</summary>
+    internal static AsyncServerStreamingCall<RangeResponse> BeginRange(GrpcChannel channel, RangeRequest range)
+    {
+        Method<RangeRequest, RangeResponse> method = new(
+            MethodType.ServerStreaming, "etcdserverpb.KV", "Range",
+            Marshallers.Create(static request => request.ToByteArray(), RangeRequest.Parser.ParseFrom),
+            Marshallers.Create(static response => response.ToByteArray(), RangeResponse.Parser.ParseFrom));
+        return channel.CreateCallInvoker().AsyncServerStreamingCall(method, host: null, new CallOptions(deadline: Deadline), range);
+    }
+
     public async Task InitializeAsync()
     {
         _cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices().WithEtcdApi(), Configure);

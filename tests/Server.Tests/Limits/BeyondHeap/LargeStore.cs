@@ -5,7 +5,7 @@ using Grpc.Net.Client;
 namespace DEngine.Server.Tests.Limits.BeyondHeap;
 
 /// <summary>A real node whose values lie on the disk, and are more than its heap. They were put in order of their keys.</summary>
-public sealed class LargeStore : IAsyncLifetime
+public class LargeStore : IAsyncLifetime
 {
     internal const string Prefix = "large/";
     internal const int Keys = 220, ValueBytes = 1 << 20;
@@ -15,6 +15,8 @@ public sealed class LargeStore : IAsyncLifetime
     internal GrpcChannel Channel { get; private set; } = null!;
 
     internal KV.KVClient Client => new(Channel);
+
+    protected virtual string Settings => "[storage]\nstate_machine = 'faster'";
 
     internal static string KeyOf(int number) => $"{Prefix}{number:D3}";
 
@@ -32,7 +34,7 @@ public sealed class LargeStore : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        Cluster = await RealCluster.StartAsync(nodes: 1, "[storage]\nstate_machine = 'faster'", WithHeapOf(192));
+        Cluster = await RealCluster.StartAsync(nodes: 1, Settings, WithHeapOf(192));
         Channel = GrpcChannel.ForAddress(
             $"http://{Cluster.Endpoints}", new GrpcChannelOptions { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false } });
         await using DEngineClient client = new(new DEngineClientOptions { Endpoints = Cluster.Addresses, RequestTimeout = RealCluster.Patience });
@@ -45,4 +47,10 @@ public sealed class LargeStore : IAsyncLifetime
         Cluster.Dispose();
         return Task.CompletedTask;
     }
+}
+
+/// <summary>The same in the default store.</summary>
+public sealed class LargePagedStore : LargeStore
+{
+    protected override string Settings => "";
 }

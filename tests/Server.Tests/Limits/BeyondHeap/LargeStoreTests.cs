@@ -58,22 +58,6 @@ public sealed class LargeStoreTests(LargeStore store) : IClassFixture<LargeStore
     }
 
     [Theory]
-    [InlineData("Key", 0)]
-    [InlineData("Mod", 200)]
-    [InlineData("Mod", 10_001)]
-    public async Task A_range_that_is_too_large_for_an_answer_is_refused_before_its_values_are_gathered(string order, int limit)
-    {
-        RangeRequest range = GrpcNode.Prefix(Prefix);
-        (range.SortTarget, range.Limit) = (Enum.Parse<RangeRequest.Types.SortTarget>(order), limit);
-
-        RpcException refusal = await Assert.ThrowsAsync<RpcException>(() => store.Client.RangeAsync(range, deadline: GrpcNode.Deadline).ResponseAsync);
-
-        Assert.Equal(
-            (StatusCode.ResourceExhausted, "dengine: the answer would exceed 18 MiB; ask for fewer keys, by a lower limit or a narrower range"),
-            (refusal.StatusCode, refusal.Status.Detail));
-    }
-
-    [Theory]
     [InlineData("Key", true)]
     [InlineData("Mod", true)]
     [InlineData("Value", false)]

@@ -1,15 +1,21 @@
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Serving;
+using DEngine.Network.Answers;
 using DEngine.Protocol.KeyValue;
 using Google.Protobuf;
+using Grpc.Core;
 
 namespace DEngine.Etcd.Services.Keys;
 
-/// <summary>Turns the store's results into the answer to one call.</summary>
-internal sealed class Answers(EmbeddedEngine engine, AnswerMemory memory, CancellationToken cancellationToken)
+/// <summary>Turns the store's results into the answer to one call. Entries that the store has left unread become the lists of a <see cref="LongAnswer"/>.</summary>
+internal sealed class Answers(EtcdCall call, ServerCallContext context)
 {
+    private LongAnswer? _long;
+
     /// <summary>What the next operation of a transaction has in its header.</summary>
     private long _revision;
+
+    private LongAnswer Long => _long ??= new LongAnswer(call.Node.Limits.Room);
 
     /// <summary>The store never changes the bytes of an entry, so they are not copied.</summary>
     public static KeyValue KeyValueOf(KeyValueEntry entry) => new()
@@ -31,20 +37,22 @@ internal sealed class Answers(EmbeddedEngine engine, AnswerMemory memory, Cancel
     }
 
     /// <returns>The answer without its header.</returns>
-    public RangeResponse Range(RangeRequest request, KeyRange keys, RangeOptions options, RangeResult page)
+    public RangeResponse Range(RangeRequest request, RangeQuery query, RangeResult page)
     {
-        memory.Add(page.Entries);
-        return IsCut(page.Entries, page.More, request)
-            ? Whole(request, new RangeQuery(keys, options with { Revision = page.Revision }), page.Entries, page.Count)
-            : RangeOf(page.Entries, page.More, page.Count);
+        if (!IsCut(page.Entries, page.More, request)) return RangeOf(page.Entries, page.More, page.Count);
+        RangeResponse answer = Whole(request, query with { Options = query.Options with { Revision = page.Revision } }, page.Count);
+        _long?.BelongTo(context, isWrite: false);
+        return answer;
     }
 
     /// <returns>The answer without its header.</returns>
-    public Rpc.TxnResponse Txn(TxnRequest request, TxnResult result)
+    public Rpc.TxnResponse Txn(TxnRequest request, TxnResult result, bool isWrite)
     {
         // The reply does not name the store's revision before the transaction. The one just below its own shows the same state.
         _revision = Changes(result) ? result.StoreRevision - 1 : result.StoreRevision;
-        return Branch(request, result);
+        Rpc.TxnResponse answer = Branch(request, result);
+        _long?.BelongTo(context, isWrite);
+        return answer;
     }
 
     private static bool Changes(TxnResult result) =>
@@ -52,10 +60,15 @@ internal sealed class Answers(EmbeddedEngine engine, AnswerMemory memory, Cancel
 
     private static bool IsCut(IReadOnlyList<KeyValueEntry> entries, bool more, RangeRequest request) => more && entries.Count < Requests.LimitOf(request);
 
-    private RangeResponse Whole(RangeRequest request, RangeQuery query, IReadOnlyList<KeyValueEntry> first, long? count)
+    private ListPart AddEntries(IMessage owner, int field, RangeQuery query, long countMax = long.MaxValue) =>
+        Long.Add(owner, field, ItemMessage.KeyValue, RangeList.Of(call.Engine.Service, query, call.Node.Limits.Room), countMax);
+
+    private RangeResponse Whole(RangeRequest request, RangeQuery query, long? count)
     {
-        (IReadOnlyList<KeyValueEntry> entries, bool more) = new WholeRange(engine, memory, cancellationToken).Read(query, first, Requests.LimitOf(request));
-        return RangeOf(entries, more, count);
+        RangeResponse answer = new();
+        ListPart part = AddEntries(answer, RangeResponse.KvsFieldNumber, query, Requests.LimitOf(request));
+        (answer.More, answer.Count) = (part.More, count ?? part.Count);
+        return answer;
     }
 
     private Rpc.TxnResponse Branch(TxnRequest request, TxnResult result)
@@ -65,10 +78,9 @@ internal sealed class Answers(EmbeddedEngine engine, AnswerMemory memory, Cancel
         {
             (RequestOp op, TxnResponse response) = ((result.Succeeded ? request.Success : request.Failure)[i], result.Responses[i]);
             if (response.Kind == TxnResponseKind.Put || response.Deleted > 0) _revision = result.StoreRevision;
-            memory.Add(response.Entries);
             answer.Responses.Add(response.Kind switch
             {
-                TxnResponseKind.Put => new ResponseOp { ResponsePut = new() { Header = Header(), PrevKv = response.Entry is { } old ? KeyValueOf(old) : null } },
+                TxnResponseKind.Put => new ResponseOp { ResponsePut = Put(response) },
                 TxnResponseKind.Delete => new ResponseOp { ResponseDeleteRange = Delete(response) },
                 TxnResponseKind.Get => new ResponseOp { ResponseRange = Get(op.RequestRange, response) },
                 _ => new ResponseOp { ResponseTxn = Branch(op.RequestTxn, response.Nested!) },
@@ -81,17 +93,25 @@ internal sealed class Answers(EmbeddedEngine engine, AnswerMemory memory, Cancel
     private RangeResponse Get(RangeRequest request, TxnResponse response)
     {
         RangeResponse answer = IsCut(response.Entries, response.More, request)
-            ? Whole(request, response.Query!, response.Entries, response.Count)
+            ? Whole(request, response.Query!, response.Count)
             : RangeOf(response.Entries, response.More, response.Count);
         answer.Header = Header();
         return answer;
     }
 
+    private PutResponse Put(TxnResponse response)
+    {
+        PutResponse answer = new() { Header = Header(), PrevKv = response.Entry is { } old ? KeyValueOf(old) : null };
+        if (response.IsUnread) _ = AddEntries(answer, PutResponse.PrevKvFieldNumber, response.Query!);
+        return answer;
+    }
+
     private DeleteRangeResponse Delete(TxnResponse response)
     {
-        IReadOnlyList<KeyValueEntry> deleted = response.Entries;
-        if (response.More) (deleted, _) = new WholeRange(engine, memory, cancellationToken).Read(response.Query!, deleted, long.MaxValue);
-        return new DeleteRangeResponse { Header = Header(), Deleted = response.Deleted, PrevKvs = { deleted.Select(KeyValueOf) } };
+        DeleteRangeResponse answer = new() { Header = Header(), Deleted = response.Deleted };
+        if (response.IsUnread) _ = AddEntries(answer, DeleteRangeResponse.PrevKvsFieldNumber, response.Query!);
+        else answer.PrevKvs.AddRange(response.Entries.Select(KeyValueOf));
+        return answer;
     }
 
     private ResponseHeader Header() => new() { Revision = _revision };

@@ -1,5 +1,6 @@
 using DEngine.Etcd.Rpc;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
 using Google.Protobuf;
 using Grpc.Core;
 using SortTarget = DEngine.Etcd.Rpc.RangeRequest.Types.SortTarget;
@@ -25,6 +26,9 @@ internal static class Requests
         Key.IsEmpty: false, RangeEnd.IsEmpty: true, Revision: 0, SortOrder: 0, SortTarget: 0, KeysOnly: false, CountOnly: false,
         MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0,
     };
+
+    public static RangeQuery QueryOf(RangeRequest request, ReadConsistency consistency) =>
+        new(RangeOf(request.Key, request.RangeEnd), OptionsOf(request) with { Consistency = consistency });
 
     public static long LimitOf(RangeRequest request) => request.Limit > 0 ? request.Limit : long.MaxValue;
 

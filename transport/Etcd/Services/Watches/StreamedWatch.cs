@@ -1,6 +1,6 @@
 using DEngine.Etcd.Rpc;
-using DEngine.Etcd.Services.Keys;
 using DEngine.Etcd.Serving;
+using DEngine.Network.Answers;
 using DEngine.Protocol.KeyValue;
 using FilterType = DEngine.Etcd.Rpc.WatchCreateRequest.Types.FilterType;
 
@@ -52,6 +52,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
             SkipDeletes = request.Filters.Contains(FilterType.Nodelete),
             WithProgress = true,
             Probe = this,
+            LeavesLongUnread = true,
         };
         if (call.LagsBehindAnswers) await call.Store.GetRevisionAsync(call.Linearizable, _cancelled.Token).ConfigureAwait(false);
         _batches = call.Store.WatchAsync(keys, options, _cancelled.Token).GetAsyncEnumerator(CancellationToken.None);
@@ -74,7 +75,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
             while (await _batches!.MoveNextAsync().ConfigureAwait(false))
             {
                 WatchBatch batch = _batches.Current;
-                if (batch.Events.Count > 0) await SendRevisionAsync(_batches).ConfigureAwait(false);
+                if (batch.Events.Count > 0 || batch.Unread is not null) await SendRevisionAsync(_batches).ConfigureAwait(false);
                 else if (request.ProgressNotify && !batch.More) await SendProgressAsync(batch.Revision).ConfigureAwait(false);
             }
 
@@ -111,16 +112,10 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         _cancelled.Dispose();
     }
 
-    private static Event EventOf(KeyEvent change) => new()
-    {
-        Type = change.Type == KeyEventType.Put ? Event.Types.EventType.Put : Event.Types.EventType.Delete,
-        Kv = Answers.KeyValueOf(change.Entry),
-        PrevKv = change.Previous is { } previous ? Answers.KeyValueOf(previous) : null,
-    };
+    private static long BytesOf(ItemOutline item) => AnswerMemory.EntryBytes + item.Change.Entry.Key.Length + item.ValueBytes
+        + (item.Change.Previous is { } previous ? AnswerMemory.EntryBytes + previous.Key.Length + item.PreviousBytes : 0);
 
-    private static long BytesOf(KeyEvent change) => AnswerMemory.BytesOf(change.Entry) + (change.Previous is { } previous ? AnswerMemory.BytesOf(previous) : 0);
-
-    /// <summary>Sends the revision that the current batch begins. It is gathered during the stream's turn, so a stream holds one revision at a time.</summary>
+    /// <summary>Sends the revision that the current batch begins.</summary>
     private async Task SendRevisionAsync(IAsyncEnumerator<WatchBatch> batches)
     {
         long revision = batches.Current.Revision;
@@ -130,7 +125,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         await output.TakeTurnAsync().ConfigureAwait(false);
         try
         {
-            foreach (WatchResponse fragment in await GatherAsync(batches).ConfigureAwait(false)) await output.WriteAsync(fragment).ConfigureAwait(false);
+            await (batches.Current.Unread is null ? output.WriteAsync(ResponseOf(revision, batches.Current.Events)) : WriteUnreadAsync(batches)).ConfigureAwait(false);
         }
         finally
         {
@@ -141,33 +136,30 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     }
 
     /// <summary>The header has the revision of the events, not the store's: some clients resume behind it.</summary>
-    private async ValueTask<List<WatchResponse>> GatherAsync(IAsyncEnumerator<WatchBatch> batches)
+    private WatchResponse ResponseOf(long revision, IReadOnlyList<KeyEvent> events)
     {
-        List<WatchResponse> fragments = [];
-        (long revision, long bytes, long fragmentBytes) = (batches.Current.Revision, 0, 0);
+        WatchResponse response = new() { Header = call.Header(revision), WatchId = id };
+        for (int i = 0; i < events.Count; i++) response.Events.Add(ItemMessage.EventOf(events[i]));
+        return response;
+    }
+
+    private async Task WriteUnreadAsync(IAsyncEnumerator<WatchBatch> batches)
+    {
+        (long revision, UnreadEvents events) = (batches.Current.Revision, batches.Current.Unread!);
+        while (batches.Current.More && await batches.MoveNextAsync().ConfigureAwait(false)) events = events with { Count = events.Count + (batches.Current.Unread?.Count ?? 0) };
+        EventList list = new(call.Engine.Service, revision, events);
+        WatchResponse response;
         do
         {
-            bytes += batches.Current.Events.Sum(BytesOf);
-            if (bytes > call.Node.Limits.AnswerBytesMax)
-                throw new InvalidRequestException($"The events of revision {revision} exceed {call.Node.Limits.AnswerBytesMax >> 20} MiB. Watch without prev_kv.", ErrorCodes.TooLarge);
-            if (fragments.Count == 0) await output.HoldAsync(bytes).ConfigureAwait(false);
-            else output.GrowTo(bytes);
-            foreach (KeyEvent change in batches.Current.Events)
-            {
-                if (fragments.Count == 0 || (request.Fragment && fragmentBytes + BytesOf(change) > FragmentBytesMax))
-                {
-                    fragments.Add(new WatchResponse { Header = call.Header(revision), WatchId = id, Fragment = true });
-                    fragmentBytes = 0;
-                }
-
-                fragments[^1].Events.Add(EventOf(change));
-                fragmentBytes += BytesOf(change);
-            }
+            long count = request.Fragment ? list.Measure(BytesOf, bytesMax: FragmentBytesMax).Count : events.Count;
+            LongAnswer lists = new(call.Node.Limits.Room);
+            response = ResponseOf(revision, []);
+            response.Fragment = lists.Add(response, WatchResponse.EventsFieldNumber, ItemMessage.Event, list, count).More;
+            if (lists.ExceedsMessage)
+                throw new InvalidRequestException($"The events of revision {revision} exceed 2 GiB. Watch with fragment, or without prev_kv.", ErrorCodes.TooLarge);
+            await output.WriteAsync(response, lists).ConfigureAwait(false);
         }
-        while (batches.Current.More && await batches.MoveNextAsync().ConfigureAwait(false));
-
-        fragments[^1].Fragment = false;
-        return fragments;
+        while (response.Fragment);
     }
 
     /// <summary>The watch's position is an index of the log, and may lie above the store's last change.</summary>

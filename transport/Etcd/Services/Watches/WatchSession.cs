@@ -29,7 +29,7 @@ internal sealed class WatchSession : IDisposable
     {
         (_node, _call, _http) = (node, call, context.GetHttpContext());
         _ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
-        _output = new WatchOutput(node, responses, _http, _ending.Token);
+        _output = new WatchOutput(responses, _http, _ending.Token);
     }
 
     /// <summary>Ends only with an exception: events go on after the client's last request.</summary>

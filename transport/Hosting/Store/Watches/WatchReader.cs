@@ -1,9 +1,11 @@
 using System.Runtime.CompilerServices;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Limits;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Wire;
 
 namespace DEngine.Store;
 
@@ -30,10 +32,12 @@ internal sealed class WatchReader(WatchHub? watches)
             request.Options.Probe?.OnOpened(watch.Wake);
             var cursor = new WatchCursor(request);
             List<WatchBatch> batches = request.Options.WithProgress ? [cursor.Progress()] : [];
+            (long Revision, int Offset) place = (request.Options.FromRevision, request.Offset);
             while (true)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 bool isBehind = hub.Read(watch, cursor, batches);
+                if (request.Options.LeavesLongUnread) LeaveLongUnread(request, batches, ref place);
                 _ = service.Access.Demand(context.Caller, shown);
                 if (batches.Count == 0 && hub.Guard.Now >= watch.ProgressAt) batches.Add(cursor.Progress());
                 foreach (WatchBatch batch in batches)
@@ -52,6 +56,22 @@ internal sealed class WatchReader(WatchHub? watches)
         finally
         {
             hub.Close(watch);
+        }
+    }
+
+    /// <summary>Drops long events before anything is awaited, so that only a running thread holds them.</summary>
+    /// <param name="request">Of the watch.</param>
+    /// <param name="batches">Just read.</param>
+    /// <param name="place">Where the last batch has ended.</param>
+    private static void LeaveLongUnread(WatchRequest request, List<WatchBatch> batches, ref (long Revision, int Offset) place)
+    {
+        for (int i = 0; i < batches.Count; i++)
+        {
+            WatchBatch batch = batches[i];
+            if (batch.Events.Count == 0) continue;
+            (int offset, int weight) = (batch.Revision == place.Revision ? place.Offset : 0, WatchWindow.WeightOf(batch));
+            if (weight > ByteBudget.FreeBytes || batch.More || offset > 0) batches[i] = batch with { Events = [], Unread = new(request, offset, batch.Events.Count, weight) };
+            place = (batch.Revision, batch.Offset);
         }
     }
 

@@ -1,0 +1,147 @@
+using System.Text;
+using System.Text.Json;
+using DEngine.Etcd.Rpc;
+using DEngine.Server.Tests.Etcd.Services;
+using DEngine.Server.Tests.Processes;
+using Google.Protobuf;
+using Grpc.Core;
+using static DEngine.Server.Tests.Limits.BeyondHeap.LargeStore;
+
+namespace DEngine.Server.Tests.Limits.BeyondHeap;
+
+/// <summary>An answer may be larger than the heap, and no number of clients that have stopped reading harms the node or another client.</summary>
+[Collection(nameof(Flood))]
+[Trait("Size", "Long")]
+public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<LargePagedStore>, IDisposable
+{
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 })
+    {
+        BaseAddress = new Uri($"http://{store.Cluster.Endpoints}"),
+        Timeout = RealCluster.Patience,
+    };
+
+    private readonly List<IDisposable> _stalled = [];
+
+    public void Dispose()
+    {
+        _stalled.ForEach(static call => call.Dispose());
+        _http.Dispose();
+    }
+
+    [Theory]
+    [InlineData("Key", Keys)]
+    [InlineData("Mod", 200)]
+    [InlineData("Mod", 10_001)]
+    public async Task A_range_that_is_larger_than_the_heap_is_answered(string order, int limit)
+    {
+        RangeRequest range = GrpcNode.Prefix(Prefix);
+        (range.SortTarget, range.Limit) = (Enum.Parse<RangeRequest.Types.SortTarget>(order), limit);
+
+        RangeResponse answer = await store.Client.RangeAsync(range, deadline: GrpcNode.Deadline);
+
+        Assert.Equal((limit < Keys, Keys), (answer.More, answer.Count));
+        AssertAreFirst(Math.Min(limit, Keys), answer.Kvs);
+    }
+
+    [Fact]
+    public async Task The_gateway_answers_a_range_that_is_larger_than_the_heap()
+    {
+        using HttpResponseMessage response = await SendAsync("/v3/kv/range", $"{{{RangeFields()}}}");
+        using JsonDocument answer = await JsonDocument.ParseAsync(await response.Content.ReadAsStreamAsync());
+
+        Assert.Equal($"{Keys}", answer.RootElement.GetProperty("count").GetString());
+        Assert.Equal(ValueOf(Keys - 1), Encoding.UTF8.GetString(answer.RootElement.GetProperty("kvs")[Keys - 1].GetProperty("value").GetBytesFromBase64()));
+    }
+
+    [Fact]
+    public async Task Stopped_readers_fail_no_other_and_get_their_answers_when_they_go_on()
+    {
+        RangeRequest range = GrpcNode.Prefix(Prefix);
+        range.Limit = 12;
+        AsyncServerStreamingCall<RangeResponse>[] readers = [.. Enumerable.Range(0, 200).Select(_ => GrpcNode.BeginRange(store.Channel, range))];
+        _stalled.AddRange(readers);
+        await Task.WhenAll(readers.Select(static reader => reader.ResponseHeadersAsync));
+
+        await AssertOthersAreServedAsync();
+
+        foreach (AsyncServerStreamingCall<RangeResponse> reader in readers[..3]) AssertAreFirst(12, (await GrpcNode.NextAsync(reader.ResponseStream)).Kvs);
+    }
+
+    [Fact]
+    public async Task Stopped_watchers_hold_up_no_other_and_get_their_events_when_they_go_on()
+    {
+        long[] revisions = await RevisionsAsync();
+        RangeRequest keys = GrpcNode.Prefix(Prefix);
+        List<IAsyncStreamReader<WatchResponse>> watchers = [];
+        foreach (long revision in revisions) watchers.Add(await WatchAsync(new() { Key = keys.Key, RangeEnd = keys.RangeEnd, StartRevision = revision }));
+
+        await AssertOthersAreServedAsync();
+
+        for (int number = 0; number < 3; number++) Assert.Equal(ValueOf(number), (await GrpcNode.NextAsync(watchers[0])).Events[0].Kv.Value.ToStringUtf8());
+    }
+
+    [Theory]
+    [InlineData("/v3/kv/range")]
+    [InlineData("/v3/watch")]
+    public async Task Stopped_clients_of_HTTP_fail_no_other(string path)
+    {
+        foreach (long revision in (await RevisionsAsync())[..200])
+        {
+            HttpResponseMessage unread = await (path switch
+            {
+                "/v3/kv/range" => SendAsync(path, $"{{{RangeFields()}}}"),
+                "/v3/watch" => SendAsync(path, $$$"""{"create_request":{{{{RangeFields()}}},"start_revision":{{{revision}}}}}"""),
+                "/watch" => SendAsync($"{path}?prefix={Prefix}&from_revision={revision}"),
+                "/scan" => SendAsync($"{path}?prefix={Prefix}"),
+                _ => SendAsync(path, $$$"""{"success":[{"get":{"prefix":"{{{Prefix}}}"}},{"get":{"prefix":"{{{Prefix}}}1"}}]}"""),
+            });
+            _stalled.Add(unread);
+        }
+
+        await AssertOthersAreServedAsync();
+    }
+
+    private static void AssertAreFirst(int count, IEnumerable<KeyValue> entries) => Assert.Equal(
+        Enumerable.Range(0, count).Select(static number => (KeyOf(number), true)),
+        entries.Select(static (entry, number) => (entry.Key.ToStringUtf8(), entry.Value.ToStringUtf8() == ValueOf(number))));
+
+    private static string RangeFields() => $"\"key\":\"{GrpcNode.Prefix(Prefix).Key.ToBase64()}\",\"range_end\":\"{GrpcNode.Prefix(Prefix).RangeEnd.ToBase64()}\"";
+
+    private async Task<long[]> RevisionsAsync()
+    {
+        RangeRequest keys = GrpcNode.Prefix(Prefix);
+        keys.KeysOnly = true;
+        return [.. (await store.Client.RangeAsync(keys, deadline: GrpcNode.Deadline)).Kvs.Select(static entry => entry.ModRevision)];
+    }
+
+    /// <summary>Completes when the head of a successful answer has come.</summary>
+    private async Task<HttpResponseMessage> SendAsync(string path, string? body = null)
+    {
+        using HttpRequestMessage request = new(body is null ? HttpMethod.Get : HttpMethod.Post, path) { Content = body is null ? null : new StringContent(body) };
+        return (await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead)).EnsureSuccessStatusCode();
+    }
+
+    private async Task<IAsyncStreamReader<WatchResponse>> WatchAsync(WatchCreateRequest request)
+    {
+        AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call = new Watch.WatchClient(store.Channel).Watch(deadline: GrpcNode.Deadline);
+        _stalled.Add(call);
+        await call.RequestStream.WriteAsync(new WatchRequest { CreateRequest = request });
+        Assert.True((await GrpcNode.NextAsync(call.ResponseStream)).Created);
+        return call.ResponseStream;
+    }
+
+    private async Task AssertOthersAreServedAsync()
+    {
+        ByteString key = GrpcNode.Utf8("other");
+        IAsyncStreamReader<WatchResponse> watcher = await WatchAsync(new() { Key = key });
+        foreach (string value in (string[])[new('s', 20_000), ValueOf(0)])
+        {
+            await store.Client.PutAsync(new PutRequest { Key = key, Value = GrpcNode.Utf8(value) }, deadline: GrpcNode.Deadline);
+            using HttpResponseMessage got = await SendAsync("/get?key=other");
+
+            Assert.Contains(value, await got.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            Assert.Equal(value, (await store.Client.RangeAsync(new RangeRequest { Key = key }, deadline: GrpcNode.Deadline)).Kvs[0].Value.ToStringUtf8());
+            Assert.Equal(value, (await GrpcNode.NextAsync(watcher)).Events[0].Kv.Value.ToStringUtf8());
+        }
+    }
+}

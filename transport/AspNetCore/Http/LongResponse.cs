@@ -1,0 +1,18 @@
+using DEngine.Network.Answers;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace DEngine.Server.Http;
+
+/// <summary>A response of HTTP/1.1 that is sent from the store.</summary>
+internal static class LongResponse
+{
+    /// <summary>Its client holds no memory that others need, so it may be slow. The rate only frees the connection of one that has stopped.</summary>
+    private static readonly MinDataRate SlowestClient = new(bytesPerSecond: 256, gracePeriod: TimeSpan.FromSeconds(10));
+
+    public static AnswerOutput OutputOf(HttpContext context, AnswerRoom room, CancellationToken cancellationToken)
+    {
+        context.Features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = SlowestClient;
+        return new AnswerOutput(context.Response.BodyWriter, room, cancellationToken);
+    }
+}

@@ -1,0 +1,108 @@
+using System.Buffers;
+using System.Buffers.Text;
+using System.Text.Json;
+using DEngine.Etcd.Serving;
+using DEngine.Network.Answers;
+using DEngine.Server.Http;
+using Google.Protobuf;
+
+namespace DEngine.Etcd.Gateway;
+
+/// <summary>Sends a <see cref="LongAnswer"/> as the gateway's JSON.</summary>
+internal sealed class LongJson
+{
+    private readonly ArrayBufferWriter<byte> _text = new();
+
+    /// <summary>Where in the text the items of each list belong.</summary>
+    private readonly List<(int Position, LongAnswer.StoredField Stored)> _gaps = [];
+
+    private LongJson(LongAnswer lists, IMessage message, ReadOnlySpan<byte> before, ReadOnlySpan<byte> behind)
+    {
+        _text.Write(before);
+        using Utf8JsonWriter json = new(_text, ApiResponse.WriterOptions);
+        json.WriteStartObject();
+        ProtoJsonWriter.WriteFields(json, message, (owner, field) =>
+        {
+            if (lists.Find(owner, field) is not { } stored) return false;
+
+            // The writer would put no comma behind a gap that is no array. The only one, the previous entry of a put, is the last of its object.
+            json.WritePropertyName(field.Name);
+            if (field.IsRepeated) json.WriteStartArray();
+            json.Flush();
+            _gaps.Add((_text.WrittenCount, stored));
+            if (field.IsRepeated) json.WriteEndArray();
+            return true;
+        });
+        json.WriteEndObject();
+        json.Flush();
+        _text.Write(behind);
+    }
+
+    /// <summary>The answer of a unary call.</summary>
+    public static async Task AnswerAsync(LongAnswer lists, IMessage message, HttpContext context)
+    {
+        context.Response.ContentType = ApiResponse.Json;
+        await context.Response.StartAsync(context.RequestAborted).ConfigureAwait(false);
+        AnswerOutput output = LongResponse.OutputOf(context, lists.Room, context.RequestAborted);
+        await new LongJson(lists, message, [], "\n"u8).WriteAsync(output, isExact: false).ConfigureAwait(false);
+        await output.FlushAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>The next line of a stream.</summary>
+    public static async Task WriteLineAsync(LongAnswer lists, IMessage message, HttpContext context, CancellationToken cancellationToken)
+    {
+        LongJson line = new(lists, message, "{\"result\":"u8, "}\n"u8);
+        await LineChunks.BeginAsync(context, line._text.WrittenCount + line._gaps.Sum(static gap => BytesOf(gap.Stored))).ConfigureAwait(false);
+        AnswerOutput output = LongResponse.OutputOf(context, lists.Room, cancellationToken);
+        await line.WriteAsync(output, isExact: true).ConfigureAwait(false);
+        LineChunks.End(context);
+        await output.FlushAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>With the commas between its items.</summary>
+    private static long BytesOf(LongAnswer.StoredField stored) =>
+        stored.List.Measure(new Format(stored.Item, isExact: true).BytesOf, stored.Part.Count).Bytes + stored.Part.Count - 1;
+
+    private async Task WriteAsync(AnswerOutput output, bool isExact)
+    {
+        int written = 0;
+        foreach ((int position, LongAnswer.StoredField stored) in _gaps)
+        {
+            output.Write(_text.WrittenSpan[written..position]);
+            await output.WriteAsync(stored.List, stored.Part, new Format(stored.Item, isExact)).ConfigureAwait(false);
+            written = position;
+        }
+
+        output.Write(_text.WrittenSpan[written..]);
+    }
+
+    /// <param name="type">Of the items.</param>
+    /// <param name="isExact">An exact length costs as much as writing the item without its values.</param>
+    private sealed class Format(ItemMessage type, bool isExact) : IItemFormat
+    {
+        /// <summary>The names and numbers of an entry, about.</summary>
+        private const int FactsBytes = 160;
+
+        private readonly ArrayBufferWriter<byte> _outline = new();
+
+        public ReadOnlySpan<byte> Separator => ","u8;
+
+        public long BytesOf(ItemOutline item)
+        {
+            if (!isExact) return FactsBytes + Base64.GetMaxEncodedToUtf8Length(type.SizeOf(item));
+            _outline.ResetWrittenCount();
+            Write(_outline, item.Change);
+            return _outline.WrittenCount + ValueBytes(item.ValueBytes) + ValueBytes(item.PreviousBytes);
+        }
+
+        public void Write(IBufferWriter<byte> output, KeyEvent item)
+        {
+            using Utf8JsonWriter json = new(output, ApiResponse.WriterOptions);
+            json.WriteStartObject();
+            ProtoJsonWriter.WriteFields(json, type.Of(item));
+            json.WriteEndObject();
+        }
+
+        private static long ValueBytes(int length) => length == 0 ? 0 : ",\"value\":\"\"".Length + Base64.GetMaxEncodedToUtf8Length(length);
+    }
+}

@@ -1,0 +1,53 @@
+using DEngine.Etcd.Rpc;
+using DEngine.Etcd.Services.Keys;
+using DEngine.Network.Answers;
+using Google.Protobuf;
+using RustEvent = DEngine.Etcd.Rpc.Rust.WatchResponse;
+
+namespace DEngine.Etcd.Serving;
+
+/// <summary>The message that an item of a list becomes. Every field of these messages has a number below 16, and so a tag of one byte.</summary>
+/// <param name="Of">Makes it, without copying a value.</param>
+/// <param name="SizeOf">Its exact length in protobuf, without reading a value.</param>
+internal sealed record ItemMessage(Func<KeyEvent, IMessage> Of, Func<ItemOutline, int> SizeOf)
+{
+    public static ItemMessage KeyValue { get; } = new(static item => Answers.KeyValueOf(item.Entry), static item => KeyValueSize(item.Change.Entry, item.ValueBytes));
+
+    public static ItemMessage Event { get; } = new(EventOf, static item =>
+        NumberSize(item.Change.Type == KeyEventType.Put ? 0 : 1) + BytesSize(KeyValueSize(item.Change.Entry, item.ValueBytes))
+        + (item.Change.Previous is { } previous ? BytesSize(KeyValueSize(previous, item.PreviousBytes)) : 0));
+
+    /// <summary>Of d-engine's service.</summary>
+    public static ItemMessage Pair { get; } = new(static item => PairOf(item.Entry), static item => BytesSize(item.Change.Entry.Key.Length) + BytesSize(item.ValueBytes));
+
+    /// <summary>Of d-engine's service.</summary>
+    public static ItemMessage RustEvent { get; } =
+        new(RustEventOf, static item => RustEventOf(item.Change).CalculateSize() + BytesSize(item.ValueBytes) + BytesSize(item.PreviousBytes));
+
+    public static Event EventOf(KeyEvent change) => new()
+    {
+        Type = change.Type == KeyEventType.Put ? Rpc.Event.Types.EventType.Put : Rpc.Event.Types.EventType.Delete,
+        Kv = Answers.KeyValueOf(change.Entry),
+        PrevKv = change.Previous is { } previous ? Answers.KeyValueOf(previous) : null,
+    };
+
+    public static Rpc.Rust.Pair PairOf(KeyValueEntry entry) =>
+        new() { Key = UnsafeByteOperations.UnsafeWrap(entry.Key), Value = UnsafeByteOperations.UnsafeWrap(entry.Value) };
+
+    public static RustEvent RustEventOf(KeyEvent change) => new()
+    {
+        Key = UnsafeByteOperations.UnsafeWrap(change.Entry.Key),
+        Value = UnsafeByteOperations.UnsafeWrap(change.Entry.Value),
+        EventType = change.Type == KeyEventType.Put ? Rpc.Rust.WatchResponse.Types.Kind.Put : Rpc.Rust.WatchResponse.Types.Kind.Delete,
+        Revision = (ulong)change.Entry.Revision,
+        PrevValue = UnsafeByteOperations.UnsafeWrap(change.Previous?.Value ?? default),
+    };
+
+    /// <summary>Of a field with so many bytes of content. An empty one is left out.</summary>
+    public static int BytesSize(int length) => length == 0 ? 0 : 1 + CodedOutputStream.ComputeLengthSize(length) + length;
+
+    private static int NumberSize(long number) => number == 0 ? 0 : 1 + CodedOutputStream.ComputeInt64Size(number);
+
+    private static int KeyValueSize(in KeyValueEntry entry, int valueBytes) => BytesSize(entry.Key.Length) + BytesSize(valueBytes)
+        + NumberSize(entry.CreateRevision) + NumberSize(entry.Revision) + NumberSize(entry.Version) + NumberSize(entry.Lease);
+}

@@ -1,0 +1,153 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Collections;
+using System.Globalization;
+using DEngine.Network.Answers;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+
+namespace DEngine.Etcd.Serving;
+
+/// <summary>Sends a <see cref="LongAnswer"/> as a message of gRPC. Its length comes first, and is known from the index; the bytes are those that protobuf gives.</summary>
+internal static class LongProto
+{
+    private const int PrefixBytes = 5;
+
+    /// <summary>The answer of a unary call. A failure leaves it shorter than it has said, so no client takes it.</summary>
+    /// <exception cref="RpcException">It is too long, or cannot be completed.</exception>
+    public static async Task AnswerAsync(LongAnswer lists, IMessage message, ServerCallContext context)
+    {
+        try
+        {
+            if (lists.ExceedsMessage) throw EtcdErrors.Own(StatusCode.ResourceExhausted, "the answer would exceed 2 GiB; ask for fewer keys, by a lower limit or a narrower range");
+            await WriteAsync(lists, message, context.GetHttpContext(), context.CancellationToken).ConfigureAwait(false);
+        }
+        catch (InvalidOperationException) when (context.CancellationToken.IsCancellationRequested || context.Deadline <= DateTime.UtcNow)
+        {
+            throw new OperationCanceledException("The library has ended the response at the call's deadline.");
+        }
+        catch (Exception error) when (lists.IsWrite && error is DEngineException or RpcException or IOException)
+        {
+            throw EtcdErrors.TimedOut();
+        }
+        catch (RevisionCompactedException)
+        {
+            throw CurrentRead.Overtaken();
+        }
+    }
+
+    public static async Task WriteAsync(LongAnswer lists, IMessage message, HttpContext context, CancellationToken cancellationToken)
+    {
+        List<Segment> segments = [];
+        int length = checked((int)AddFields(lists, message, segments));
+        await context.Response.StartAsync(cancellationToken).ConfigureAwait(false);
+        AnswerOutput output = new(context.Response.BodyWriter, lists.Room, cancellationToken);
+        output.Write(PrefixOf(length));
+        foreach ((byte[] bytes, LongAnswer.StoredField? stored) in segments)
+        {
+            output.Write(bytes);
+            if (stored is not null) await output.WriteAsync(stored.List, stored.Part, new FieldFormat(stored.Number, stored.Item)).ConfigureAwait(false);
+        }
+
+        await output.FlushAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Sends each item of a list as a message of a stream that has begun.</summary>
+    /// <exception cref="RevisionCompactedException">The list's revision is gone, and nothing was sent.</exception>
+    public static Task WriteEachAsync(StoredList list, ItemMessage item, AnswerRoom room, HttpContext context, CancellationToken cancellationToken)
+    {
+        MessageFormat format = new(item);
+        ListPart part = list.Measure(format.BytesOf);
+        return LongAnswer.ResetOnFailureAsync(context, async () =>
+        {
+            AnswerOutput output = new(context.Response.BodyWriter, room, cancellationToken);
+            await output.WriteAsync(list, part, format).ConfigureAwait(false);
+            await output.FlushAsync().ConfigureAwait(false);
+        });
+    }
+
+    private static byte[] PrefixOf(int length)
+    {
+        byte[] prefix = new byte[PrefixBytes];
+        BinaryPrimitives.WriteInt32BigEndian(prefix.AsSpan(1), length);
+        return prefix;
+    }
+
+    /// <returns>The length of the message.</returns>
+    private static long AddFields(LongAnswer lists, IMessage message, List<Segment> segments)
+    {
+        long length = 0;
+        foreach (FieldDescriptor field in message.Descriptor.Fields.InFieldNumberOrder())
+        {
+            if (lists.Find(message, field) is { } stored)
+            {
+                segments.Add(new Segment([], stored));
+                length += stored.Part.Bytes;
+            }
+            else if (field.Accessor.GetValue(message) is { } value)
+            {
+                foreach (object item in field.IsRepeated ? (IList)value : new[] { value }) length += AddField(lists, field.FieldNumber, item, segments);
+            }
+        }
+
+        return length;
+    }
+
+    /// <summary>Beside messages, the answers that have lists hold only bytes, strings and varints, none of them repeated.</summary>
+    private static long AddField(LongAnswer lists, int number, object value, List<Segment> segments)
+    {
+        int position = segments.Count;
+        if (value is string words) value = ByteString.CopyFromUtf8(words);
+        if (value is ByteString { IsEmpty: false } bytes) segments.Add(new Segment(bytes.ToByteArray()));
+        long content = value switch
+        {
+            IMessage inner => AddFields(lists, inner, segments),
+            ByteString text => text.Length,
+            ulong unsigned => (long)unsigned,
+            _ => Convert.ToInt64(value, CultureInfo.InvariantCulture),
+        };
+        if (content == 0 && value is not IMessage) return 0;
+        bool isDelimited = value is IMessage or ByteString;
+        ArrayBufferWriter<byte> head = new(16);
+        WriteHead(head, number, isDelimited ? WireFormat.WireType.LengthDelimited : WireFormat.WireType.Varint, (ulong)content);
+        segments.Insert(position, new Segment(head.WrittenSpan.ToArray()));
+        return head.WrittenCount + (isDelimited ? content : 0);
+    }
+
+    /// <summary>A tag of one byte, and a varint.</summary>
+    private static void WriteHead(IBufferWriter<byte> output, int number, WireFormat.WireType type, ulong value)
+    {
+        Span<byte> head = output.GetSpan(11);
+        int length = 0;
+        for (head[length++] = (byte)WireFormat.MakeTag(number, type); value >= 0x80; value >>= 7) head[length++] = (byte)(value | 0x80);
+        head[length++] = (byte)value;
+        output.Advance(length);
+    }
+
+    private readonly record struct Segment(byte[] Bytes, LongAnswer.StoredField? Stored = null);
+
+    private sealed class FieldFormat(int number, ItemMessage type) : IItemFormat
+    {
+        public long BytesOf(ItemOutline item) => ItemMessage.BytesSize(type.SizeOf(item));
+
+        public void Write(IBufferWriter<byte> output, KeyEvent item)
+        {
+            IMessage message = type.Of(item);
+            WriteHead(output, number, WireFormat.WireType.LengthDelimited, (ulong)message.CalculateSize());
+            message.WriteTo(output);
+        }
+    }
+
+    private sealed class MessageFormat(ItemMessage type) : IItemFormat
+    {
+        public long BytesOf(ItemOutline item) => PrefixBytes + type.SizeOf(item);
+
+        public void Write(IBufferWriter<byte> output, KeyEvent item)
+        {
+            IMessage message = type.Of(item);
+            output.Write(PrefixOf(message.CalculateSize()));
+            message.WriteTo(output);
+        }
+    }
+}

@@ -1,0 +1,128 @@
+using System.Buffers;
+using System.IO.Pipelines;
+
+namespace DEngine.Network.Answers;
+
+/// <summary>
+/// Sends one long answer piece by piece, as its client takes it. While it waits for the client it holds no value but in the <see cref="AnswerRoom"/>, which is why
+/// only methods that do not wait touch values. After an exception the answer is incomplete, and its face must not let the client take it for whole.
+/// </summary>
+internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, CancellationToken cancellationToken)
+{
+    /// <summary>Encoders ask for more than they write, and a buffer that is too short doubles.</summary>
+    private const int SlackBytes = 16 << 10;
+
+    /// <summary>Keeps the list of a piece's items off the heap of large objects.</summary>
+    private const int PieceItemsMax = 256;
+
+    private long _unflushedBytes;
+
+    /// <summary>Writes what stands around lists. The caller's next list or flush sends it.</summary>
+    public void Write(ReadOnlySpan<byte> bytes)
+    {
+        _unflushedBytes += bytes.Length;
+        while (!bytes.IsEmpty)
+        {
+            // Before the headers are sent, Kestrel may give an empty span unless a size is asked for.
+            Span<byte> free = body.GetSpan(1);
+            int count = Math.Min(free.Length, bytes.Length);
+            bytes[..count].CopyTo(free);
+            body.Advance(count);
+            bytes = bytes[count..];
+        }
+    }
+
+    /// <summary>Writes the next items of a list, and moves the list behind them.</summary>
+    /// <exception cref="RevisionCompactedException">A compaction has taken an item.</exception>
+    /// <exception cref="IOException">A value cannot be read.</exception>
+    public async ValueTask WriteAsync(StoredList list, ListPart part, IItemFormat format)
+    {
+        for (long left = part.Count; left > 0; list.Pass())
+        {
+            if (_unflushedBytes >= room.PieceBytes / 2) await FlushAsync().ConfigureAwait(false);
+            if (left < part.Count) Write(format.Separator);
+            int count = WriteShortItems(list, left, format, out long nextBytes);
+            if (count == 0) await WriteLongItemAsync(list, nextBytes, format).ConfigureAwait(false);
+            left -= Math.Max(1, count);
+        }
+
+        if (part.LastKey is { } lastKey && !list.PeekedKey.SequenceEqual(lastKey)) throw list.Overtaken();
+    }
+
+    /// <exception cref="OperationCanceledException">The client has left.</exception>
+    public async ValueTask FlushAsync()
+    {
+        _unflushedBytes = 0;
+        room.OnPieceSent();
+        try
+        {
+            if ((await body.FlushAsync(cancellationToken).ConfigureAwait(false)).IsCompleted) throw new OperationCanceledException("The client has left.");
+        }
+        finally
+        {
+            room.OnPieceTaken();
+        }
+    }
+
+    /// <summary>What fits into one piece needs no room: it is handed to the connection before anything is awaited.</summary>
+    private int WriteShortItems(StoredList list, long countMax, IItemFormat format, out long bytes)
+    {
+        List<KeyEvent> items = [];
+        bytes = list.Peek(format.BytesOf, Math.Min(countMax, PieceItemsMax), room.PieceBytes, items);
+        for (int i = 0; i < items.Count; i++)
+        {
+            if (i > 0) Write(format.Separator);
+            format.Write(body, items[i]);
+        }
+
+        if (items.Count > 0) _unflushedBytes += bytes;
+        return items.Count;
+    }
+
+    private async ValueTask WriteLongItemAsync(StoredList list, long bytes, IItemFormat format)
+    {
+        AnswerRoom.Share? share = null;
+        try
+        {
+            (int sent, byte[]? key) = (0, null);
+            while (true)
+            {
+                bool? isComplete = WritePiece(share?.Bytes ?? default, ref sent);
+                if (isComplete is null)
+                {
+                    share = await room.TakeAsync(bytes + SlackBytes, cancellationToken).ConfigureAwait(false);
+                    isComplete = WritePiece(Encode(list, bytes, format, share, ref key), ref sent);
+                }
+
+                if (isComplete == true) return;
+                await FlushAsync().ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            share?.Dispose();
+        }
+    }
+
+    /// <summary>Reads the next item into its share. An item that is read again must have the same key.</summary>
+    private static ReadOnlyMemory<byte> Encode(StoredList list, long bytes, IItemFormat format, AnswerRoom.Share share, ref byte[]? key)
+    {
+        List<KeyEvent> items = [];
+        _ = list.Peek(format.BytesOf, countMax: 1, bytes, items);
+        if (items.Count == 0 || !list.PeekedKey.SequenceEqual(key ??= list.PeekedKey.ToArray())) throw list.Overtaken();
+        ArrayBufferWriter<byte> encoded = new(checked((int)bytes + SlackBytes));
+        format.Write(encoded, items[0]);
+        share.Keep(encoded);
+        return encoded.WrittenMemory;
+    }
+
+    /// <returns>Whether the item is complete; null: it is not in memory.</returns>
+    private bool? WritePiece(ReadOnlyMemory<byte> item, ref int sent)
+    {
+        if (item.IsEmpty) return null;
+        int count = Math.Min(item.Length - sent, room.PieceBytes);
+        Write(item.Span.Slice(sent, count));
+        sent += count;
+        return sent == item.Length;
+    }
+}

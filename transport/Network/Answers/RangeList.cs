@@ -1,0 +1,37 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Service;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Network.Answers;
+
+/// <summary>The entries of a range at one revision, in the order of their keys.</summary>
+/// <param name="service">Of the node that has answered the query.</param>
+/// <param name="query">Names its revision. Its limit does not count.</param>
+internal class RangeList(StoreService service, RangeQuery query) : StoredList(service, query.Options.Revision)
+{
+    protected RangeQuery Query => query;
+
+    protected override bool HasValues => !query.Options.KeysOnly;
+
+    protected override bool FillsCache => query.Keys.IsSingleKey;
+
+    /// <summary>The list in the order that the query asks for.</summary>
+    public static RangeList Of(StoreService service, RangeQuery query, AnswerRoom room) =>
+        query.Options.OrderBy == RangeOrder.Key || query.Keys.IsSingleKey ? new RangeList(service, query) : new SortedRangeList(service, query, room);
+
+    protected override IEnumerable<Item> Items(PublishedRoot root) => PassedKey is not null && query.Keys.IsSingleKey
+        ? []
+        : Passing(root, PassedKey is null ? query.Keys : query.Keys.Behind(PassedKey, query.Options.Descending)).Select(static record => new Item(record));
+
+    /// <summary>The records that pass the query's filters.</summary>
+    protected IEnumerable<KeyValueRecord> Passing(PublishedRoot root, KeyRange keys)
+    {
+        PastRange range = new(root, keys, Revision, query.BeforeStep);
+        foreach (KeyValueRecord record in range.Records(query.Options.Descending))
+        {
+            if (RangeReader.Passes(record, query.Options)) yield return record;
+        }
+
+        if (range.IsCompacted) throw Overtaken(root);
+    }
+}
