@@ -30,8 +30,6 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
     /// <summary>What long requests and answers share.</summary>
     public ByteBudget Memory { get; } = new(new DEngineOptions().Backpressure.MaxPendingWriteBytes);
 
-    public ByteBudget WatchMemory { get; } = new(new DEngineOptions().Backpressure.MaxPendingWriteBytes);
-
     public Action<DEngineOptions>? Configure { get; init; }
 
     public async Task InitializeAsync()
@@ -52,7 +50,7 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
             ReadConsistency = { LeaseDurationMs = 300 },
         };
         Configure?.Invoke(options);
-        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, Memory) { GatheredMemory = WatchMemory };
+        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, Memory);
         HandedOverConnections connections = new(NullLogger.Instance);
         Dictionary<string, HttpRoute> routes = Routes.Api(_node, limits, options.ReadConsistency);
         Paths = [.. routes.Keys];

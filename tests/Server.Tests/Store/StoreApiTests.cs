@@ -63,7 +63,7 @@ public sealed class StoreApiTests(ServedNode node)
     }
 
     [Fact]
-    public async Task Without_room_for_its_entries_a_transaction_that_wrote_says_that_it_is_done()
+    public async Task Long_entries_are_answered_while_requests_fill_the_memory()
     {
         await node.Put("long", new string('v', 20_000));
         long held = 0;
@@ -73,9 +73,28 @@ public sealed class StoreApiTests(ServedNode node)
         Answer read = await node.Send("/txn", "{'success':[{'get':{'key':'long'}}]}");
         node.Memory.Release(ref held);
 
-        Assert.Matches("""^{'values_unavailable':true,'succeeded':true,'revision':\d+,'responses':\[{'put':{}},{'get':{'values_unavailable':true}}]}$""", wrote.Text());
-        Assert.Equal(200, (await node.Get("/get?key=beside")).Code);
-        Assert.Equal((429, "overloaded"), read.Error());
+        Assert.Equal(20_000, wrote.Field("responses")[1].GetProperty("get").GetProperty("entries")[0].GetProperty("value").GetString()!.Length);
+        Assert.Equal(wrote.Field("responses")[1].GetRawText(), read.Field("responses")[0].GetRawText());
+    }
+
+    [Fact]
+    public async Task Long_entries_keep_their_text_and_their_pages()
+    {
+        string value = string.Concat(Enumerable.Repeat("grüß ☺\n", 90_000));
+        for (int i = 0; i < 6; i++) await node.Post("/put", JsonSerializer.Serialize(new { key = $"paged/{i}", value }));
+
+        Answer got = await node.Get("/get?key=paged/0");
+        Answer first = await node.Get("/scan?prefix=paged/"), second = await node.Get("/scan?prefix=paged/&after=paged/3");
+        Answer sorted = await node.Get("/scan?prefix=paged/&order=revision&descending=true&limit=2");
+        Answer replaced = await node.Send("/txn", "{'success':[{'put':{'key':'paged/0','value':'v','previous':true}},{'delete':{'prefix':'paged/5','previous':true}}]}");
+
+        Assert.Equal(value, got.Field("value").GetString());
+        Assert.Equal(
+            [("paged/0 paged/1 paged/2 paged/3", true), ("paged/4 paged/5", false), ("paged/5 paged/4", true)],
+            ((Answer[])[first, second, sorted]).Select(static page => (page.Keys(), page.Field("more").GetBoolean())));
+        Assert.Equal(got.Body.TrimEnd(), replaced.Field("responses")[0].GetProperty("put").GetProperty("previous").GetRawText());
+        Assert.Equal(got.Body, (await node.Get($"/get?key=paged/0&revision={first.Field("revision")}")).Body);
+        Assert.Equal(value, replaced.Field("responses")[1].GetProperty("delete").GetProperty("previous")[0].GetProperty("value").GetString());
     }
 
     [Fact]

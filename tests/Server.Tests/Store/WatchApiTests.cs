@@ -59,24 +59,19 @@ public sealed class WatchApiTests(ServedNode node)
     }
 
     [Fact]
-    public async Task A_revision_of_several_batches_is_one_event_and_waits_for_room()
+    public async Task A_revision_of_several_batches_is_one_event()
     {
         string value = new('v', 1 << 20);
         for (int i = 0; i < 5; i++) await node.Put($"wide/{i}", value);
         using EventSource watch = await EventSource.OpenAsync(node.Client, "prefix=wide/&previous=true");
-        long held = 0;
-        await RealCluster.UntilAsync(() => Task.FromResult(node.WatchMemory.TryHold(ref held, 1L << 40)));
 
         await node.Send("/delete", "{'prefix':'wide/'}");
         await node.Put("wide/last", "v");
-        await node.Put("not-held-up", value);
-        node.WatchMemory.Release(ref held);
 
         Assert.Equal(
             Enumerable.Range(0, 5).Select(i => ($"wide/{i}", value.Length)),
             (await watch.NextEventsAsync()).Select(change => (change.GetProperty("key").GetString()!, change.GetProperty("previous").GetProperty("value").GetString()!.Length)));
         Assert.Equal("wide/last", Assert.Single(await watch.NextEventsAsync()).GetProperty("key").GetString());
-        await RealCluster.UntilAsync(() => Task.FromResult(node.WatchMemory.Held == 0));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using DEngine.Network.Answers;
 using DEngine.Network.Limits;
 
 namespace DEngine.Server.Http;
@@ -17,15 +18,29 @@ internal static class EntriesResponse
                 JsonAnswer.WriteFacts(json, read.entry, asBase64);
             });
 
-    /// <exception cref="ApiException">There is no room for it, and nothing was sent.</exception>
-    public static async Task WriteAsync(HttpContext context, RangeResult page, bool withValues, bool wantsBase64, ByteBudget memory)
+    /// <summary>The answer of <c>/get</c> for a long value.</summary>
+    public static async Task WriteAsync(HttpContext context, StoredPage entry, bool wantsBase64, RequestLimits limits)
     {
-        using JsonAnswer answer = new(context, wantsBase64, memory, context.RequestAborted);
+        using JsonAnswer answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
+        if (!answer.Begin(bytes: 0, opensObject: false))
+            return;
+        await answer.WriteItemsAsync(entry, limits.Room).ConfigureAwait(false);
+        await answer.EndAsync(closesObject: false).ConfigureAwait(false);
+    }
+
+    /// <summary>The answer of <c>/scan</c>. Its entries are those of <paramref name="stored"/> if the page is unread.</summary>
+    /// <exception cref="ApiException">There is no room for it, and nothing was sent.</exception>
+    public static async Task WriteAsync(HttpContext context, RangeResult page, StoredPage? stored, bool withValues, bool wantsBase64, RequestLimits limits)
+    {
+        using JsonAnswer answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
         if (!answer.Begin(page.Entries.Sum(JsonAnswer.BytesOf)))
             return;
-        await answer.WriteEntriesAsync("entries", page.Entries, withValues).ConfigureAwait(false);
+        if (stored is null)
+            await answer.WriteEntriesAsync("entries", page.Entries, withValues).ConfigureAwait(false);
+        else
+            await answer.WriteEntriesAsync("entries", stored, limits.Room, withValues).ConfigureAwait(false);
         answer.Json.WriteNumber("revision"u8, page.Revision);
-        answer.Json.WriteBoolean("more"u8, page.More);
+        answer.Json.WriteBoolean("more"u8, stored?.Part.More ?? page.More);
         if (page.Count is { } count)
             answer.Json.WriteNumber("count"u8, count);
         await answer.EndAsync().ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Text.Json;
+using DEngine.Network.Answers;
 using DEngine.Network.Limits;
 
 namespace DEngine.Server.Http;
@@ -45,30 +46,43 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
             LeaseFields.WriteId(json, "lease"u8, entry.Lease);
     }
 
+    /// <summary>Writes the next bytes of a value, and ends it with its last.</summary>
+    public static void WriteSegment(Utf8JsonWriter json, ref ReadOnlyMemory<byte> rest, int bytesMax, bool asBase64)
+    {
+        ReadOnlySpan<byte> piece = rest.Span[..Math.Min(rest.Length, bytesMax)];
+        rest = rest[piece.Length..];
+        if (asBase64)
+            json.WriteBase64StringSegment(piece, isFinalSegment: rest.IsEmpty);
+        else
+            json.WriteStringValueSegment(piece, isFinalSegment: rest.IsEmpty);
+    }
+
     /// <summary>Changes the answer's share of the memory. False: there is no room.</summary>
     public bool TryHold(long bytes) => memory.TryHold(ref _held, bytes);
 
     /// <summary>Takes a share of the memory, and opens the answer's object.</summary>
     /// <returns>False: the request is HEAD, and has its answer.</returns>
     /// <exception cref="ApiException">There is no room, and nothing was sent.</exception>
-    public bool Begin(long bytes)
+    public bool Begin(long bytes, bool opensObject = true)
     {
         if (!TryHold(bytes))
             throw new ApiException(ApiError.NoRoom);
         context.Response.ContentType = ApiResponse.Json;
         if (HttpMethods.IsHead(context.Request.Method))
             return false;
-        Json.WriteStartObject();
+        if (opensObject)
+            Json.WriteStartObject();
         return true;
     }
 
     /// <summary>Closes the answer's object, and sends the rest.</summary>
-    public ValueTask EndAsync()
+    public ValueTask EndAsync(bool closesObject = true)
     {
-        Json.WriteEndObject();
+        if (closesObject)
+            Json.WriteEndObject();
         Json.Flush();
         if (!context.Response.HasStarted)
-            context.Response.ContentLength = Json.BytesCommitted + 1;
+            context.Response.ContentLength = _body.UnflushedBytes + 1;
         WriteText("\n"u8);
         return SendAsync();
     }
@@ -90,6 +104,31 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
         foreach (KeyValueEntry entry in entries)
             await WriteEntryAsync(entry, withValues).ConfigureAwait(false);
         Json.WriteEndArray();
+    }
+
+    public async ValueTask WriteEntriesAsync(string name, StoredPage page, AnswerRoom room, bool withValues = true)
+    {
+        Json.WriteStartArray(name);
+        await WriteItemsAsync(page, room, new EntryJson(wantsBase64) { WithValues = withValues }).ConfigureAwait(false);
+        Json.WriteEndArray();
+    }
+
+    /// <summary>Writes items from the store, with commas between them, but none before or behind.</summary>
+    public async ValueTask WriteItemsAsync(StoredPage page, AnswerRoom room, EntryJson? format = null)
+    {
+        Json.Flush();
+        try
+        {
+            await LongResponse.OutputOf(context, room, cancellationToken).WriteAsync(page.List, page.Part, format ?? new EntryJson(wantsBase64)).ConfigureAwait(false);
+        }
+        catch when (!context.Response.HasStarted && _body.UnflushedBytes > 0)
+        {
+            // What has been written cannot be taken back, so the error must break the connection and not follow as an answer.
+            await context.Response.StartAsync(CancellationToken.None).ConfigureAwait(false);
+            throw;
+        }
+
+        await SendIfLongAsync().ConfigureAwait(false);
     }
 
     public async ValueTask WriteEntryAsync(KeyValueEntry entry, bool withValue = true)
@@ -134,12 +173,7 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
         Json.WritePropertyName("value"u8);
         do
         {
-            ReadOnlyMemory<byte> piece = rest[..Math.Min(rest.Length, PieceBytes)];
-            rest = rest[piece.Length..];
-            if (asBase64)
-                Json.WriteBase64StringSegment(piece.Span, isFinalSegment: rest.IsEmpty);
-            else
-                Json.WriteStringValueSegment(piece.Span, isFinalSegment: rest.IsEmpty);
+            WriteSegment(Json, ref rest, PieceBytes, asBase64);
             await SendIfLongAsync().ConfigureAwait(false);
         }
         while (!rest.IsEmpty);

@@ -1,5 +1,10 @@
 using DEngine.Configuration;
+using DEngine.Engine;
+using DEngine.Network.Answers;
+using DEngine.Network.Service;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
@@ -9,6 +14,8 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     private const int ScanLimitDefault = 100;
 
     private static readonly string[] ScanNames = ["prefix", "start", "end", "after", "consistency", "encoding", .. NamedFields.RangeOptionNames];
+
+    private StoreService Service => node.Require().Service;
 
     public async Task PutAsync(HttpContext context, IKeyValueClient client)
     {
@@ -46,9 +53,20 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     {
         ReadConsistency? consistency = Consistency(new QueryText(context.Request.QueryString.Value, "consistency"));
         TxnRequest request = await RequestReader.ReadTxnAsync(context, limits).ConfigureAwait(false);
-        TxnResult result = await client.CommitAsync(request.Transaction, consistency, context.RequestAborted).ConfigureAwait(false);
-        node.TellStanding(context);
-        await TxnResponseWriter.WriteAsync(context, request, result, limits.Memory).ConfigureAwait(false);
+        for (int attempt = 0; attempt < CurrentRead.AttemptsMax; attempt++)
+        {
+            TxnResult result = await StoreCalls.Of(client).CommitAsync(request.Transaction, consistency, leavesLongUnread: true, context.RequestAborted).ConfigureAwait(false);
+            TxnResponseWriter writer = new(result, limits);
+
+            // A transaction that only reads is begun again if a compaction comes before its pages are measured.
+            if (!writer.TryMeasure(node) && request.Transaction.IsReadOnly)
+                continue;
+            node.TellStanding(context);
+            await writer.WriteAsync(context, request).ConfigureAwait(false);
+            return;
+        }
+
+        throw CurrentRead.Overtaken();
     }
 
     public async Task CompactAsync(HttpContext context, IKeyValueClient client)
@@ -72,14 +90,18 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         byte[] key = query.Require("key");
         RequestReader.JudgeKey(key.Length, limits);
         bool wantsBase64 = query.IsBase64() ?? false;
-        KeyValueEntry? found = query.FindNumber("revision") is { } revision
-            ? await GetAtAsync(client, key, new RangeOptions { Revision = revision, Consistency = Consistency(query) }, context.RequestAborted).ConfigureAwait(false)
-            : await client.GetAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
-        node.TellStanding(context);
-        if (found is not { } entry)
-            throw new ApiException(ApiError.KeyNotFound());
+        if (query.FindNumber("revision") is { } revision)
+        {
+            await GetAtAsync(context, client, key, new RangeOptions { Revision = revision, Consistency = Consistency(query) }, wantsBase64).ConfigureAwait(false);
+            return;
+        }
 
-        await EntriesResponse.WriteAsync(context, entry, wantsBase64, limits.Memory).ConfigureAwait(false);
+        KeyValueEntry? found = await ((EngineClient)client).GetShortAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
+
+        // Without history, the value could not be found again after a put.
+        if (found is { Key.IsEmpty: true } && !Service.HasHistory)
+            found = await client.GetAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
+        await WriteEntryAsync(context, found, found is { Key.IsEmpty: true } unread ? StoredPage.Of(Service, key, unread.Revision) : null, wantsBase64).ConfigureAwait(false);
     }
 
     public async Task ScanAsync(HttpContext context, IKeyValueClient client)
@@ -87,13 +109,13 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         QueryText query = new(context.Request.QueryString.Value, ScanNames);
         RangeOptions options = query.RangeOptionsOr(ScanLimitDefault) with { Consistency = Consistency(query) };
 
-        // Where memory is short, the page is.
-        if (!limits.Memory.HasRoomFor(limits.BodyBytesMax))
+        // Where memory is short, a page that has to be held in it is.
+        if (!limits.Memory.HasRoomFor(limits.BodyBytesMax) && !Service.HasHistory)
             options = options with { Limit = 1 };
         bool wantsBase64 = query.IsBase64() ?? false;
-        RangeResult page = await ReadPageAsync(client, query, options, context.RequestAborted).ConfigureAwait(false);
+        (RangeResult page, StoredPage? stored) = await ReadPageAsync(client, query, options, context.RequestAborted).ConfigureAwait(false);
         node.TellStanding(context);
-        await EntriesResponse.WriteAsync(context, page, withValues: !options.KeysOnly, wantsBase64, limits.Memory).ConfigureAwait(false);
+        await EntriesResponse.WriteAsync(context, page, stored, withValues: !options.KeysOnly, wantsBase64, limits).ConfigureAwait(false);
     }
 
     /// <summary>What is left of a range behind the last key of the page before.</summary>
@@ -105,27 +127,46 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         return cutsNothing ? keys : keys.Behind(after, options.Descending);
     }
 
-    private static async ValueTask<RangeResult> ReadPageAsync(IKeyValueClient client, QueryText query, RangeOptions options, CancellationToken cancellationToken)
-    {
-        byte[] after = query.Find("after") ?? [];
-        KeyRange keys = query.FindKeys() ?? KeyRange.All;
-        if (query.Names.Any(static name => name is not ("prefix" or "limit" or "after" or "consistency" or "encoding")))
-            return await client.GetRangeAsync(after.Length == 0 ? keys : Behind(keys, after, options), options, cancellationToken).ConfigureAwait(false);
-
-        // A range counts the bytes of its page otherwise, and a plain scan keeps the pages that it has always had.
-        ScanPage page = await client.ScanAsync(keys.Start, after, options.Limit, options.Consistency, cancellationToken).ConfigureAwait(false);
-        return new RangeResult(page.Entries, page.More, Count: null, page.Revision);
-    }
-
-    private static async ValueTask<KeyValueEntry?> GetAtAsync(IKeyValueClient client, byte[] key, RangeOptions options, CancellationToken cancellationToken) =>
-        (await client.GetRangeAsync(key, options, cancellationToken).ConfigureAwait(false)).Entries is [var entry] ? entry : null;
-
     private static Task WriteAsync(HttpContext context, ConditionalResult result) =>
         ApiResponse.WriteAsync(context, result, static (json, result) =>
         {
             json.WriteBoolean("succeeded"u8, result.Succeeded);
             json.WriteNumber("revision"u8, result.Revision);
         });
+
+    private Task<(RangeResult Page, StoredPage? Stored)> ReadPageAsync(IKeyValueClient client, QueryText query, RangeOptions options, CancellationToken cancellationToken)
+    {
+        byte[] after = query.Find("after") ?? [];
+        KeyRange keys = query.FindKeys() ?? KeyRange.All;
+        KeyRange rest = after.Length == 0 ? keys : Behind(keys, after, options);
+
+        // A range counts the bytes of its page otherwise, and a plain scan keeps the pages that it has always had.
+        bool isScan = query.Names.All(static name => name is "prefix" or "limit" or "after" or "consistency" or "encoding");
+        return options.Revision > 0 ? ReadAsync() : CurrentRead.RunAsync(ReadAsync);
+
+        async Task<(RangeResult, StoredPage?)> ReadAsync()
+        {
+            RangeResult page = isScan
+                ? await ((EngineClient)client).ScanShortAsync(keys.Start, after, options.Limit, options.Consistency, cancellationToken).ConfigureAwait(false)
+                : await StoreCalls.Of(client).GetRangeAsync(rest, options, leavesLongUnread: true, cancellationToken).ConfigureAwait(false);
+            return (page, page.IsUnread ? StoredPage.Of(Service, new RangeQuery(rest, options with { Revision = page.Revision }), limits.Room, isScan) : null);
+        }
+    }
+
+    private async Task GetAtAsync(HttpContext context, IKeyValueClient client, byte[] key, RangeOptions options, bool wantsBase64)
+    {
+        RangeResult page = await StoreCalls.Of(client).GetRangeAsync(key, options, leavesLongUnread: true, context.RequestAborted).ConfigureAwait(false);
+        StoredPage? stored = page.IsUnread ? StoredPage.Of(Service, key, page.Revision) : null;
+        await WriteEntryAsync(context, page.Entries is [var entry] ? entry : null, stored, wantsBase64).ConfigureAwait(false);
+    }
+
+    private Task WriteEntryAsync(HttpContext context, KeyValueEntry? found, StoredPage? stored, bool wantsBase64)
+    {
+        node.TellStanding(context);
+        return stored is not null ? EntriesResponse.WriteAsync(context, stored, wantsBase64, limits)
+            : found is { } entry ? EntriesResponse.WriteAsync(context, entry, wantsBase64, limits.Memory)
+            : throw new ApiException(ApiError.KeyNotFound());
+    }
 
     /// <summary>Null: as configured.</summary>
     private ReadConsistency? Consistency(QueryText query)

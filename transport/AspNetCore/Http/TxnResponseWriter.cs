@@ -1,31 +1,63 @@
 using System.Text.Json;
-using DEngine.Network.Limits;
+using DEngine.Network.Answers;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
 
 /// <summary>The answer of <c>/txn</c>. It walks the transaction beside its result, to know which operations asked for entries.</summary>
-internal sealed class TxnResponseWriter(JsonAnswer answer, bool hasValues)
+internal sealed class TxnResponseWriter(TxnResult outcome, RequestLimits limits)
 {
-    private Utf8JsonWriter Json => answer.Json;
+    private Dictionary<TxnResponse, StoredPage>? _stored;
+    private bool _hasValues = !outcome.AreValuesUnavailable;
+    private JsonAnswer _answer = null!;
+
+    private Utf8JsonWriter Json => _answer.Json;
+
+    /// <summary>Finds the pages that the store has left unread. False: the entries are unavailable.</summary>
+    public bool TryMeasure(NodeHandle node)
+    {
+        try
+        {
+            if (_hasValues)
+                Measure(outcome, node);
+        }
+        catch (Exception error) when (error is DEngineException or ApiException or IOException)
+        {
+            _hasValues = false;
+        }
+
+        return _hasValues;
+    }
 
     /// <exception cref="ApiException">There is no room for the entries of a transaction that only reads.</exception>
-    public static async Task WriteAsync(HttpContext context, TxnRequest request, TxnResult result, ByteBudget memory)
+    public async Task WriteAsync(HttpContext context, TxnRequest request)
     {
-        using JsonAnswer answer = new(context, request.WantsBase64, memory, context.RequestAborted);
-        long bytes = result.AreValuesUnavailable ? 0 : BytesOf(result);
+        using JsonAnswer answer = _answer = new(context, request.WantsBase64, limits.Memory, context.RequestAborted);
+        long bytes = _hasValues ? BytesOf(outcome) : 0;
 
         // A refusal says that nothing was done. A transaction that may have written gets its answer without the entries.
-        bool hasValues = !result.AreValuesUnavailable && (request.Transaction.IsReadOnly || answer.TryHold(bytes));
-        _ = answer.Begin(hasValues ? bytes : 0);
-        if (!hasValues)
-            answer.Json.WriteBoolean("values_unavailable"u8, true);
-        await new TxnResponseWriter(answer, hasValues).WriteResultAsync(request.Transaction, result).ConfigureAwait(false);
+        _hasValues = _hasValues && (request.Transaction.IsReadOnly || answer.TryHold(bytes));
+        _ = answer.Begin(_hasValues ? bytes : 0);
+        if (!_hasValues)
+            Json.WriteBoolean("values_unavailable"u8, true);
+        await WriteResultAsync(request.Transaction, outcome).ConfigureAwait(false);
         await answer.EndAsync().ConfigureAwait(false);
     }
 
     private static long BytesOf(TxnResult result) =>
         result.Responses.Sum(static response => response.Nested is { } nested ? BytesOf(nested) : response.Entries.Sum(JsonAnswer.BytesOf));
+
+    private void Measure(TxnResult result, NodeHandle node)
+    {
+        for (int i = 0; i < result.Responses.Count; i++)
+        {
+            TxnResponse response = result.Responses[i];
+            if (response.Nested is { } nested)
+                Measure(nested, node);
+            else if (response.IsUnread)
+                (_stored ??= [])[response] = StoredPage.Of(node.Require().Service, response.Query!, limits.Room);
+        }
+    }
 
     private async ValueTask WriteResultAsync(Txn transaction, TxnResult result)
     {
@@ -56,12 +88,18 @@ internal sealed class TxnResponseWriter(JsonAnswer answer, bool hasValues)
         Json.WriteStartObject("put"u8);
         if (response.Lease != 0)
             LeaseFields.WriteId(Json, "lease"u8, response.Lease);
-        if (put.Options.WithPrevious && hasValues && response.Entry is { } previous)
+        if (_hasValues && _stored?.GetValueOrDefault(response) is { } stored)
+        {
+            // The writer would put no comma behind it, and it is the last of its object.
+            Json.WritePropertyName("previous"u8);
+            await _answer.WriteItemsAsync(stored, limits.Room).ConfigureAwait(false);
+        }
+        else if (put.Options.WithPrevious && _hasValues && response.Entry is { } previous)
         {
             Json.WritePropertyName("previous"u8);
-            await answer.WriteEntryAsync(previous).ConfigureAwait(false);
+            await _answer.WriteEntryAsync(previous).ConfigureAwait(false);
         }
-        else if (put.Options.WithPrevious && !hasValues)
+        else if (put.Options.WithPrevious && !_hasValues)
         {
             Json.WriteBoolean("values_unavailable"u8, true);
         }
@@ -91,14 +129,18 @@ internal sealed class TxnResponseWriter(JsonAnswer answer, bool hasValues)
     /// <summary>An empty list in the place of unavailable entries would say that the keys do not exist.</summary>
     private async ValueTask WriteEntriesAsync(string name, TxnResponse response, bool withValues)
     {
-        if (!hasValues)
+        if (!_hasValues)
         {
             Json.WriteBoolean("values_unavailable"u8, true);
             return;
         }
 
-        await answer.WriteEntriesAsync(name, response.Entries, withValues).ConfigureAwait(false);
-        if (response.More)
+        StoredPage? stored = _stored?.GetValueOrDefault(response);
+        if (stored is null)
+            await _answer.WriteEntriesAsync(name, response.Entries, withValues).ConfigureAwait(false);
+        else
+            await _answer.WriteEntriesAsync(name, stored, limits.Room, withValues).ConfigureAwait(false);
+        if (stored?.Part.More ?? response.More)
             Json.WriteBoolean("more"u8, true);
     }
 }

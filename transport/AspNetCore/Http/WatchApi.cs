@@ -36,7 +36,7 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
         if (lastSeen is { } seen && seen > engine.Metrics.AppliedIndex)
             await ConfirmHistoryAsync(client, keys, seen, ending.Token).ConfigureAwait(false);
-        using WatchStream stream = new(context, engine, client, wantsBase64, limits.GatheredMemory, ending.Token);
+        using WatchStream stream = new(context, engine, client, wantsBase64, limits, ending.Token);
         await stream.RunAsync(keys, options).ConfigureAwait(false);
     }
 

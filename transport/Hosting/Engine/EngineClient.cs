@@ -1,5 +1,6 @@
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Limits;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
@@ -68,9 +69,23 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
     {
         // Without a try block the entry is built in its place, and not copied three times.
         if (service.Store is null || !service.Limits.Rules.IsKeyLength(key.Length) || !service.TryGet(_context, key, consistency, out ResidentRecord found))
-            return QueryKeyAsync(key, consistency, cancellationToken);
+            return QueryKeyAsync(key, consistency, static read => read.Record?.ToEntry(), cancellationToken);
         if (found.Record is null) return default;
         return new(found.ToEntry());
+    }
+
+    /// <summary>A get whose caller sends a long value from the store. Of such an entry it gets only the revision, and no key.</summary>
+    public ValueTask<KeyValueEntry?> GetShortAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency, CancellationToken cancellationToken) =>
+        service.Store is not null && service.Limits.Rules.IsKeyLength(key.Length) && service.TryGet(_context, key, consistency, out ResidentRecord found)
+            ? new(found.Record is null ? null : Short(found.ToEntry()))
+            : QueryKeyAsync(key, consistency, static read => read.Record is { } record ? Short(record.ToEntry()) : null, cancellationToken);
+
+    /// <summary>A scan that <see cref="StoreQuery.LeavesLongUnread"/>.</summary>
+    public ValueTask<RangeResult> ScanShortAsync(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit, ReadConsistency? consistency, CancellationToken cancellationToken)
+    {
+        Requests.CheckScan(prefix.Span, after.Span, limit);
+        var scan = new StoreQuery.Scan(prefix, after, limit, KeyValueRequests.ScanBytesMax) { LeavesLongUnread = true };
+        return service.QueryAsync(_context, StoreRequest.Of(scan), consistency, static read => read.Answer!.Pages[0], cancellationToken);
     }
 
     public ValueTask<ScanPage> ScanAsync(
@@ -105,12 +120,16 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
 
     private static ScanPage PageOf(RangeResult page) => new(page.Entries, page.Revision, page.More);
 
-    private ValueTask<KeyValueEntry?> QueryKeyAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency, CancellationToken cancellationToken)
+    private static KeyValueEntry Short(in KeyValueEntry entry) =>
+        entry.Key.Length + entry.Value.Length + RangeReader.EntryBytes > ByteBudget.FreeBytes ? new KeyValueEntry(default, default, entry.Revision) : entry;
+
+    private ValueTask<KeyValueEntry?> QueryKeyAsync(
+        ReadOnlyMemory<byte> key, ReadConsistency? consistency, Func<ReadResult, KeyValueEntry?> entryOf, CancellationToken cancellationToken)
     {
         try
         {
             Requests.CheckKey(key.Span);
-            return service.QueryAsync(_context, StoreRequest.Get(key), consistency, static read => read.Record?.ToEntry(), cancellationToken);
+            return service.QueryAsync(_context, StoreRequest.Get(key), consistency, entryOf, cancellationToken);
         }
         catch (DEngineException mistake)
         {

@@ -3,7 +3,7 @@ namespace DEngine.Network.Answers;
 /// <summary>A caller that has named no revision must not hear that one is compacted.</summary>
 internal static class CurrentRead
 {
-    private const int AttemptsMax = 3;
+    public const int AttemptsMax = 3;
 
     public static NotReadyException Overtaken() => new("history is compacted faster than this range is read; try again, or read fewer keys");
 

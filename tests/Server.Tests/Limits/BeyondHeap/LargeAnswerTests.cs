@@ -83,6 +83,9 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
     [Theory]
     [InlineData("/v3/kv/range")]
     [InlineData("/v3/watch")]
+    [InlineData("/watch")]
+    [InlineData("/scan")]
+    [InlineData("/txn")]
     public async Task Stopped_clients_of_HTTP_fail_no_other(string path)
     {
         foreach (long revision in (await RevisionsAsync())[..200])
