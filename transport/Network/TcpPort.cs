@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Core.Identity;
+using DEngine.Network.Answers;
 using DEngine.Network.Clients;
 using DEngine.Network.Limits;
 using DEngine.Network.Peers;
@@ -37,6 +38,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private readonly ConnectionPlaces _places;
     private readonly ByteBudget _memory;
     private readonly ByteBudget _readMemory;
+    private readonly AnswerRoom _room;
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<IPAddress> _refused = new(RefusalInterval);
     private readonly ConcurrentDictionary<Socket, Task> _connections = new();
@@ -69,6 +71,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         _places = new ConnectionPlaces(options.ConnectionsMax, options.SparePlaces);
         _memory = new ByteBudget(options.ClientBytesMax);
         _readMemory = new ByteBudget(options.ClientBytesMax / 2);
+        _room = new AnswerRoom(options.ClientBytesMax);
         ushort version = services.Clients?.StoreService is null ? Receipt.WireVersion : Handshake.StoreVersion;
         _identity = services.Identity with { VersionMax = Math.Max(services.Identity.VersionMax, version) };
     }
@@ -323,6 +326,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             : new ClientConnection(stream, _clients!, _options, _memory, _readMemory, hello.FrameBytesMax)
             {
                 SpeaksStore = hello.VersionMax >= Handshake.StoreVersion && _services.Clients.StoreService is not null,
+                Room = _room,
                 Node = _identity.Node,
                 Origin = source.ToString(),
                 History = () => _identity.Directory.History,

@@ -14,7 +14,7 @@ public sealed record TransportOptions : ConnectionOptions
     /// <summary>Places beyond these for health checks, and as many for nodes that want to join; 1 and up.</summary>
     public int SparePlaces { get; init; } = 32;
 
-    /// <summary>Most bytes of long requests and answers that all native clients hold at once; what comes on top is answered Overloaded.</summary>
+    /// <summary>Most bytes of long requests and answers that all native clients hold at once; a request on top is answered Overloaded, and an answer is sent from the store.</summary>
     public long ClientBytesMax { get; init; } = 32 << 20;
 
     /// <summary>A native client that takes longer to send one long request, or to take one long answer, is hung up on.</summary>

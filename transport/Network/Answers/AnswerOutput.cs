@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using DEngine.Runtime.Polling;
 
 namespace DEngine.Network.Answers;
 
@@ -49,6 +50,34 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
         if (part.LastKey is { } lastKey && !list.PeekedKey.SequenceEqual(lastKey)) throw list.Overtaken();
     }
 
+    /// <summary>Writes bytes that are more than a piece.</summary>
+    /// <param name="bytes">Of the buffer that they need.</param>
+    /// <param name="encode">Makes them when there is room, and the same ones again whenever the room has been taken back.</param>
+    public async ValueTask WriteLongAsync(long bytes, Func<ReadOnlyMemory<byte>> encode)
+    {
+        AnswerRoom.Share? share = null;
+        try
+        {
+            for (int sent = 0; ; await FlushAsync().ConfigureAwait(false))
+            {
+                bool? isComplete = WritePiece(share?.Bytes ?? default, ref sent);
+                if (isComplete is null)
+                {
+                    // A native client's socket may complete a write on the loop's thread.
+                    if (Poller.IsOnLoop) await Task.Yield();
+                    share = await room.TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
+                    isComplete = WritePiece(share.Keep(encode()), ref sent);
+                }
+
+                if (isComplete == true) return;
+            }
+        }
+        finally
+        {
+            share?.Dispose();
+        }
+    }
+
     /// <exception cref="OperationCanceledException">The client has left.</exception>
     public async ValueTask FlushAsync()
     {
@@ -79,41 +108,19 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
         return items.Count;
     }
 
-    private async ValueTask WriteLongItemAsync(StoredList list, long bytes, IItemFormat format)
+    /// <summary>An item that is read again must have the same key.</summary>
+    private ValueTask WriteLongItemAsync(StoredList list, long bytes, IItemFormat format)
     {
-        AnswerRoom.Share? share = null;
-        try
+        byte[]? key = null;
+        return WriteLongAsync(bytes + SlackBytes, () =>
         {
-            (int sent, byte[]? key) = (0, null);
-            while (true)
-            {
-                bool? isComplete = WritePiece(share?.Bytes ?? default, ref sent);
-                if (isComplete is null)
-                {
-                    share = await room.TakeAsync(bytes + SlackBytes, cancellationToken).ConfigureAwait(false);
-                    isComplete = WritePiece(Encode(list, bytes, format, share, ref key), ref sent);
-                }
-
-                if (isComplete == true) return;
-                await FlushAsync().ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            share?.Dispose();
-        }
-    }
-
-    /// <summary>Reads the next item into its share. An item that is read again must have the same key.</summary>
-    private static ReadOnlyMemory<byte> Encode(StoredList list, long bytes, IItemFormat format, AnswerRoom.Share share, ref byte[]? key)
-    {
-        List<KeyEvent> items = [];
-        _ = list.Peek(format.BytesOf, countMax: 1, bytes, items);
-        if (items.Count == 0 || !list.PeekedKey.SequenceEqual(key ??= list.PeekedKey.ToArray())) throw list.Overtaken();
-        ArrayBufferWriter<byte> encoded = new(checked((int)bytes + SlackBytes));
-        format.Write(encoded, items[0]);
-        share.Keep(encoded);
-        return encoded.WrittenMemory;
+            List<KeyEvent> items = [];
+            _ = list.Peek(format.BytesOf, countMax: 1, bytes, items);
+            if (items.Count == 0 || !list.PeekedKey.SequenceEqual(key ??= list.PeekedKey.ToArray())) throw list.Overtaken();
+            ArrayBufferWriter<byte> encoded = new(checked((int)bytes + SlackBytes));
+            format.Write(encoded, items[0]);
+            return encoded.WrittenMemory;
+        });
     }
 
     /// <returns>Whether the item is complete; null: it is not in memory.</returns>

@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 
 namespace DEngine.Network.Answers;
 
@@ -90,7 +90,7 @@ internal sealed class AnswerRoom(long bytesMax)
         if (share.Place is null) return;
         _oldestFirst.Remove(share.Place);
         _heldBytes -= share.HeldBytes;
-        (share.Place, share.Content) = (null, null);
+        (share.Place, share.Content) = (null, default);
     }
 
     /// <summary>Room for one buffer. Its holder keeps no reference to that buffer while it waits.</summary>
@@ -101,27 +101,29 @@ internal sealed class AnswerRoom(long bytesMax)
         {
             get
             {
-                lock (room._gate) return Content?.WrittenMemory ?? default;
+                lock (room._gate) return Content;
             }
         }
 
         internal LinkedListNode<Share>? Place { get; set; }
 
-        internal ArrayBufferWriter<byte>? Content { get; set; }
+        internal ReadOnlyMemory<byte> Content { get; set; }
 
         internal long HeldBytes { get; set; }
 
         internal long TakenAt { get; set; }
 
         /// <summary>Begins its turn. The buffer may be larger than was foreseen.</summary>
-        public void Keep(ArrayBufferWriter<byte> content)
+        /// <returns>The same bytes.</returns>
+        public ReadOnlyMemory<byte> Keep(ReadOnlyMemory<byte> content)
         {
+            int bytes = MemoryMarshal.TryGetArray(content, out ArraySegment<byte> part) ? part.Array!.Length : content.Length;
             lock (room._gate)
             {
                 room.Remove(this);
-                _ = room.TryFree(content.Capacity, TimeSpan.Zero);
-                room.Add(this, content.Capacity);
-                Content = content;
+                _ = room.TryFree(bytes, TimeSpan.Zero);
+                room.Add(this, bytes);
+                return Content = content;
             }
         }
 

@@ -67,8 +67,7 @@ internal sealed class SortedRangeList(StoreService service, RangeQuery query, An
 
         _window?.Dispose();
         (_window, _windowPosition) = (room.Take(keys.Capacity), position);
-        _window.Keep(keys);
-        return keys.WrittenMemory;
+        return _window.Keep(keys.WrittenMemory);
     }
 
     /// <summary>Of equal entries the lower key comes first, in both directions.</summary>

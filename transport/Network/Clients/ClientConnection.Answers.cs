@@ -2,8 +2,8 @@ using System.Diagnostics;
 using DEngine.Connection;
 using DEngine.Core.EventLoop;
 using DEngine.Core.Service;
-using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Access;
+using DEngine.Network.Answers;
 using DEngine.Network.Limits;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
@@ -94,10 +94,13 @@ internal sealed partial class ClientConnection
                 while (!_answers.IsClosed)
                 {
                     if (Poller.IsOnLoop && (_answers.HasReads || _watches is { HasOutput: true })) await Task.Yield();
-                    if (Gather(out int answers) is not { Length: > 0 } frames) break;
+                    FrameBuffer frames = Gather(out int answers);
+                    if (frames.Length == 0 && _longFrame is null) break;
                     using CancellationTokenSource? slow = _answerShare > 0 ? new(_options.LongFrameTimeout) : null;
-                    await _stream.WriteAsync(frames.WrittenMemory, slow?.Token ?? default).ConfigureAwait(false);
+                    if (frames.Length > 0) await _stream.WriteAsync(frames.WrittenMemory, slow?.Token ?? default).ConfigureAwait(false);
                     _memory.Release(ref _answerShare);
+                    if (_longFrame is not null) await _longFrame.SendAsync(_stream, Room!, _frameBytesMax).ConfigureAwait(false);
+                    _longFrame = null;
                     _answers.OnSent(answers);
                     if (++turns % TurnsMax == 0 && !Poller.IsOnLoop) await Task.Yield();
                 }
@@ -128,7 +131,7 @@ internal sealed partial class ClientConnection
 
         // A read that has come just now is followed by a wake-up.
         if (Poller.IsOnLoop) return frames;
-        while (frames.Length < ByteBudget.FreeBytes && _answers.TryTakeRead(out ClientRead? read))
+        while (frames.Length < ByteBudget.FreeBytes && _longFrame is null && _answers.TryTakeRead(out ClientRead? read))
         {
             if ((read.Status == ReadStatus.Ready ? Serve(read, frames) : read.Status) is not { } status) continue;
             if (status != ReadStatus.Ready) WriteFailure(frames, read, status);
@@ -140,7 +143,7 @@ internal sealed partial class ClientConnection
             if (wasInVain) break;
         }
 
-        if (_watches is { } watches) answers += watches.Gather(frames, _writeBatch);
+        if (_longFrame is null && _watches is { } watches) answers += watches.Gather(frames, _writeBatch);
         return frames;
     }
 
@@ -151,10 +154,13 @@ internal sealed partial class ClientConnection
         {
             if ((read.IsQuery ? ReadQuery(read) : _service.Read(Caller, read.Request)) is not { } result) return null;
             ReadStatus? status = _service.Conclude(read, result);
-            return status != ReadStatus.Ready ? status
-                : read.IsQuery ? WriteAnswer(frames, read.Id, result.Answer!)
-                : read.IsScan ? WritePage(frames, read.Id, result.Answer!)
-                : WriteRecord(frames, read.Id, result.Record);
+            if (status != ReadStatus.Ready) return status;
+            status = read.IsQuery ? WriteAnswer(frames, read.Id, result.Answer!, hasRoom: false)
+                : read.IsScan ? WritePage(frames, read.Id, result.Answer!, hasRoom: false)
+                : WriteEntry(frames, read.Id, result.Record?.ToEntry(), hasRoom: false);
+            if (status != ReadStatus.Overloaded || result.Answer is { Pages.Count: 0 } || !CanSendFromStore) return status;
+            _longFrame = LongFrameOf(read, result);
+            return ReadStatus.Ready;
         }
         catch (NotReadyException)
         {
@@ -175,24 +181,40 @@ internal sealed partial class ClientConnection
         else MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
     }
 
-    private ReadStatus WriteRecord(FrameBuffer frames, ulong id, KeyValueRecord? record)
+    private LongFrame LongFrameOf(ClientRead read, in ReadResult result)
     {
-        ReadOnlySpan<byte> value = record is null ? default : record.Value.Span;
+        (ulong id, bool isQuery, bool isScan) = (read.Id, read.IsQuery, read.IsScan);
+        RereadableAnswer answer = result.Record is { } record
+            ? RereadableAnswer.Of(_service, Room!, record.ToEntry())
+            : new RereadableAnswer(_service, Room!, result.Answer!, read.Request.Query!);
+        return new LongFrame(answer.BytesMax, frame => _ = isQuery ? WriteAnswer(frame, id, answer.Read(), hasRoom: true)
+            : isScan ? WritePage(frame, id, answer.Read(), hasRoom: true)
+            : WriteEntry(frame, id, answer.Read().Pages[0].Entries[0], hasRoom: true));
+    }
+
+    /// <summary>Answers that can be sent from the store leave half of the memory to requests, however many of their clients have stopped.</summary>
+    private bool TryHoldAnswer(long bytes) =>
+        (bytes <= ByteBudget.FreeBytes || _memory.Held + bytes <= _options.ClientBytesMax / 2 || !CanSendFromStore) && _memory.TryHold(ref _answerShare, bytes);
+
+    private ReadStatus WriteEntry(FrameBuffer frames, ulong id, in KeyValueEntry? found, bool hasRoom)
+    {
+        KeyValueEntry entry = found.GetValueOrDefault();
+        ReadOnlySpan<byte> value = entry.Value.Span;
         if (value.Length > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
-        if (!_memory.TryHold(ref _answerShare, value.Length)) return ReadStatus.Overloaded;
-        if (record is not null && SpeaksStore) MessageEncoder.Write(frames, new ClientEntry(id, record.ModifyRevision, record.CreateRevision, record.Version, record.Lease), new(value));
-        else MessageEncoder.Write(frames, new ClientGetResult(id, ReadStatus.Ready, record is not null, record?.ModifyRevision ?? 0), new(value));
+        if (!hasRoom && !TryHoldAnswer(value.Length)) return ReadStatus.Overloaded;
+        if (found.HasValue && SpeaksStore) MessageEncoder.Write(frames, new ClientEntry(id, entry.Revision, entry.CreateRevision, entry.Version, entry.Lease), new(value));
+        else MessageEncoder.Write(frames, new ClientGetResult(id, ReadStatus.Ready, found.HasValue, entry.Revision), new(value));
         return ReadStatus.Ready;
     }
 
-    private ReadStatus WritePage(FrameBuffer frames, ulong id, StoreAnswer answer)
+    private ReadStatus WritePage(FrameBuffer frames, ulong id, StoreAnswer answer, bool hasRoom)
     {
         RangeResult page = answer.Pages[0];
         if (page.Entries is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
 
         // The older form can be cut to fit a small frame.
-        if (SpeaksStore && WriteAnswer(frames, id, answer) is not ReadStatus.TooLarge and var status) return status;
-        if (!_memory.TryHold(ref _answerShare, page.Entries.Sum(BytesOf) + (RecordHeaderBytes * page.Entries.Count))) return ReadStatus.Overloaded;
+        if (SpeaksStore && WriteAnswer(frames, id, answer, hasRoom) is not ReadStatus.TooLarge and var status) return status;
+        if (!hasRoom && !TryHoldAnswer(page.Entries.Sum(BytesOf) + (RecordHeaderBytes * page.Entries.Count))) return ReadStatus.Overloaded;
         ScanResultWriter writer = MessageEncoder.BeginScanResult(frames, id);
         foreach (KeyValueEntry entry in page.Entries)
         {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using DEngine.Core.Service;
+using DEngine.Network.Answers;
 using DEngine.Network.Limits;
 using DEngine.Network.Service;
 using DEngine.Protocol.Identity;
@@ -26,6 +27,12 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     /// <summary>The answer to the first of them.</summary>
     private Task<ReadResult>? _longAnswer;
 
+    /// <summary>Follows the frames that have been gathered, and nothing is gathered behind it. The writing task.</summary>
+    private LongFrame? _longFrame;
+
+    /// <summary>For answers that find no room in the memory of clients; null: they are refused.</summary>
+    public AnswerRoom? Room { get; init; }
+
     /// <summary>False: the client speaks an older version.</summary>
     public bool SpeaksStore { get; init; }
 
@@ -34,6 +41,8 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
 
     /// <summary>What the client takes it to be. The writing task.</summary>
     public HistoryId ToldHistory { get; set; }
+
+    private bool CanSendFromStore => Room is not null && _service.HasHistory;
 
     private ClientWatches Watches => _watches ??= new ClientWatches(History, _frameBytesMax, _answers.Wake, _answers.Close, _services.OnUnreadable);
 
@@ -55,6 +64,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         RequestMistake? mistake = _service.Limits.Rules.MistakeOf(asked.Keys);
         _answers.OnRequest();
         var context = new RequestContext(Caller) { IsRemote = true };
+        asked = asked with { Options = asked.Options with { LeavesLongUnread = true } };
         return Watches.TryBegin(message.Id, stopping => mistake is null ? _service.WatchAsync(context, asked, stopping) : throw mistake.ToException());
     }
 
@@ -98,24 +108,34 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         _ = _longAnswer.ContinueWith(_ => DecideHere(read, ReadStatus.Ready), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    private ReadStatus WriteAnswer(FrameBuffer frames, ulong id, StoreAnswer answer)
+    private ReadStatus WriteAnswer(FrameBuffer frames, ulong id, StoreAnswer answer, bool hasRoom)
     {
         StoreCodec.Write(new FieldWriter(_attachment), answer);
-        return WriteWithAttachment(frames, new ClientAnswer(id, ReadStatus.Ready));
+        return WriteWithAttachment(frames, new ClientAnswer(id, ReadStatus.Ready), hasRoom);
     }
 
     private ReadStatus WriteBatch(FrameBuffer frames, ulong id, WatchBatch batch)
     {
-        StoreCodec.Write(new FieldWriter(_attachment), batch);
-        return WriteWithAttachment(frames, new ClientWatchBatch(id));
+        ReadStatus status = WriteEvents(frames, id, batch, hasRoom: false);
+        if (status != ReadStatus.Overloaded || batch.Unread is null || !CanSendFromStore) return status;
+        _longFrame = LongFrameOf(id, batch);
+        return ReadStatus.Ready;
     }
 
-    private ReadStatus WriteWithAttachment<TMessage>(FrameBuffer frames, in TMessage message)
+    private LongFrame LongFrameOf(ulong id, WatchBatch batch) => new(batch.Unread!.Weight, frame => WriteEvents(frame, id, batch, hasRoom: true));
+
+    private ReadStatus WriteEvents(FrameBuffer frames, ulong id, WatchBatch batch, bool hasRoom)
+    {
+        StoreCodec.Write(new FieldWriter(_attachment), EventList.Fill(_service, batch));
+        return WriteWithAttachment(frames, new ClientWatchBatch(id), hasRoom);
+    }
+
+    private ReadStatus WriteWithAttachment<TMessage>(FrameBuffer frames, in TMessage message, bool hasRoom)
         where TMessage : struct, IMessage<TMessage>
     {
         int bytes = _attachment.WrittenCount;
         ReadStatus status = bytes > FrameFormat.PayloadBytesMax(_frameBytesMax) ? ReadStatus.TooLarge
-            : bytes <= ByteBudget.FreeBytes || _memory.TryHold(ref _answerShare, _answerShare + bytes) ? ReadStatus.Ready
+            : hasRoom || bytes <= ByteBudget.FreeBytes || TryHoldAnswer(_answerShare + bytes) ? ReadStatus.Ready
             : ReadStatus.Overloaded;
         if (status == ReadStatus.Ready) MessageEncoder.Write(frames, message, new(_attachment.WrittenSpan));
         if (bytes > ByteBudget.FreeBytes) _attachment = new ArrayBufferWriter<byte>();

@@ -33,7 +33,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
     private HistoryId _toldHistory = history();
     private volatile ExceptionDispatchInfo? _failure;
 
-    /// <summary>Writes one batch as a frame, or says why it cannot.</summary>
+    /// <summary>Writes one batch as a frame, or says why it cannot. It throws if the events that the batch has left unread are gone.</summary>
     public delegate ReadStatus BatchWriter(FrameBuffer frames, ulong id, WatchBatch batch);
 
     /// <summary>Whether <see cref="Gather"/> would add something. The writing task.</summary>
@@ -93,6 +93,9 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
             if (next.Batch is not null)
             {
                 WriteBatch(frames, next.Watch, next.Batch, next.Weight, write);
+
+                // Its frame may be sent behind all that has been gathered.
+                if (next.Batch.Unread is not null) break;
             }
             else if (next.End is not null)
             {
@@ -123,8 +126,17 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
 
     private void WriteBatch(FrameBuffer frames, Watch watch, WatchBatch batch, int weight, BatchWriter write)
     {
-        if (!watch.IsStopped && write(frames, watch.Id, batch) is not ReadStatus.Ready and var status)
-            WriteEnd(frames, watch, new Ending(status == ReadStatus.TooLarge ? WatchEnd.TooLarge : WatchEnd.Again));
+        try
+        {
+            if (!watch.IsStopped && write(frames, watch.Id, batch) is not ReadStatus.Ready and var status)
+                WriteEnd(frames, watch, new Ending(status == ReadStatus.TooLarge ? WatchEnd.TooLarge : WatchEnd.Again));
+        }
+        catch (Exception error) when (error is DEngineException or IOException)
+        {
+            if (error is IOException unreadable) onUnreadable?.Invoke(unreadable);
+            WriteEnd(frames, watch, EndingOf(error));
+        }
+
         Interlocked.Add(ref watch.SentWeight, weight);
         Interlocked.Add(ref watch.QueuedWeight, -weight);
         Interlocked.Add(ref _queuedWeight, -weight);

@@ -1,6 +1,13 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using DEngine.Etcd.Rpc;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+using DEngine.Protocol.Wire.Frames;
+using DEngine.Protocol.Wire.Greeting;
 using DEngine.Server.Tests.Etcd.Services;
 using DEngine.Server.Tests.Processes;
 using Google.Protobuf;
@@ -104,6 +111,43 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
         await AssertOthersAreServedAsync();
     }
 
+    [Fact]
+    public async Task Many_native_watches_of_different_values_are_all_served()
+    {
+        long[] revisions = await RevisionsAsync();
+        using CancellationTokenSource patience = new(RealCluster.Patience);
+
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(async _ =>
+        {
+            await using DEngineClient client = new(new DEngineClientOptions { Endpoints = store.Cluster.Addresses, RequestTimeout = RealCluster.Patience });
+            await Task.WhenAll(revisions.Select(async (revision, number) =>
+            {
+                WatchBatch first = await client.WatchAsync(KeyOf(number), new() { FromRevision = revision }, patience.Token).FirstAsync(patience.Token);
+                Assert.Equal(ValueOf(number), Encoding.UTF8.GetString(first.Events[0].Entry.Value.Span));
+            }));
+        }));
+
+        Assert.DoesNotContain("OutOfMemory", store.Cluster[1].Said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Stopped_native_clients_fail_no_other()
+    {
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = store.Cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        long revision = await client.PutAsync("other", "1");
+        for (int i = 0; i < 12; i++) await StallNativeAsync();
+
+        await client.PutAsync("other", ValueOf(1));
+        ScanPage page = await client.ScanAsync(Encoding.UTF8.GetBytes(Prefix), Encoding.UTF8.GetBytes(KeyOf(9)));
+        TxnResult read = await client.CommitAsync(Txn.Do(Txn.Get("none"), Txn.Get(KeyRange.Prefix(Prefix), new() { OrderBy = RangeOrder.Revision, Descending = true, Limit = 2 })));
+        WatchBatch change = await client.WatchAsync("other", new() { FromRevision = revision + 1 }).FirstAsync();
+        KeyValueEntry? got = await client.GetAsync("other");
+
+        Assert.Equal(
+            ((int[])[10, Keys - 1, Keys - 2, 1, 1]).Select(ValueOf),
+            ((KeyValueEntry[])[page.Entries[0], .. read.Responses[1].Entries, change.Events[0].Entry, got!.Value]).Select(static entry => Encoding.UTF8.GetString(entry.Value.Span)));
+    }
+
     private static void AssertAreFirst(int count, IEnumerable<KeyValue> entries) => Assert.Equal(
         Enumerable.Range(0, count).Select(static number => (KeyOf(number), true)),
         entries.Select(static (entry, number) => (entry.Key.ToStringUtf8(), entry.Value.ToStringUtf8() == ValueOf(number))));
@@ -131,6 +175,29 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
         await call.RequestStream.WriteAsync(new WatchRequest { CreateRequest = request });
         Assert.True((await GrpcNode.NextAsync(call.ResponseStream)).Created);
         return call.ResponseStream;
+    }
+
+    /// <summary>Asks for more values than a socket's buffers take, and reads none.</summary>
+    private async Task StallNativeAsync()
+    {
+        Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 16 << 10 };
+        _stalled.Add(socket);
+        byte[] hello = new byte[Handshake.HelloBytesMax];
+        int helloBytes = Handshake.Write(hello, new ClientHello
+        {
+            VersionMin = 1,
+            VersionMax = Handshake.StoreVersion,
+            Role = ConnectionRole.Client,
+            ClusterId = "dengine",
+            Sender = NodeId.None,
+            Target = NodeId.None,
+            FrameBytesMax = FrameFormat.ClientFrameBytesMax,
+        });
+        FrameBuffer gets = new();
+        for (int number = 0; number < 20; number++) MessageEncoder.Write(gets, new ClientGet((ulong)number, ReadConsistency.Eventual), new(Encoding.UTF8.GetBytes(KeyOf(number))));
+        await socket.ConnectAsync(IPEndPoint.Parse(store.Cluster.Endpoints));
+        await socket.SendAsync((byte[])[.. hello.AsSpan(0, helloBytes), .. gets.WrittenSpan]);
+        await RealCluster.UntilAsync(() => Task.FromResult(socket.Available > 200));
     }
 
     private async Task AssertOthersAreServedAsync()
