@@ -83,7 +83,7 @@ public sealed partial class EmbeddedEngine
             Limits = requests,
             Reads = new ReadRule(EngineSettings.ToConsistency(options.ReadConsistency.DefaultPolicy), options.ReadConsistency.AllowClientOverride),
             ReadCounts = Metrics.ReadCounts,
-            Watches = new WatchReader(_watches).WatchAsync,
+            Watches = new WatchReader(_watches, new ByteBudget(MemoryPlan.PendingWriteBytesOf(options))).WatchAsync,
         };
         _client = new EngineClient(Service, RequestContext.Embedded);
         StartAudit();

@@ -87,6 +87,21 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
         for (int number = 0; number < 3; number++) Assert.Equal(ValueOf(number), (await GrpcNode.NextAsync(watchers[0])).Events[0].Kv.Value.ToStringUtf8());
     }
 
+    [Fact]
+    public async Task Stopped_watchers_of_short_events_hold_little_and_miss_nothing()
+    {
+        const int Puts = 3000;
+        PutRequest put = new() { Key = GrpcNode.Utf8("short") };
+        long first = (await store.Client.PutAsync(put)).Header.Revision;
+        foreach (int[] some in Enumerable.Range(1, Puts - 1).Chunk(100)) await Task.WhenAll(some.Select(_ => store.Client.PutAsync(put).ResponseAsync));
+        List<IAsyncStreamReader<WatchResponse>> watchers = [];
+        for (int i = 0; i < 600; i++) watchers.Add(await WatchAsync(new() { Key = put.Key, StartRevision = first }));
+
+        await AssertOthersAreServedAsync();
+
+        for (long version = 1; version <= Puts; version++) Assert.Equal(version, (await GrpcNode.NextAsync(watchers[^1])).Events[0].Kv.Version);
+    }
+
     [Theory]
     [InlineData("/v3/kv/range")]
     [InlineData("/v3/watch")]

@@ -5,13 +5,13 @@ using DEngine.Network.Limits;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
-using DEngine.Protocol.Wire;
 
 namespace DEngine.Store;
 
 /// <summary>Runs a watch on its reader's task: checks the caller, finds the start, and delivers what the hub has found.</summary>
 /// <param name="watches">Null: the node has no store.</param>
-internal sealed class WatchReader(WatchHub? watches)
+/// <param name="memory">For the <see cref="ReadAhead"/> of watches.</param>
+internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
 {
     /// <summary>
     /// A refusal comes from the first <c>MoveNextAsync</c>. With progress, that call gives the position before the first event at once, also for a revision that
@@ -24,6 +24,7 @@ internal sealed class WatchReader(WatchHub? watches)
         StoreRequest shown = StoreRequest.Showing(request.Keys, "watch");
         _ = await service.Access.DemandAsync(context.Caller, shown, cancellationToken).ConfigureAwait(false);
         OpenWatch watch = hub.Open(request, context.IsRemote);
+        ReadAhead? ahead = null;
         try
         {
             // A cancellation frees the watch's place even if its reader never comes back.
@@ -32,12 +33,17 @@ internal sealed class WatchReader(WatchHub? watches)
             request.Options.Probe?.OnOpened(watch.Wake);
             var cursor = new WatchCursor(request);
             List<WatchBatch> batches = request.Options.WithProgress ? [cursor.Progress()] : [];
-            (long Revision, int Offset) place = (request.Options.FromRevision, request.Offset);
+            if (request.Options.LeavesLongUnread) ahead = new ReadAhead(request, memory);
             while (true)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 bool isBehind = hub.Read(watch, cursor, batches);
-                if (request.Options.LeavesLongUnread) LeaveLongUnread(request, batches, ref place);
+                if (ahead?.Bound(batches) is { IsEmpty: false } removed)
+                {
+                    watch.Rewind(removed);
+                    (cursor, isBehind) = (new WatchCursor(request.Behind(new WatchBatch(removed.First - 1, []))), true);
+                }
+
                 _ = service.Access.Demand(context.Caller, shown);
                 if (batches.Count == 0 && hub.Guard.Now >= watch.ProgressAt) batches.Add(cursor.Progress());
                 foreach (WatchBatch batch in batches)
@@ -48,6 +54,7 @@ internal sealed class WatchReader(WatchHub? watches)
 
                 if (batches.Count > 0 && request.Options.WithProgress) (watch.ProgressAt, watch.ToldRevision) = (hub.Guard.Now + hub.ProgressInterval, batches[^1].Revision);
                 batches.Clear();
+                ahead?.Release();
                 if (isBehind) continue;
                 request.Options.Probe?.OnCaughtUp(cursor.NextRevision - 1);
                 await watch.WaitAsync().ConfigureAwait(false);
@@ -55,23 +62,8 @@ internal sealed class WatchReader(WatchHub? watches)
         }
         finally
         {
+            ahead?.Release();
             hub.Close(watch);
-        }
-    }
-
-    /// <summary>Drops long events before anything is awaited, so that only a running thread holds them.</summary>
-    /// <param name="request">Of the watch.</param>
-    /// <param name="batches">Just read.</param>
-    /// <param name="place">Where the last batch has ended.</param>
-    private static void LeaveLongUnread(WatchRequest request, List<WatchBatch> batches, ref (long Revision, int Offset) place)
-    {
-        for (int i = 0; i < batches.Count; i++)
-        {
-            WatchBatch batch = batches[i];
-            if (batch.Events.Count == 0) continue;
-            (int offset, int weight) = (batch.Revision == place.Revision ? place.Offset : 0, WatchWindow.WeightOf(batch));
-            if (weight > ByteBudget.FreeBytes || batch.More || offset > 0) batches[i] = batch with { Events = [], Unread = new(request, offset, batch.Events.Count, weight) };
-            place = (batch.Revision, batch.Offset);
         }
     }
 
