@@ -35,7 +35,7 @@ public sealed record DEngineClientOptions
     public int KeyBytesMax { get; init; } = KeyValueLimits.MaxKeyBytes;
 
     /// <summary>Longest value to send, in bytes; the cluster has a limit of its own. Default 1 MiB.</summary>
-    public int ValueBytesMax { get; init; } = KeyValueLimits.MaxValueBytes;
+    public int ValueBytesMax { get; init; } = KeyValueLimits.DefaultValueBytesMax;
 
     /// <summary>Most requests that wait, 1 and up; more are refused as overloaded. Default 10000.</summary>
     public int RequestsMax { get; init; } = 10_000;

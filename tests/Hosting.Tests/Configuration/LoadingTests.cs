@@ -119,7 +119,7 @@ public sealed class LoadingTests : IDisposable
         Assert.Equal((1000, 2000, 100, 500), (o.Election.ElectionTimeoutMinMs, o.Election.ElectionTimeoutMaxMs,
             o.Replication.HeartbeatIntervalMs, o.ReadConsistency.LeaseDurationMs));
         Assert.Equal(
-            (10_000, 10_000, 4096, 1_048_576),
+            (10_000, 10_000, 4096, 1_572_864),
             (o.Backpressure.MaxPendingWrites, o.Backpressure.MaxPendingReads, o.Limits.MaxKeyBytes, o.Limits.MaxValueBytes));
         Assert.All(o.Cluster.InitialCluster, m => Assert.Equal((MemberRole.Voter, MemberStatus.Active), (m.Role, m.Status)));
     }

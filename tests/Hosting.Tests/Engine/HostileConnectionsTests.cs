@@ -92,7 +92,7 @@ public sealed class HostileConnectionsTests
         long before = (await cluster.Any.GetStatusAsync()).LastIndex;
         byte[][] payloads =
         [
-            [], [1, 2, 3], Envelope([9]), Envelope([]), Envelope(Put(new byte[5000], [])), Envelope(Put([1], new byte[(1 << 20) + 1])),
+            [], [1, 2, 3], Envelope([9]), Envelope([]), Envelope(Put(new byte[5000], [])), Envelope(Put([1], new byte[(1536 << 10) + 1])),
         ];
         var receiver = new Receiver();
         await using NativeConnection connection = await NativeConnection.ConnectAsync(

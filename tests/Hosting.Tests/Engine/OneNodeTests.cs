@@ -71,8 +71,8 @@ public sealed class OneNodeTests
         await Assert.ThrowsAsync<InvalidRequestException>(async () => await client.GetAsync(""));
         await Assert.ThrowsAsync<InvalidRequestException>(async () => await client.ScanAsync("", limit: 0));
         await RefusedAsTooLargeAsync(async () => await client.PutAsync(new byte[4097], new byte[1]));
-        await RefusedAsTooLargeAsync(async () => await client.PutAsync(new byte[1], new byte[(1 << 20) + 1]));
-        await RefusedAsTooLargeAsync(async () => await client.CompareAndSwapAsync(new byte[1], new byte[(1 << 20) + 1], new byte[1]));
+        await RefusedAsTooLargeAsync(async () => await client.PutAsync(new byte[1], new byte[(1536 << 10) + 1]));
+        await RefusedAsTooLargeAsync(async () => await client.CompareAndSwapAsync(new byte[1], new byte[(1536 << 10) + 1], new byte[1]));
         Assert.Equal(before, (await cluster.Any.GetStatusAsync()).LastIndex);
     }
 

@@ -17,7 +17,7 @@ public sealed class LimitCases(ThreeNodes cluster)
     public async Task The_largest_key_and_value_are_taken_and_one_byte_more_is_refused(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
-        byte[] key = System.Text.Encoding.UTF8.GetBytes(_at.PadRight(4096, 'k')), value = RandomNumberGenerator.GetBytes(1 << 20);
+        byte[] key = System.Text.Encoding.UTF8.GetBytes(_at.PadRight(4096, 'k')), value = RandomNumberGenerator.GetBytes(1536 << 10);
         await store.PutAsync(key, value);
         (byte[] longKey, byte[] longValue, byte[] small) = ([.. key, (byte)'k'], [.. value, 0], [1]);
 

@@ -85,7 +85,7 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
     public async Task The_limits_count_the_bytes_of_a_value_and_not_its_escapes()
     {
         string key = new('k', 4_096);
-        string value = new('\n', 1 << 20);
+        string value = new('\n', 1536 << 10);
         Assert.Equal(200, (await node.Post("/put", Body(key, value))).Code);
         Assert.Equal(413, (await node.Post("/put", Body("k", value + "\n"))).Code);
         Assert.Equal(200, (await node.Post("/cas", JsonSerializer.Serialize(new { key, expected = value, value }))).Code);

@@ -1,3 +1,5 @@
+using DEngine.Protocol.KeyValue;
+
 namespace DEngine.Configuration;
 
 /// <summary>
@@ -8,8 +10,8 @@ public sealed class LimitsOptions
     /// <summary>Bytes of a key. Default 4096, range 1 to 65536.</summary>
     public int MaxKeyBytes { get; set; } = 4_096;
 
-    /// <summary>Bytes of a value. Default 1048576, range 1 to 16777216.</summary>
-    public int MaxValueBytes { get; set; } = 1 << 20;
+    /// <summary>Bytes of a value. Default 1572864, range 1 to 16777216.</summary>
+    public int MaxValueBytes { get; set; } = KeyValueLimits.DefaultValueBytesMax;
 
     /// <summary>
     /// Connections of clients at one time, HTTP included. Default 10000, range 1 to 1000000. Never more than the system's limit on open files leaves: 576 of

@@ -52,7 +52,7 @@ internal sealed class StoreService
     public IStore? Store { get; init; }
 
     /// <summary>The node's limits of keys, values and transactions.</summary>
-    public KeyValueRequests Limits { get; init; } = new(KeyValueLimits.MaxKeyBytes, KeyValueLimits.MaxValueBytes);
+    public KeyValueRequests Limits { get; init; } = new(KeyValueLimits.MaxKeyBytes, KeyValueLimits.DefaultValueBytesMax);
 
     /// <summary>The same, for requests that arrive encoded.</summary>
     public RequestLimits Encoded => field ??= new RequestLimits(Limits.Rules);

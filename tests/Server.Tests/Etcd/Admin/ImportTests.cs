@@ -23,7 +23,7 @@ public sealed class ImportTests : IDisposable
         _ = await source.CallAsync("kv/txn", $"{{'success':[{string.Join(',', Enumerable.Range(0, 100).Select(Put))}]}}");
         _ = await source.CallAsync("kv/put", "{'key':'AA==','value':'/w==','lease':-7}");
         _ = await source.CallAsync("kv/deleterange", "{'key':'AQ=='}");
-        _ = await source.CallAsync("kv/put", $"{{'key':'//8=','value':'{Convert.ToBase64String(new byte[1_100_000])}'}}");
+        _ = await source.CallAsync("kv/put", $"{{'key':'//8=','value':'{Convert.ToBase64String(new byte[1_600_000])}'}}");
         JsonElement all = await source.CallAsync("kv/range", "{'key':'AA==','range_end':'AA=='}");
         long revision = Number(all.GetProperty("header"), "revision");
 
@@ -31,7 +31,7 @@ public sealed class ImportTests : IDisposable
 
         Assert.Contains($"imported 100 keys and 2 leases of etcd's revision {revision}", import.Out, StringComparison.Ordinal);
         Assert.Contains($"[{new string('#', 50)}]", import.Error, StringComparison.Ordinal);
-        Assert.Contains("1100000 bytes: set raft.limits.max_value_bytes", import.Error, StringComparison.Ordinal);
+        Assert.Contains("1600000 bytes: set raft.limits.max_value_bytes", import.Error, StringComparison.Ordinal);
         Assert.Equal(0, (await Session.Run("snapshot", "restore", Backup, "--data-dir", Path.Combine(_directory.Path, "1"))).ExitCode);
         await using EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync(_directory.Path);
         IKeyValueClient store = engine.Client;
