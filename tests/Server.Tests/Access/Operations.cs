@@ -67,6 +67,7 @@ internal static class Operations
     public static Dictionary<string, (Need Need, string Request)> Grpc { get; } = new()
     {
         ["/etcdserverpb.KV/Range"] = (Keys, "{'key':'$KEY'}"),
+        ["/etcdserverpb.KV/RangeStream"] = (Keys, "{'key':'$KEY'}"),
         ["/etcdserverpb.KV/Put"] = (Keys, "{'key':'$KEY'}"),
         ["/etcdserverpb.KV/DeleteRange"] = (Keys, "{'key':'$KEY'}"),
         ["/etcdserverpb.KV/Txn"] = (Keys, "{'compare':[{'key':'$KEY'}]}"),

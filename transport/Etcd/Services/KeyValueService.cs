@@ -12,6 +12,9 @@ namespace DEngine.Etcd.Services;
 /// <summary>etcd's service KV. A revision above the store's last change is in the future here, although the store itself reads at any applied index.</summary>
 internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
 {
+    /// <summary>Of one message of a stream, unless it has a single entry. Clients of gRPC take 4 MiB by default.</summary>
+    private const int ChunkBytesMax = 1 << 20;
+
     private static readonly FrozenDictionary<ReadConsistency, RangeOptions> PlainGets =
         Enum.GetValues<ReadConsistency>().ToFrozenDictionary(consistency => consistency, consistency => new RangeOptions { Consistency = consistency });
 
@@ -20,6 +23,35 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         EtcdCall call = node.Enter(context);
         ReadConsistency consistency = request.Serializable ? call.Serializable : call.Linearizable;
         return Requests.IsPlainGet(request) ? GetAsync(call, request, consistency, context) : RangeAsync(call, request, consistency, context);
+    }
+
+    /// <summary>Messages with entries of one revision. Only the last has the header, the count and "more".</summary>
+    public override async Task RangeStream(RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        RangeQuery query = Requests.QueryOf(request, request.Serializable ? call.Serializable : call.Linearizable);
+        if (query.Options.OrderBy != RangeOrder.Key) throw EtcdErrors.Own(StatusCode.Unimplemented, "a stream of a range goes in the order of keys; Range sorts");
+        RangeResult page = await ReadPageAsync(call, query, context).ConfigureAwait(false);
+        ResponseHeader header = call.Header(Math.Max(page.StoreRevision, query.Options.Revision));
+        if (!Answers.IsCut(page.Entries, page.More, request))
+        {
+            RangeResponse whole = Answers.RangeOf(page.Entries, page.More, page.Count);
+            whole.Header = header;
+            await responseStream.WriteAsync(new RangeStreamResponse { RangeResponse = whole }, context.CancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        RangeList list = RangeList.Of(call.Engine.Service, query with { Options = query.Options with { Revision = page.Revision } }, node.Limits.Room);
+        for (long sent = 0, limit = Requests.LimitOf(request); ;)
+        {
+            (LongAnswer lists, RangeResponse chunk) = (new(node.Limits.Room), new());
+            ListPart part = lists.Add(chunk, RangeResponse.KvsFieldNumber, ItemMessage.KeyValue, list, limit - sent, ChunkBytesMax);
+            sent += part.Count;
+            bool isLast = !part.More || sent == limit;
+            if (isLast) (chunk.Header, chunk.More, chunk.Count) = (header, part.More, page.Count ?? sent);
+            await lists.WriteAsync(responseStream, new RangeStreamResponse { RangeResponse = chunk }, context.GetHttpContext(), context.CancellationToken).ConfigureAwait(false);
+            if (isLast) return;
+        }
     }
 
     public override async Task<PutResponse> Put(PutRequest request, ServerCallContext context)

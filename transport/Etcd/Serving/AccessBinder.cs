@@ -60,7 +60,7 @@ internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : Ser
 
     /// <summary>All that these tell or change goes through <see cref="EtcdCall.Client"/>, which checks the caller's permissions.</summary>
     private static bool UsesOnlyStore(IMethod method) => (method.ServiceName, method.Name)
-        is ("etcdserverpb.KV", "Range" or "Put" or "DeleteRange" or "Txn")
+        is ("etcdserverpb.KV", "Range" or "RangeStream" or "Put" or "DeleteRange" or "Txn")
         or ("etcdserverpb.Watch", "Watch")
         or ("etcdserverpb.Lease", "LeaseGrant" or "LeaseRevoke" or "LeaseKeepAlive" or "LeaseTimeToLive" or "LeaseLeases")
         or ("v3lockpb.Lock", "Lock" or "Unlock")

@@ -122,7 +122,8 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
         MethodNames methods = new();
         new EtcdServices(new EtcdNode(handle, RequestLimits.Of(node.Engine.Options), NullLoggerFactory.Instance)).Bind(methods);
 
-        Assert.Equal(methods.Names.Order(), GatewayPaths.All.Select(route => route.Method).Distinct().Order());
+        // RangeStream is for gRPC alone.
+        Assert.Equal(methods.Names.Except(["/etcdserverpb.KV/RangeStream"]).Order(), GatewayPaths.All.Select(route => route.Method).Distinct().Order());
     }
 
     private static async Task<JsonElement> NextAsync(StreamReader lines) =>

@@ -25,6 +25,40 @@ public sealed class LongAnswerTests : IAsyncLifetime
     public Task DisposeAsync() => _node.DisposeAsync();
 
     [Theory]
+    [InlineData("streamed/", 0)]
+    [InlineData("streamed/", 25)]
+    [InlineData("streamed/", 40)]
+    [InlineData("streamed/short", 0)]
+    [InlineData("none/", 0)]
+    public async Task The_messages_of_a_range_stream_merge_to_the_range_although_its_keys_change_meanwhile(string prefix, int limit)
+    {
+        for (int key = 1; key < 40; key++) await _node.PutAsync($"streamed/{key}", new string((char)('0' + key), 200_000));
+        await _node.PutAsync("streamed/short", "v");
+        RangeRequest range = Prefix(prefix);
+        range.Limit = limit;
+        RangeResponse expected = await _node.Keys.RangeAsync(range, deadline: Deadline);
+
+        using AsyncServerStreamingCall<RangeStreamResponse> call = _node.Keys.RangeStream(range, deadline: Deadline);
+        List<RangeStreamResponse> chunks = [await NextAsync(call.ResponseStream)];
+        await _node.Engine.Client.DeleteRangeAsync(KeyRange.Prefix("streamed/"));
+        chunks.AddRange(await call.ResponseStream.ReadAllAsync().ToListAsync());
+
+        RangeResponse merged = new();
+        chunks.ForEach(chunk => merged.MergeFrom(chunk.RangeResponse));
+        Assert.Equal(expected, merged);
+        Assert.All(chunks, static chunk => Assert.InRange(chunk.CalculateSize(), 1, 2 * Megabyte));
+        Assert.All(chunks.SkipLast(1), static chunk => Assert.True(chunk.RangeResponse is { Header: null, Count: 0, More: false }));
+    }
+
+    [Fact]
+    public async Task A_value_as_large_as_etcd_takes_is_stored_by_default()
+    {
+        string value = new('v', 1536 << 10);
+        await _node.PutAsync("largest", value);
+        Assert.Equal(value, (await _node.Keys.RangeAsync(Prefix("largest"), deadline: Deadline)).Kvs[0].Value.ToStringUtf8());
+    }
+
+    [Theory]
     [InlineData("Key", true, 0)]
     [InlineData("Key", false, 10_500)]
     [InlineData("Mod", true, 0)]

@@ -36,6 +36,9 @@ internal sealed class Answers(EtcdCall call, ServerCallContext context)
         return response;
     }
 
+    /// <summary>Whether the store's first page lacks entries that the request asks for.</summary>
+    public static bool IsCut(IReadOnlyList<KeyValueEntry> entries, bool more, RangeRequest request) => more && entries.Count < Requests.LimitOf(request);
+
     /// <returns>The answer without its header.</returns>
     public RangeResponse Range(RangeRequest request, RangeQuery query, RangeResult page)
     {
@@ -57,8 +60,6 @@ internal sealed class Answers(EtcdCall call, ServerCallContext context)
 
     private static bool Changes(TxnResult result) =>
         result.Responses.Any(static response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && Changes(nested)));
-
-    private static bool IsCut(IReadOnlyList<KeyValueEntry> entries, bool more, RangeRequest request) => more && entries.Count < Requests.LimitOf(request);
 
     private ListPart AddEntries(IMessage owner, int field, RangeQuery query, long countMax = long.MaxValue) =>
         Long.Add(owner, field, ItemMessage.KeyValue, RangeList.Of(call.Engine.Service, query, call.Node.Limits.Room), countMax);
