@@ -21,7 +21,11 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     /// <summary>A voter that has missed so many notices no longer counts, or a dead one would limit the cluster for ever.</summary>
     private const int MissedNoticesMax = 5;
 
+    /// <summary>History that is so much beyond a bound was not kept to it.</summary>
+    private const int ExcessShare = 4;
+
     private readonly List<Voter> _voters = [];
+    private readonly ClientCompactions _compactions = new();
 
     /// <summary>By member, its last word to this node on whether it has pages.</summary>
     private readonly Dictionary<NodeId, bool> _hasPages = [];
@@ -73,7 +77,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     {
         get
         {
-            long bound = !options.Store.YieldsToBudget ? options.Store.HistoryBytesMax : HaveAllPages() switch
+            long bound = !options.Store.YieldsToBudget ? options.Store.HistoryBytesMax : IsLeftToClient ? 0 : HaveAllPages() switch
             {
                 true => options.Store.PagedHistoryBytesMax,
                 false => options.Store.HistoryBytesMax,
@@ -91,6 +95,14 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     private bool AreFollowersOutgrown => _voters.Exists(static voter => voter.IsOutgrown)
         && !raft.Membership.IsQuorum(node => node == raft.Id || raft.Membership.IsWitness(node) || _voters.Exists(voter => voter.Peer == node && !voter.IsOutgrown));
 
+    /// <summary>The default bound by size yields to a client that compacts. Only on pages: elsewhere history is in every snapshot, and perhaps on a node without a budget.</summary>
+    private bool IsLeftToClient => _compactions.AreGoingOn && (HaveAllPages() ?? HasLongHistory);
+
+    /// <summary>By the default bounds of this node.</summary>
+    private bool HasLongHistory => Budget is { HasPages: true } budget && store() is { } engine
+        && (budget.BytesOf(engine.Keys.HistorySize) > budget.HistoryBytes + (budget.HistoryBytes / ExcessShare)
+            || engine.Keys.HistoryBytes > options.Store.PagedHistoryBytesMax + (options.Store.PagedHistoryBytesMax / ExcessShare));
+
     private TimeSpan NoticeInterval => options.Raft.ElectionTimeoutMin;
 
     /// <summary>At the end of a pass.</summary>
@@ -103,6 +115,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
             if (now - _voters[i].HeardAt > NoticeInterval * MissedNoticesMax || !HasSay(_voters[i].Peer)) _voters.RemoveAt(i);
         }
 
+        if (options.Store.YieldsToBudget) _compactions.Tick(store()?.CompactCommands ?? 0, !raft.IsLeader && HasLongHistory, now);
         if (!raft.IsLeader || HaveAllPages() is not null) _knownHistoryBytes = store()?.Keys.HistoryBytes ?? 0;
         if (Budget is not { } budget || raft.IsLeader || raft.Leader.IsNone) return;
         if (_told.Term == raft.Term && ReferenceEquals(_told.Budget, budget) && _told.IsOutgrown == isOutgrown && now - _told.At < NoticeInterval) return;
@@ -188,9 +201,9 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
 
     private bool HasSay(NodeId node) => raft.Membership.IsVoter(node) && !raft.Membership.IsWitness(node);
 
-    /// <summary>History that an operator has asked for also gets the room that data leaves, and gives way when data needs it.</summary>
+    /// <summary>History that an operator or a client has asked for also gets the room that data leaves, and gives way when data needs it.</summary>
     private long HistoryBytesIn(MemoryBudget budget, StoreEngine engine) => budget.HistoryBytes
-        + (options.Store.YieldsToBudget ? 0 : Math.Max(0, budget.DataBytes - DataBytesIn(budget, engine))) + (budget.CountsValues ? 0 : engine.Keys.HistorySize.ValueBytes);
+        + (options.Store.YieldsToBudget && !IsLeftToClient ? 0 : Math.Max(0, budget.DataBytes - DataBytesIn(budget, engine))) + (budget.CountsValues ? 0 : engine.Keys.HistorySize.ValueBytes);
 
     /// <summary>The newest revision is never compacted, so only a further write can end what one large deletion has begun.</summary>
     private bool IsHistoryBursting(StoreEngine engine)

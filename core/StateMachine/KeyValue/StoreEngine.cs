@@ -50,6 +50,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     /// <summary>Bytes of values that puts have kept. A paged store writes them again, though no entry holds them. Not replicated.</summary>
     public long KeptBytes { get; private set; }
 
+    /// <summary>Compactions of clients that this object has applied. It is no part of the replicated state.</summary>
+    internal long CompactCommands { get; private set; }
+
     /// <summary>History is compacted, but some of it is still in memory.</summary>
     public bool HasChangesToDrop => Keys.Changes.FirstRevision < _header.CompactRevision;
 
@@ -149,6 +152,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     private StoreReply Compact(long revision)
     {
         if (RefusalOfRevision(revision) is { } refusal) return refusal;
+        CompactCommands++;
         bool hasRisen = RaiseCompactRevision(revision);
         return Done(_header.CompactRevision) with { Succeeded = hasRisen };
     }

@@ -76,6 +76,30 @@ public sealed class MemoryBudgetTests
         Assert.Equal(62, await FillAsync(store));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task History_outgrows_its_share_only_while_a_client_compacts_for_itself(bool compacts)
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Memory.MaxBytes = Small);
+        IKeyValueClient store = cluster.Any.Client;
+        long first = await store.PutAsync("counted on", "v");
+        if (compacts) await store.CompactAsync(first);
+
+        for (int write = 0; write < 120; write++) await store.CommitAsync(Txn.Do(Enumerable.Range(0, 100).Select(static key => Txn.Put($"busy/{key}", "v"))));
+
+        if (!compacts)
+        {
+            await EngineCluster.UntilAsync(async () => (await cluster.Any.GetStatusAsync()).Store.CompactRevision > first);
+            return;
+        }
+
+        // By the end of this lease, all that history is old enough to be compacted.
+        await store.PutAsync("brief", "v", TimeSpan.FromSeconds(2));
+        await EngineCluster.UntilAsync(async () => await store.GetAsync("brief") is null);
+        Assert.NotNull(await store.GetAtAsync("counted on", first));
+    }
+
     [Fact]
     public async Task History_without_a_bound_has_the_room_that_data_leaves()
     {
