@@ -41,12 +41,12 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     public EtcdCall Enter(ServerCallContext context, bool insistsOnConsistency = true) => Enter(context.GetHttpContext(), insistsOnConsistency);
 
     /// <summary>Gives a call its engine and its store. Every call, by gRPC or as JSON, begins here.</summary>
+    /// <remarks>A node that is stopping still serves what has reached it, for etcd's clients never repeat a write that was refused.</remarks>
     /// <param name="context">Of the call.</param>
     /// <param name="insistsOnConsistency">False for d-engine's service, whose reads obey raft.read_consistency.allow_client_override.</param>
-    /// <exception cref="RpcException">The node is starting or stopping, or knows no leader and the client demands one.</exception>
+    /// <exception cref="RpcException">The node is starting, or knows no leader and the client demands one.</exception>
     public EtcdCall Enter(HttpContext context, bool insistsOnConsistency = true)
     {
-        if (Stopping.IsCancellationRequested) throw EtcdErrors.Stopped();
         EmbeddedEngine engine = handle.Engine ?? throw EtcdErrors.Own(StatusCode.Unavailable, "this node is still starting; try again in a moment");
         if (engine.Leader is null && RequiresLeader(context)) throw EtcdErrors.NoLeader();
         return new EtcdCall(engine, engine.ClientFor(Callers.Of(context), insistsOnConsistency), this);

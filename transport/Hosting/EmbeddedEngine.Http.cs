@@ -12,6 +12,9 @@ public sealed partial class EmbeddedEngine
     /// <summary>What this node's revisions belong to.</summary>
     internal HistoryId History => _loop.Counters.Members.History;
 
+    /// <summary>Comes before HTTP is drained: a client that is refused a connection knows that it has sent nothing, and one that is hung up on does not.</summary>
+    internal Task StopAcceptingAsync() => EndAsync(_port.StopAcceptingAsync, PartPatience);
+
     /// <summary>First step of a stop: requests under way are answered while the node still runs.</summary>
     private Task DrainHttpAsync() => _http is null || Volatile.Read(ref _hasFailed) != 0 ? Task.CompletedTask : _http.DrainAsync();
 

@@ -51,11 +51,12 @@ public sealed partial class EmbeddedEngine
 
         // Before HTTP is drained, which would wait for its streams.
         _watches?.Dispose();
+        if (_http is not null) await StopAcceptingAsync().ConfigureAwait(false);
         await EndAsync(DrainHttpAsync, PartPatience).ConfigureAwait(false);
         _board.Close();
         await Task.WhenAny(_dispatching, Task.Delay(_services.HandOverTimeout)).ConfigureAwait(false);
         await EndAsync(StopWatchingDirectoryAsync, PartPatience + RescuePatience).ConfigureAwait(false);
-        await EndAsync(_port.StopAcceptingAsync, PartPatience).ConfigureAwait(false);
+        await StopAcceptingAsync().ConfigureAwait(false);
         await EndAsync(_loop.StopAsync, _services.HandOverTimeout + LoopPatience).ConfigureAwait(false);
         _storage.Machines.EndEvents();
         await EndAsync(CloseHttpAsync, PartPatience).ConfigureAwait(false);

@@ -250,7 +250,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private async Task<bool> ServeHttpAsync(Socket socket, IPAddress source, bool isForClient, CancellationToken deadline)
     {
         Func<Socket, bool>? http = _services.HttpConnections;
-        if (http is not null && isForClient) return !_isStopping && http(socket);
+        if (http is not null && isForClient) return http(socket);
         byte[] head = new byte[PlainHttp.HeadBytesMax];
         if (http is null)
         {

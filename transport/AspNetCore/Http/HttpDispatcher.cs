@@ -16,6 +16,8 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
     private readonly string _paths = string.Join(
         ' ', routes.Keys.Where(path => routes[path].Method is not null && !path.StartsWith("/ui/", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
 
+    public Farewell Farewell { get; } = new();
+
     /// <summary>A context is kept with its connection and used again for the next request.</summary>
     public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
     {
@@ -41,6 +43,7 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         long start = Stopwatch.GetTimestamp();
         using Activity? span = EngineActivities.HasListeners ? StartSpan(context) : null;
         unread.OnRequest(context);
+        Farewell.OnRequest(context);
         try
         {
             await HandleAsync(context).ConfigureAwait(false);

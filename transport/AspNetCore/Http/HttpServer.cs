@@ -20,19 +20,26 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>By default a client may take an hour for a megabyte, and hold the memory of others all that time.</summary>
     private static readonly MinDataRate SlowestClient = new(bytesPerSecond: 32 << 10, gracePeriod: TimeSpan.FromSeconds(10));
 
+    private static readonly TimeSpan FarewellTime = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LastAnswersTime = TimeSpan.FromSeconds(1);
 
     private readonly KestrelServer _kestrel;
+    private readonly Farewell _farewell;
     private readonly CancellationTokenSource _cut = new();
     private Task? _stopping;
 
-    private HttpServer(KestrelServer kestrel) => _kestrel = kestrel;
+    private HttpServer(KestrelServer kestrel, Farewell farewell) => (_kestrel, _farewell) = (kestrel, farewell);
 
     private Task Stopping => _stopping ??= _kestrel.StopAsync(_cut.Token);
 
-    /// <summary>Takes no more requests, and gives those under way a little time. The rest stay connected: the end of the engine answers them.</summary>
-    public Task DrainAsync() => Task.WhenAny(Stopping, Task.Delay(DrainTime));
+    /// <summary>Sends the clients away, and gives requests under way a little time. The rest stay connected: the end of the engine answers them.</summary>
+    public async Task DrainAsync()
+    {
+        using CancellationTokenSource enough = new(FarewellTime);
+        await _farewell.SayAsync(enough.Token).ConfigureAwait(false);
+        await Task.WhenAny(Stopping, Task.Delay(DrainTime)).ConfigureAwait(false);
+    }
 
     /// <summary>Cuts the connections that are left after a moment.</summary>
     public async ValueTask DisposeAsync()
@@ -65,8 +72,9 @@ internal sealed class HttpServer : IAsyncDisposable
         KestrelServer kestrel = new(Options.Create(options), transport, loggers);
         try
         {
-            await kestrel.StartAsync(new HttpDispatcher(routes, etcd, unread, loggers.CreateLogger("DEngine.Http")), CancellationToken.None).ConfigureAwait(false);
-            return new HttpServer(kestrel);
+            HttpDispatcher dispatcher = new(routes, etcd, unread, loggers.CreateLogger("DEngine.Http"));
+            await kestrel.StartAsync(dispatcher, CancellationToken.None).ConfigureAwait(false);
+            return new HttpServer(kestrel, dispatcher.Farewell);
         }
         catch
         {

@@ -99,6 +99,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         using CancellationTokenSource enough = new(StopTime);
         try
         {
+            await engine.StopAcceptingAsync().ConfigureAwait(false);
             await http.DrainAsync().ConfigureAwait(false);
             await engine.StopAsync(enough.Token).WaitAsync(StopTime).ConfigureAwait(false);
             await engine.DisposeAsync().AsTask().WaitAsync(StopTime).ConfigureAwait(false);

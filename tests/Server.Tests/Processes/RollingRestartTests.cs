@@ -1,0 +1,111 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+using DEngine.Etcd.Rpc;
+using DEngine.Server.Tests.Etcd.Services;
+using Grpc.Core;
+using Grpc.Net.Client;
+
+namespace DEngine.Server.Tests.Processes;
+
+/// <summary>The callers repeat nothing. Like every client with a list of nodes, they go to the next only with a request that the protocol says was not taken.</summary>
+public sealed class RollingRestartTests
+{
+    private const int CallersOfAFace = 6;
+
+    [Fact]
+    public async Task Stopping_each_node_in_turn_fails_no_write_of_any_face()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(3);
+        await cluster.PutAsync("ready", "1");
+        using CancellationTokenSource enough = new();
+        ConcurrentQueue<string> failures = new();
+        Func<RealCluster, int, Func<Func<Task>, Task>, Task>[] faces = [ByGrpcAsync, ByHttpAsync, NativelyAsync];
+        long[] done = new long[faces.Length * CallersOfAFace];
+        Task[] callers = [.. Enumerable.Range(0, done.Length).Select(caller => faces[caller / CallersOfAFace](cluster, caller, put => RepeatAsync(caller, put)))];
+
+        await UntilAllHaveWrittenAsync();
+        int leader = await cluster.LeaderAsync();
+        foreach (int node in (int[])[leader, (leader % 3) + 1, ((leader + 1) % 3) + 1])
+        {
+            Assert.Equal(0, await cluster[node].TerminateAsync());
+            cluster.Start(node);
+            Assert.Equal(0, (await CommandLine.Session.Run("put", "back", "1", "-e", cluster.Addresses[node - 1], "--wait", "--timeout", "60")).ExitCode);
+            await UntilAllHaveWrittenAsync();
+        }
+
+        await enough.CancelAsync();
+        await Task.WhenAll(callers);
+        Assert.True(failures.IsEmpty, string.Join('\n', failures.Distinct()));
+
+        Task UntilAllHaveWrittenAsync()
+        {
+            long[] before = [.. done];
+            return RealCluster.UntilAsync(() => Task.FromResult(done.Zip(before).All(static counts => counts.First > counts.Second + 20)));
+        }
+
+        async Task RepeatAsync(int caller, Func<Task> put)
+        {
+            while (!enough.IsCancellationRequested)
+            {
+                try
+                {
+                    await put();
+                    Interlocked.Increment(ref done[caller]);
+                }
+                catch (Exception error) when (error is RpcException or HttpRequestException or DEngineException)
+                {
+                    failures.Enqueue($"{error.GetType().Name}: {error.Message} {error.InnerException?.Message}");
+                }
+            }
+        }
+    }
+
+    private static async Task ByGrpcAsync(RealCluster cluster, int first, Func<Func<Task>, Task> repeat)
+    {
+        GrpcChannel[] nodes = [.. cluster.Addresses.Select(static address => GrpcChannel.ForAddress(
+            $"http://{address}", new() { HttpClient = new HttpClient(new SocketsHttpHandler { UseProxy = false }), DisposeHttpClient = true }))];
+        await repeat(() => AtAnyAsync(ref first, node => new KV.KVClient(nodes[node]).PutAsync(new() { Key = GrpcNode.Utf8("grpc") }).ResponseAsync));
+        Array.ForEach(nodes, static node => node.Dispose());
+    }
+
+    private static async Task ByHttpAsync(RealCluster cluster, int first, Func<Func<Task>, Task> repeat)
+    {
+        using HttpClient client = new(new SocketsHttpHandler { UseProxy = false });
+        await repeat(() => AtAnyAsync(ref first, async node =>
+        {
+            using StringContent body = new("""{"key":"http","value":""}""");
+            using HttpResponseMessage answer = await client.PostAsync($"http://{cluster.Addresses[node]}/put", body);
+            if (answer.StatusCode != HttpStatusCode.OK) throw new HttpRequestException(await answer.Content.ReadAsStringAsync());
+        }));
+    }
+
+    private static async Task NativelyAsync(RealCluster cluster, int first, Func<Func<Task>, Task> repeat)
+    {
+        await using DEngineClient client = DEngineClient.Connect($"{cluster.Addresses[first % 3]},{cluster.Endpoints}");
+        await repeat(async () => await client.PutAsync("native", ""));
+    }
+
+    /// <summary>Each request begins at another node, so every node has busy connections when it is stopped.</summary>
+    private static Task AtAnyAsync(ref int turn, Func<int, Task> put) => FromAsync(turn++, put);
+
+    private static async Task FromAsync(int first, Func<int, Task> put)
+    {
+        for (int turn = first; ; turn++)
+        {
+            try
+            {
+                await put(turn % 3);
+                return;
+            }
+            catch (Exception error) when (WasNotTaken(error) && turn < first + 2)
+            {
+            }
+        }
+    }
+
+    /// <summary>The HTTP library repeats a call above the last of a GOAWAY by itself, and then meets the closed port.</summary>
+    private static bool WasNotTaken(Exception? error) => error is not null
+        && (error is SocketException { SocketErrorCode: SocketError.ConnectionRefused } or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
+            || WasNotTaken(error.InnerException));
+}

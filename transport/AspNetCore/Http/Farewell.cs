@@ -1,0 +1,28 @@
+namespace DEngine.Server.Http;
+
+/// <summary>
+/// Sends the clients of HTTP/1.1 away before their connections are closed. A request that crosses a close has an unknown outcome, so each answer first says
+/// that it is the connection's last. Any thread.
+/// </summary>
+internal sealed class Farewell
+{
+    /// <summary>A client that has sent nothing for so long is idle, and notices the close before its next request.</summary>
+    private const long QuietMs = 200;
+
+    private long _requestAtMs = long.MinValue / 2;
+    private volatile bool _hasBegun;
+
+    public void OnRequest(HttpContext context)
+    {
+        if (Environment.TickCount64 is var now && now != Volatile.Read(ref _requestAtMs)) Volatile.Write(ref _requestAtMs, now);
+        if (_hasBegun) context.Response.Headers.Connection = "close";
+    }
+
+    /// <summary>Completes when no more requests come. The port takes no new connections by then, so each brings at most one.</summary>
+    public async Task SayAsync(CancellationToken cancellationToken)
+    {
+        _hasBegun = true;
+        while (Volatile.Read(ref _requestAtMs) + QuietMs - Environment.TickCount64 is > 0 and var leftMs && !cancellationToken.IsCancellationRequested)
+            await Task.Delay(TimeSpan.FromMilliseconds(leftMs), CancellationToken.None).ConfigureAwait(false);
+    }
+}
