@@ -73,7 +73,9 @@ internal sealed class MaintenanceService(EtcdNode node) : Maintenance.Maintenanc
         return new HashKVResponse
         {
             Header = call.Header(Math.Max(1, store.Revision)),
-            Hash = hash.GetCurrentHashAsUInt32(),
+
+            // Clients take 0 for no hash, and that is the CRC of no keys. Any other stays what earlier releases give.
+            Hash = Math.Max(1, hash.GetCurrentHashAsUInt32()),
             CompactRevision = store.CompactRevision,
             HashRevision = revision,
         };

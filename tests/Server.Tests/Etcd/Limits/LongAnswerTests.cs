@@ -51,6 +51,10 @@ public sealed class LongAnswerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_store_without_keys_has_a_hash() =>
+        Assert.NotEqual(0u, (await new Maintenance.MaintenanceClient(_node.Channel).HashAsync(new HashRequest(), deadline: Deadline)).Hash);
+
+    [Fact]
     public async Task A_value_as_large_as_etcd_takes_is_stored_by_default()
     {
         string value = new('v', 1536 << 10);
