@@ -23,7 +23,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     }
 
     public override Task<ClientResponse> HandleClientWrite(ClientWriteRequest request, ServerCallContext context) => AnswerAsync(async () =>
-        new ClientResponse { WriteResult = new() { Succeeded = await WriteAsync(node.Enter(context).Client, request.Command, context.CancellationToken).ConfigureAwait(false) } });
+        new ClientResponse { WriteResult = new() { Succeeded = await WriteAsync(node.Enter(context), request.Command, context.CancellationToken).ConfigureAwait(false) } });
 
     /// <summary>All keys are read at one revision. Those that do not exist are left out.</summary>
     public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context) =>
@@ -79,10 +79,16 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     }
 
     /// <returns>False only for a swap whose comparison has failed: deleting an absent key succeeds in d-engine.</returns>
-    private static async Task<bool> WriteAsync(IKeyValueClient client, ClientWriteRequest.Types.Command? command, CancellationToken cancellationToken)
+    private static async Task<bool> WriteAsync(EtcdCall call, ClientWriteRequest.Types.Command? command, CancellationToken cancellationToken)
     {
+        IKeyValueClient client = call.Client;
         switch (command)
         {
+            case { CompareAndSwap: { HasExpectedValue: true } swap } when call.Engine.Service.HasHistory:
+                // In d-engine a swap leaves the key's time to live as it is.
+                Txn replace = Txn.If(Txn.Value(KeyRange.Key(swap.Key.Memory)).Is(swap.ExpectedValue.Memory))
+                    .Then(Txn.Put(swap.Key.Memory, swap.NewValue.Memory, new PutOptions { KeepLease = true }));
+                return (await client.CommitAsync(replace, null, cancellationToken).ConfigureAwait(false)).Succeeded;
             case { CompareAndSwap: { } swap }:
                 ReadOnlyMemory<byte>? expected = (swap.HasExpectedValue ? swap.ExpectedValue : null)?.Memory;
                 return (await client.CompareAndSwapAsync(swap.Key.Memory, expected, swap.NewValue.Memory, cancellationToken).ConfigureAwait(false)).Succeeded;

@@ -45,6 +45,19 @@ public sealed class RustClientTests(GatewayNode node) : IClassFixture<GatewayNod
     }
 
     [Fact]
+    public async Task A_swap_keeps_the_time_to_live()
+    {
+        Assert.True(await SucceedsAsync(new() { Insert = new() { Key = Of("brief"), Value = Of("1"), TtlSecs = 600 } }));
+        await using DEngineClient native = DEngineClient.Connect(node.Address);
+        long lease = (await native.GetAsync("brief"))!.Value.Lease;
+
+        Assert.True(await SucceedsAsync(new() { CompareAndSwap = new() { Key = Of("brief"), ExpectedValue = Of("1"), NewValue = Of("2") } }));
+
+        KeyValueEntry swapped = (await native.GetAsync("brief"))!.Value;
+        Assert.Equal((2, lease, true), (swapped.Version, swapped.Lease, lease != 0));
+    }
+
+    [Fact]
     public async Task A_request_that_cannot_succeed_is_refused_inside_the_answer()
     {
         foreach (Command? command in (Command?[])[null, new() { Insert = new() }, new() { Insert = new() { Key = Of("long"), TtlSecs = ulong.MaxValue } }])
