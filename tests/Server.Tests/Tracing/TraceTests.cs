@@ -115,8 +115,10 @@ public sealed class TraceTests : IDisposable
         Assert.Same(request, await loop);
     }
 
-    [Fact]
-    public async Task The_server_sends_its_part_of_a_trace_to_the_collector()
+    [Theory]
+    [InlineData("OTEL_EXPORTER_OTLP", "")]
+    [InlineData("OTEL_EXPORTER_OTLP_TRACES", "/v1/traces")]
+    public async Task The_server_sends_its_part_of_a_trace_to_the_collector(string variables, string path)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
@@ -126,11 +128,12 @@ public sealed class TraceTests : IDisposable
         {
             using MemoryStream body = new();
             await context.Request.Body.CopyToAsync(body);
-            if (context.Request.Path == "/v1/traces") exports.Enqueue(Convert.ToHexStringLower(body.ToArray()));
+            if (context.Request.Path == "/v1/traces" && context.Request.Headers["tenant"] == "shop") exports.Enqueue(Convert.ToHexStringLower(body.ToArray()));
         });
         await collector.StartAsync();
         using RealCluster cluster = await RealCluster.StartAsync(
-            1, "", "env", $"OTEL_EXPORTER_OTLP_ENDPOINT={collector.Urls.Single()}", "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf", "OTEL_BSP_SCHEDULE_DELAY=20", "no_proxy=127.0.0.1");
+            1, "", "env", $"{variables}_ENDPOINT={collector.Urls.Single()}{path}", $"{variables}_PROTOCOL=http/protobuf", $"{variables}_HEADERS=tenant=shop",
+            "OTEL_BSP_SCHEDULE_DELAY=20", "no_proxy=127.0.0.1");
         await using DEngineClient client = DEngineClient.Connect(cluster.Endpoints, "requestTimeout=60s");
 
         Activity put = await TraceAsync(async _ => await client.PutAsync("k", "v"), ActivityStatusCode.Unset, "dengine.put");

@@ -55,7 +55,11 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     {
         using Activity? span = HttpSpans.Start(context, context.Request.Path.Value![1..])?.SetTag("rpc.system", "grpc");
         await ServeAsync(method, context).ConfigureAwait(false);
-        EngineActivities.End(span, context.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Status.StatusCode ?? StatusCode.Unknown, StatusCode.OK);
+        StatusCode status = context.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Status.StatusCode ?? StatusCode.Unknown;
+
+        // By OpenTelemetry's conventions a caller's mistake is no error of the server's span.
+        bool hasFailed = status is StatusCode.Unknown or StatusCode.DeadlineExceeded or StatusCode.Unimplemented or StatusCode.Internal or StatusCode.Unavailable or StatusCode.DataLoss;
+        EngineActivities.End(span?.SetTag("rpc.grpc.status_code", (int)status), status, hasFailed ? StatusCode.OK : status);
     }
 
     private static async Task ServeAsync(RequestDelegate method, HttpContext context)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using DEngine.Tracing;
 using OpenTelemetry;
@@ -11,7 +12,11 @@ namespace DEngine.Server.Running;
 /// <summary>Sends the node's spans to a collector, as OpenTelemetry's variables say. The endpoint may hold a password, so no line shows all of it.</summary>
 internal static partial class TraceExport
 {
-    private const string Endpoint = "OTEL_EXPORTER_OTLP_ENDPOINT", Protocol = "OTEL_EXPORTER_OTLP_PROTOCOL";
+    private const string Shared = "OTEL_EXPORTER_OTLP_", OfTraces = Shared + "TRACES_";
+
+    private static string Endpoint => NameOf("ENDPOINT");
+
+    private static string Protocol => NameOf("PROTOCOL");
 
     /// <returns>Null: nothing is exported. A mistake in these variables does not keep a node from serving.</returns>
     public static IDisposable? Start(uint node, ILogger log)
@@ -28,6 +33,19 @@ internal static partial class TraceExport
         return null;
     }
 
+    /// <summary>The variable for traces comes before the one for all signals.</summary>
+    private static string NameOf(string setting) => (Variable(OfTraces + setting) is "" ? Shared : OfTraces) + setting;
+
+    /// <summary>The library reads only the variables for all signals. An endpoint that is set here gets no path appended, as the specification asks.</summary>
+    private static OtlpExporterOptions ReadOptions()
+    {
+        OtlpExporterOptions options = new() { Protocol = Variable(Protocol) is "http/protobuf" ? OtlpExportProtocol.HttpProtobuf : OtlpExportProtocol.Grpc };
+        if (Variable(OfTraces + "ENDPOINT") is not "" and var endpoint) options.Endpoint = new Uri(endpoint);
+        if (Variable(OfTraces + "HEADERS") is not "" and var headers) options.Headers = headers;
+        if (Variable(OfTraces + "TIMEOUT") is not "" and var timeout) options.TimeoutMilliseconds = int.Parse(timeout, CultureInfo.InvariantCulture);
+        return options;
+    }
+
     private static string Variable(string name) => Environment.GetEnvironmentVariable(name)?.Trim() ?? "";
 
     /// <summary>The first call loads OpenTelemetry's assemblies, so the signature names none of their types.</summary>
@@ -38,7 +56,7 @@ internal static partial class TraceExport
     {
         try
         {
-            OtlpExporterOptions options = new();
+            OtlpExporterOptions options = ReadOptions();
             BatchExportProcessorOptions<Activity> batch = options.BatchExportProcessorOptions;
             TracerProvider provider = Sdk.CreateTracerProviderBuilder()
                 .SetResourceBuilder(ResourceBuilder.CreateEmpty().AddService("dengine", serviceInstanceId: $"{node}").AddTelemetrySdk().AddEnvironmentVariableDetector())
@@ -62,8 +80,8 @@ internal static partial class TraceExport
     [LoggerMessage(Level = LogLevel.Warning, Message = "no traces are exported: {Reason}")]
     private static partial void LogMistake(ILogger logger, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "traces are dropped: {Collector} does not take them by {Used}. Check the collector, and " + Protocol)]
-    private static partial void LogDropped(ILogger logger, string collector, string used);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "traces are dropped: {Collector} does not take them by {Used}. Check the collector, and {Variable}")]
+    private static partial void LogDropped(ILogger logger, string collector, string used, string variable);
 
     /// <summary>Says once for each outage that spans are lost; the library is silent.</summary>
     private sealed class Exporter(OtlpExporterOptions options, string collector, ILogger log) : OtlpTraceExporter(options)
@@ -74,7 +92,7 @@ internal static partial class TraceExport
         public override ExportResult Export(in Batch<Activity> activityBatch)
         {
             ExportResult result = base.Export(activityBatch);
-            if (result != _last && result == ExportResult.Failure) LogDropped(log, collector, _protocol);
+            if (result != _last && result == ExportResult.Failure) LogDropped(log, collector, _protocol, Protocol);
             return _last = result;
         }
     }
