@@ -38,7 +38,9 @@ internal static partial class UnixSync
 
     /// <summary>posix_fadvise(POSIX_FADV_DONTNEED): pages of the file that are on the device leave memory. Only advice: what it answers says nothing.</summary>
     [SupportedOSPlatform("linux")]
-    public static void DropCache(SafeFileHandle file) => _ = Advise(file, 0, 0, AdviceDontNeed);
+    public static void DropCache(SafeFileHandle file) => _ = Environment.Is64BitProcess || RuntimeInformation.RuntimeIdentifier.Contains("musl", StringComparison.Ordinal)
+        ? Advise(file, 0, 0, AdviceDontNeed)
+        : AdviseLong(file, 0, 0, AdviceDontNeed);
 
     private static void Whole(SafeFileHandle file, string path)
     {
@@ -80,6 +82,10 @@ internal static partial class UnixSync
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     private static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
+
+    /// <summary>For glibc with 32 bits, where the other takes short offsets.</summary>
+    [LibraryImport("libc", EntryPoint = "posix_fadvise64")]
+    private static partial int AdviseLong(SafeFileHandle file, long offset, long length, int advice);
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int FDataSync(SafeFileHandle file);
