@@ -7,6 +7,23 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
 {
     private DEngineLockProvider Locks => new(Remote, Prefix, Patience);
 
+    [Fact]
+    public void A_wrong_timeout_throws_at_the_call() =>
+        Assert.Throws<ArgumentOutOfRangeException>(() => { _ = new DEngineLockProvider(Remote, Prefix).CreateLock("a").TryAcquireAsync(TimeSpan.FromSeconds(-2)).AsTask(); });
+
+    [Fact]
+    public async Task Names_around_and_beyond_the_length_of_a_key_are_locks_of_their_own()
+    {
+        var provider = new DEngineLockProvider(Remote, Prefix, Patience);
+        foreach (int length in Enumerable.Range(4030 - Prefix.Length, 20).Append(50_000))
+        {
+            string name = new('n', length);
+            await using IDistributedSynchronizationHandle held = await provider.CreateSemaphore(name, 10_000).AcquireAsync(Patience);
+            Assert.Null(await provider.CreateLock(name).TryAcquireAsync());
+            await using IDistributedSynchronizationHandle other = await provider.CreateLock(name + "2").AcquireAsync(Patience);
+        }
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(3)]

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using DEngine.Extensions;
 using DEngine.Extensions.DistributedLock;
 using Medallion.Threading;
@@ -16,6 +18,9 @@ public sealed class DEngineLockProvider(IKeyValueClient client, string prefix = 
 {
     /// <summary>The holders must fit into one page of a range.</summary>
     private const int HoldersMax = 10_000;
+
+    /// <summary>The default limit of a key, less what a contender appends. Every process has to draw the line at the same length.</summary>
+    private const int QueueBytesMax = 4096 - 56;
 
     private readonly IKeyValueClient _client = client ?? throw new ArgumentNullException(nameof(client));
     private readonly string _folder = KeyNames.Folder(prefix);
@@ -38,15 +43,20 @@ public sealed class DEngineLockProvider(IKeyValueClient client, string prefix = 
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name)
     {
         // Writers' keys have a digit after the tilde, so they are the range below the readers'.
-        string queue = KeyNames.Subfolder(_folder, name);
+        string queue = QueueOf(name);
         string readers = queue + "~read.";
         return new QueuedReaderWriterLock(new QueuedLock(_client, _lease, name, readers, KeyRange.Between(queue, readers), 1), Admitting(name, 1));
     }
 
+    /// <summary>A name that does not fit into a key stands there as its hash. No escaped name has "%#".</summary>
+    private string QueueOf(string name) => KeyNames.Subfolder(_folder, name) is var queue && Encoding.UTF8.GetByteCount(queue) <= QueueBytesMax
+        ? queue
+        : $"{_folder}%#{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))}/";
+
     /// <summary>The count is in the key, so that the live page can tell holders from waiters.</summary>
     private QueuedLock Admitting(string name, int maxCount)
     {
-        string queue = KeyNames.Subfolder(_folder, name);
+        string queue = QueueOf(name);
         return new QueuedLock(_client, _lease, name, $"{queue}~{maxCount}.", KeyRange.Prefix(queue), maxCount);
     }
 }

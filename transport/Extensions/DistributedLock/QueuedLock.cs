@@ -14,21 +14,28 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
 
     public int MaxCount => maxCount;
 
-    public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellationToken) => TakeAsync(timeout, cancellationToken).GetResult();
+    public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        TakeAsync(Checked(timeout ?? Timeout.InfiniteTimeSpan), cancellationToken).GetResult();
 
-    public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) => TryTakeAsync(timeout, cancellationToken).GetResult();
+    public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
+        TryTakeAsync(Checked(timeout), cancellationToken).GetResult();
 
-    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) => TakeAsync(timeout, cancellationToken);
+    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        TakeAsync(Checked(timeout ?? Timeout.InfiniteTimeSpan), cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) => TryTakeAsync(timeout, cancellationToken);
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        TryTakeAsync(Checked(timeout), cancellationToken);
 
-    private async Call<IDistributedSynchronizationHandle> TakeAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        await TryTakeAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken) ?? throw new TimeoutException($"The lock \"{name}\" has not become free within {timeout}.");
+    /// <summary>The interfaces throw at the call, not in its task.</summary>
+    private static TimeSpan Checked(TimeSpan timeout) => timeout == Timeout.InfiniteTimeSpan || timeout.TotalMilliseconds is >= 0 and <= int.MaxValue
+        ? timeout
+        : throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "It must be from zero to 24 days, or Timeout.InfiniteTimeSpan.");
+
+    private async Call<IDistributedSynchronizationHandle> TakeAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        await TryTakeAsync(timeout, cancellationToken) ?? throw new TimeoutException($"The lock \"{name}\" has not become free within {timeout}.");
 
     private async Call<IDistributedSynchronizationHandle?> TryTakeAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (timeout != Timeout.InfiniteTimeSpan && timeout.TotalMilliseconds is < 0 or > int.MaxValue)
-            throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "It must be from zero to 24 days, or Timeout.InfiniteTimeSpan.");
         using var patience = new CancellationTokenSource(timeout, TimerThread.Shared);
 
         // A lock of a unique name is had at once. It brings the lease, the repetition after an unknown outcome, and the notice of a loss.
