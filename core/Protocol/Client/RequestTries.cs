@@ -44,6 +44,8 @@ public enum TryStep : byte
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RequestTries
 {
+    private const int DoublingsMax = 4;
+
     private static readonly TimeSpan SignOfLifeMax = TimeSpan.FromSeconds(1);
 
     private readonly int _endpoints;
@@ -74,13 +76,13 @@ public sealed class RequestTries
     public bool MayBegin(TimeSpan now) => now < _deadline;
 
     /// <summary>
-    /// How long to wait for a sign of life of the endpoints before anything is sent: one that hangs must leave time to ask another. Longer after the first
+    /// How long to wait for a sign of life of the endpoints before anything is sent: one that hangs must leave time to ask another. It doubles with each
     /// round, for the way may be slow.
     /// </summary>
     public TimeSpan PatienceWith(TimeSpan now)
     {
         TimeSpan share = (_deadline - now) / 2;
-        TimeSpan most = _turn - First < _endpoints ? SignOfLifeMax : SignOfLifeMax * 2;
+        TimeSpan most = SignOfLifeMax * (1 << Math.Min((_turn - First) / _endpoints, DoublingsMax));
         return share < most ? share : most;
     }
 

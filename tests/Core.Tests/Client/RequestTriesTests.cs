@@ -41,6 +41,20 @@ public sealed class RequestTriesTests
     }
 
     [Fact]
+    public void A_long_timeout_outlasts_a_slow_way()
+    {
+        var tries = new RequestTries(1, changes: true, first: 0, TimeSpan.FromSeconds(40));
+        TimeSpan now = TimeSpan.Zero;
+        while (tries.MayBegin(now) && tries.PatienceWith(now) is { TotalSeconds: > 0.1 and < 5 } patience)
+        {
+            now += patience;
+            tries.After(TryEnd.NotSent);
+        }
+
+        Assert.InRange(tries.PatienceWith(now).TotalSeconds, 5, 20);
+    }
+
+    [Fact]
     public void No_try_begins_at_the_deadline_and_an_answer_ends_them()
     {
         var tries = new RequestTries(2, changes: true, first: 0, Deadline);

@@ -40,6 +40,9 @@ internal sealed partial class ClusterClient : IDisposable
     private readonly Action<string> _warn;
     private bool _hasWarnedOfSilence;
 
+    /// <summary>For each step of connecting. It grows with the patience of the surveys, and stays above it.</summary>
+    private TimeSpan _connectTime = TimeSpan.FromSeconds(2);
+
     public ClusterClient(IReadOnlyList<NodeAddress> endpoints, TimeSpan timeout, Action<string> warn)
     {
         _warn = warn;
@@ -49,12 +52,12 @@ internal sealed partial class ClusterClient : IDisposable
         // What is left out is what no node needs, and what each command would spend time on.
         SocketsHttpHandler handler = new()
         {
-            ConnectTimeout = TimeSpan.FromSeconds(2),
             UseProxy = false,
             UseCookies = false,
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
-            ConnectCallback = (connection, cancellationToken) => TcpDialer.OpenStreamAsync(connection.DnsEndPoint, Dialing, cancellationToken),
+            ConnectCallback = (connection, cancellationToken) =>
+                TcpDialer.OpenStreamAsync(connection.DnsEndPoint, Dialing with { ConnectTimeout = _connectTime }, cancellationToken),
         };
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
     }
@@ -161,8 +164,12 @@ internal sealed partial class ClusterClient : IDisposable
     }
 
     /// <summary>A process's first TLS handshake also loads the cryptography, which takes longer than the round trips.</summary>
-    private ClusterSurvey BeginSurvey(TimeSpan patience, CancellationToken cancellationToken) =>
-        new(_endpoints, (endpoint, path) => TryAsync(endpoint, HttpMethod.Get, path, null, Dialing.Tls is null ? patience : patience * 1.75, null, cancellationToken));
+    private ClusterSurvey BeginSurvey(TimeSpan patience, CancellationToken cancellationToken)
+    {
+        if (patience * 2 > _connectTime)
+            _connectTime = patience * 2;
+        return new(_endpoints, (endpoint, path) => TryAsync(endpoint, HttpMethod.Get, path, null, Dialing.Tls is null ? patience : patience * 1.75, null, cancellationToken));
+    }
 
     /// <summary>
     /// How long an endpoint gets for the request; 0: it is not asked, so the outcome stays certain. Without a leader a node can still say what it knows, accept
