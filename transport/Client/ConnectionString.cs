@@ -29,6 +29,7 @@ internal sealed class ConnectionString
         new(nameof(DEngineClientOptions.ValueBytesMax), "a number from 0", (o, text) => ToNumber(text) is { } bytes ? o with { ValueBytesMax = bytes } : null),
         new(nameof(DEngineClientOptions.User), "a user's name", (o, text) => text.Length > 0 ? o with { User = text } : null),
         new(nameof(DEngineClientOptions.Password), "any text", (o, text) => o with { Password = text }),
+        new("EscapedPassword", "text as in a URL", (o, text) => o with { Password = Uri.UnescapeDataString(text) }),
         new(nameof(DEngineClientOptions.UseTls), "true or false", (o, text) => bool.TryParse(text, out bool on) ? o with { UseTls = on } : null, "tls", "ssl"),
         new(nameof(DEngineClientOptions.CertificateAuthorityPath), "a path", (o, text) => text.Length > 0 ? o with { CertificateAuthorityPath = text } : null, "cacert"),
         new(nameof(DEngineClientOptions.CertificatePath), "a path", (o, text) => text.Length > 0 ? o with { CertificatePath = text } : null, "cert"),
@@ -108,7 +109,8 @@ internal sealed class ConnectionString
             if (followsPassword && _mistakes.Count > mistakes)
             {
                 _mistakes.RemoveAt(mistakes);
-                Report(place, "found a mistake behind the password, which cannot hold ',' or ';' here, allowed: endpoints and options; or set DEngineClientOptions.Password");
+                Report(place, "found a mistake behind the password, which cannot hold ',' or ';' here, allowed: endpoints and options; "
+                    + "write them as %2C and %3B in escapedPassword=, or set DEngineClientOptions.Password");
             }
 
             followsPassword |= _options.Password != password;

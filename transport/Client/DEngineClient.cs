@@ -214,7 +214,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
             if (_isRefusedByTls) return new UnauthenticatedException($"Nothing was done: TLS lets this client reach no node. Check its authority, certificate and key. {reasons}.");
             TimeSpan began = _clock.Now - _options.RequestTimeout;
             string cause = _leaderlessAt > began ? "No leader was found" : _router.Connection == 0 ? "No node could be reached" : "No answer came";
-            return new NoLeaderException($"{cause} within {_options.RequestTimeout.TotalSeconds:0.#} s, and nothing was done. {reasons}.");
+            return new NoLeaderException($"{cause} within {_options.RequestTimeout.TotalSeconds:0.###} s, and nothing was done. {reasons}.");
         }
     }
 }

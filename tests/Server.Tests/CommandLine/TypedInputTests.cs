@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using DEngine.Server.Tests.Http;
@@ -8,6 +9,36 @@ namespace DEngine.Server.Tests.CommandLine;
 public sealed class TypedInputTests(ServedNode node) : IClassFixture<ServedNode>
 {
     private string Address => $"127.0.0.1:{node.Port}";
+
+    [Theory]
+    [InlineData("90s", "{0}", 90)]
+    [InlineData("5m", "{0:x16}", 300)]
+    [InlineData("2h", "0x{0:x}", 7200)]
+    public async Task A_time_has_a_unit_and_a_lease_has_the_id_that_etcdctl_prints(string time, string idFormat, int seconds)
+    {
+        long id = long.Parse((await Run("lease", "grant", time)).Out, CultureInfo.InvariantCulture);
+        Assert.Equal(0, (await Run("put", $"leased/{time}", "v", "--lease", string.Format(CultureInfo.InvariantCulture, idFormat, id))).ExitCode);
+
+        await using DEngineClient client = DEngineClient.Connect(Address);
+        Assert.Equal(id, (await client.GetAsync($"leased/{time}"))!.Value.Lease);
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
+        Assert.Contains($"\"granted_ttl_secs\":{seconds}", await http.GetStringAsync($"http://{Address}/lease?id={id}"), StringComparison.Ordinal);
+        Assert.Equal($"leased/{time}\n", (await Run("get", $"leased/{time}", "--prefix", "--keys-only")).Out);
+        Assert.Equal($"leased/{time}\n", (await Run("scan", $"leased/{time}", "--keys-only")).Out);
+    }
+
+    [Fact]
+    public async Task Null_is_an_optional_field_that_is_not_set()
+    {
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
+        using StringContent body = new("""{"key":"plain","value":"v","ttl_secs":null,"lease":null,"encoding":null}""");
+        (await http.PostAsync($"http://{Address}/put", body)).EnsureSuccessStatusCode();
+        Assert.Equal("v\n", (await Run("get", "plain")).Out);
+    }
+
+    [Fact]
+    public void An_escaped_password_may_hold_the_separators() =>
+        Assert.Equal("a,b;c%", ConnectionString.Parse("127.0.0.1:1,user=u,escapedPassword=a%2Cb%3Bc%25").Password);
 
     [Theory]
     [InlineData("/h")]
@@ -60,6 +91,8 @@ public sealed class TypedInputTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("put k v --ttl 1e400", "--ttl: found '1e400'")]
     [InlineData("put k v --ttl 0", "from 0.1 to 9000000000")]
     [InlineData("put k v --ttl 5 --lease 1", "not both")]
+    [InlineData("snapshot save -", "stands for standard output")]
+    [InlineData("get k --keys-only", "goes with --prefix")]
     [InlineData("lease grant", "'dengine lease grant --help'")]
     [InlineData("lease revoke 694d", "ID: found '694d'")]
     [InlineData("txn --interactive", "has no option --interactive")]

@@ -127,7 +127,6 @@ public sealed class StoreApiTests(ServedNode node)
     [InlineData("9223372036854775808")]
     [InlineData("9000000001")]
     [InlineData("'5'")]
-    [InlineData("null")]
     public async Task Another_time_to_live_is_refused_with_the_limits(string text)
     {
         string put = $"{{'key':'never','value':'v','ttl_secs':{text}}}";

@@ -50,9 +50,9 @@ internal sealed class JsonFields : NamedFields
 
     public byte[]? FindValue(string name) => Decoded(name, HasBase64Values);
 
-    public long? FindLease(string name) => Has(name) ? Read(name, LeaseFields.ReadId) : null;
+    public long? FindLease(string name) => IsSet(name) ? Read(name, LeaseFields.ReadId) : null;
 
-    public TimeSpan? FindTimeToLive(string name) => Has(name) ? Read(name, LeaseFields.ReadTimeToLive) : null;
+    public TimeSpan? FindTimeToLive(string name) => IsSet(name) ? Read(name, LeaseFields.ReadTimeToLive) : null;
 
     public JsonFields? FindObject(string name, string[] allowed) => Has(name) ? new JsonFields(_object.GetProperty(name), PathOf(name), this, allowed) : null;
 
@@ -73,6 +73,9 @@ internal sealed class JsonFields : NamedFields
     protected override byte[]? FindKey(string name) => Decoded(name, _hasBase64Keys);
 
     protected override string PathOf(string name) => _path.Length == 0 ? name : $"{_path}.{name}";
+
+    /// <summary>Serializers write null for what is not set.</summary>
+    private bool IsSet(string name) => Has(name) && _object.GetProperty(name).ValueKind != JsonValueKind.Null;
 
     private static string Show(string[] names) => $"{{\"{string.Join("\", \"", names)}\"}}";
 

@@ -14,6 +14,9 @@ internal static class RequestReader
     /// <summary>Bounds what a list costs to read. The engine has the exact limit of each order.</summary>
     private const int NodeNumbersMax = 1024;
 
+    /// <summary>Serializers write null for what is not set. Not so the limit of a deletion, whose absence would delete more.</summary>
+    private const RequestFields Nullable = RequestFields.Encoding | RequestFields.TtlSecs | RequestFields.Lease;
+
     private static readonly (RequestFields Field, string Name)[] Names =
     [
         (RequestFields.Key, "key"),
@@ -135,8 +138,10 @@ internal static class RequestReader
             (RequestFields field, string name) = FieldOf(ref reader, allowed);
             if (body.Has(field))
                 throw Invalid($"{name} is given twice");
-            body.Given |= field;
             _ = reader.Read();
+            if (reader.TokenType == JsonTokenType.Null && (field & Nullable) != 0)
+                continue;
+            body.Given |= field;
             ReadField(ref reader, field, name, body, ref texts);
         }
         _ = reader.Read();

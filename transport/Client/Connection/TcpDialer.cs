@@ -125,7 +125,7 @@ internal static class TcpDialer
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new IOException($"no answer within {options.ConnectTimeout.TotalSeconds:0.#} s");
+            throw new IOException($"no answer within {options.ConnectTimeout.TotalSeconds:0.###} s");
         }
     }
 

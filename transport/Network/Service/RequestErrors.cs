@@ -67,6 +67,6 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
         if (Refusal() is { } refusal) return refusal;
         LeaderInfo? known = leader();
         string reason = whyNotReady() ?? $"Node {known?.NodeId} leads as far as this node knows, and gave no answer: fewer than a majority of the voters may be up.";
-        return new NoLeaderException($"No leader took the {what} within {timeout.TotalSeconds:0.#} s. {reason}", known);
+        return new NoLeaderException($"No leader took the {what} within {timeout.TotalSeconds:0.###} s. {reason}", known);
     }
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
 using DEngine.Connection;
 using DEngine.Server.CommandLine.Access;
 using DEngine.Server.CommandLine.Certificates;
@@ -108,19 +107,11 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
         : terminal.Variable(EndpointsVariable) is { Length: > 0 } variable ? (EndpointsVariable, variable)
         : (_endpoints.Name, EndpointsDefault);
 
-    /// <summary>A comma is refused: 1,500 is a second and a half in some countries, and 25 minutes in others.</summary>
     public static double ParseSeconds(ArgumentResult given)
     {
         string text = given.Tokens[0].Value;
-        (string number, double unit) = text switch
-        {
-            [.. var digits, 'm', 's'] => (digits, 0.001),
-            [.. var digits, 's'] => (digits, 1),
-            [.. var digits, 'm'] => (digits, 60),
-            _ => (text, 1),
-        };
-        if (double.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out double count) && count * unit is > 0 and <= SecondsMax)
-            return count * unit;
+        if (Duration.Seconds(text) is > 0 and <= SecondsMax and var seconds)
+            return seconds;
 
         string hint = text.Contains(',', StringComparison.Ordinal) ? "; write a decimal point, and no comma" : "";
         string name = ((OptionResult)given.Parent!).Option.Name;

@@ -119,7 +119,7 @@ internal sealed partial class ClusterClient : IDisposable
             hint = null;
             TimeSpan now = Stopwatch.GetElapsedTime(start);
             if (!tries.MayBegin(now))
-                throw await FailureAsync(survey, $"not done within {_timeout.TotalSeconds:0.#} s{(refusal.Length == 0 ? "" : $": {refusal}")}").ConfigureAwait(false);
+                throw await FailureAsync(survey, $"not done within {_timeout.TotalSeconds:0.###} s{(refusal.Length == 0 ? "" : $": {refusal}")}").ConfigureAwait(false);
 
             (ClusterReply? reply, string failure, TryEnd end) = patience == TimeSpan.Zero
                 ? new Attempt(null, "", TryEnd.NotSent)
@@ -206,7 +206,7 @@ internal sealed partial class ClusterClient : IDisposable
         if (Waits || _hasWarnedOfSilence || !await survey.IsSilentAsync().ConfigureAwait(false))
             return;
         _hasWarnedOfSilence = true;
-        _warn($"no endpoint answers; trying for {_timeout.TotalSeconds:0.#} s in all{await survey.DescribeAsync().ConfigureAwait(false)}");
+        _warn($"no endpoint answers; trying for {_timeout.TotalSeconds:0.###} s in all{await survey.DescribeAsync().ConfigureAwait(false)}");
     }
 
     private async Task<UnreachableException> FailureAsync(ClusterSurvey survey, string reason) =>
@@ -307,7 +307,7 @@ internal sealed partial class ClusterClient : IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new UnreachableException($"{endpoint} sent nothing for {_timeout.TotalSeconds:0.#} s, in the middle; nothing is left of what had come");
+            throw new UnreachableException($"{endpoint} sent nothing for {_timeout.TotalSeconds:0.###} s, in the middle; nothing is left of what had come");
         }
     }
 

@@ -28,6 +28,7 @@ function cardOf(member, state) {
 }
 
 function whyNoKeys(state) {
+  if (state.witness) return 'A witness only votes. Open the page of another member to see the keys.';
   if (!state.monitoring_port) return 'This node has no key-value store, so it shows no keys.';
   const self = state.members.find(member => member.id === state.node_id);
   return ['The monitoring port shows no keys.', self && [' They are on ', el('a', { href: pageOf(state, self) }, 'the node’s own port'), '.']];
@@ -37,7 +38,7 @@ export function showCluster(state) {
   show(byId('seen-by'), state.seen_by_leader ? 'As the leader sees them' : `As node ${state.node_id} sees them in term ${whole(state.term)}. Only a leader knows lag and round trips.`);
   show(byId('members'), state.members.map(member => cardOf(member, state)));
   show(byId('activity'), `Activity at node ${state.node_id}`);
-  show(byId('store'), facts({
+  show(byId('store'), facts(state.witness ? { Keys: 'none at a witness' } : {
     Keys: whole(state.store_keys),
     Size: size(state.store_live_bytes) + (state.store_quota_bytes ? ` of ${size(state.store_quota_bytes)}` : ''),
     Memory: `${size(state.memory_data_bytes)} of ${size(state.memory_data_limit_bytes)}`,

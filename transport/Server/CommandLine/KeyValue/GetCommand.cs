@@ -13,6 +13,7 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
     private readonly Option<string?> _consistency = ConsistencyOption.Make();
     private readonly Option<bool> _raw = new("--raw") { Description = "The bytes of the value alone, without a newline" };
     private readonly Option<bool> _prefix = new("--prefix") { Description = "All keys that begin with KEY, at one revision: key, tab, value" };
+    private readonly Option<bool> _keysOnly = new("--keys-only") { Description = "With --prefix: leave the values out" };
     private readonly Option<long?> _revision = new("--revision")
     {
         Description = "Read the store as it was at this revision",
@@ -22,11 +23,16 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override Command Define()
     {
-        Command command = new("get", "Read a key: its value on standard output, exit code 1 when there is no such key") { _key, _prefix, _revision, _consistency, _raw };
+        Command command = new("get", "Read a key: its value on standard output, exit code 1 when there is no such key")
+        {
+            _key, _prefix, _keysOnly, _revision, _consistency, _raw,
+        };
         command.Validators.Add(result =>
         {
             if (result.GetValue(_raw) && result.GetValue(_prefix))
                 result.AddError("get: --raw prints one value, and does not go with --prefix");
+            if (result.GetValue(_keysOnly) && !result.GetValue(_prefix))
+                result.AddError("get: --keys-only goes with --prefix");
         });
         return command;
     }
@@ -35,8 +41,9 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
     {
         string query = $"{Uri.EscapeDataString(parsed.GetRequiredValue(_key))}{ConsistencyOption.Query(parsed.GetValue(_consistency))}";
         string revision = parsed.GetValue(_revision) is { } number ? $"&revision={number}" : "";
+        string keysOnly = parsed.GetValue(_keysOnly) ? "&keys_only=true" : "";
         return parsed.GetValue(_prefix)
-            ? PrintAllAsync(cluster, $"/scan?limit={PageEntries}&prefix={query}", revision, IsJson(parsed), cancellationToken)
+            ? PrintAllAsync(cluster, $"/scan?limit={PageEntries}{keysOnly}&prefix={query}", revision, IsJson(parsed), cancellationToken)
             : cluster.GetAsync($"/get?key={query}{revision}", cancellationToken);
     }
 

@@ -21,6 +21,7 @@ internal sealed class BackupFile : IDisposable
     /// <exception cref="UnauthorizedAccessException">It may not be written there.</exception>
     public BackupFile(string path, bool replaces)
     {
+        if (path == "-") throw new IOException("The name - stands for standard output, which cannot take this: it is checked before it is kept. Name a file; ./- is one.");
         _path = Path.GetFullPath(path);
         _replaces = replaces;
         ThrowIfTaken();
