@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Store;
 using DEngine.Threads;
 
 namespace DEngine;
@@ -62,6 +63,14 @@ public static class StoreExtensions
     /// <returns>How many there were, and the revision.</returns>
     public static ValueTask<DeleteResult> DeleteRangeAsync(this IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken = default) => CallAsync(
         client, () => client.CommitAsync(Txn.Do(Txn.Delete(keys)), null, cancellationToken), static result => new DeleteResult(result.Responses[0].Deleted, result.Revision));
+
+    /// <summary>
+    /// Deletes all keys of a range, however many, in pieces of one revision each. Others see the pieces, and a key that is put meanwhile may stay. After an
+    /// error, call it again. It needs the right to read too.
+    /// </summary>
+    /// <returns>How many there were, and the last revision.</returns>
+    public static ValueTask<DeleteResult> DeleteAllAsync(this IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken = default) =>
+        RangeDeletion.AllAsync(client, keys, cancellationToken);
 
     /// <summary>Deletes a key if it has the expected value.</summary>
     public static ValueTask<ConditionalResult> CompareAndDeleteAsync(

@@ -11,6 +11,22 @@ public sealed class TypedInputTests(ServedNode node) : IClassFixture<ServedNode>
     private string Address => $"127.0.0.1:{node.Port}";
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_range_is_deleted_in_pieces_and_its_neighbours_stay(bool byCommand)
+    {
+        await using DEngineClient client = DEngineClient.Connect(Address);
+        foreach (int[] some in Enumerable.Range(0, 20_001).Chunk(128)) await client.CommitAsync(Txn.Do(some.Select(static key => Txn.Put($"piece/{key}", ""))));
+        await client.CommitAsync(Txn.Do(Txn.Put("piece.", ""), Txn.Put("piece0", "")));
+
+        if (byCommand) Assert.StartsWith("20001 deleted", (await Run("del", "piece/", "--prefix", "--in-pieces")).Out, StringComparison.Ordinal);
+        else Assert.Equal(20_001, (await client.DeleteAllAsync(KeyRange.Prefix("piece/"))).Deleted);
+
+        Assert.Equal("piece.\npiece0\n", (await Run("scan", "piece", "--keys-only")).Out);
+        Assert.Equal(1, (await Run("del", "piece/", "--prefix", "--in-pieces")).ExitCode);
+    }
+
+    [Theory]
     [InlineData("90s", "{0}", 90)]
     [InlineData("5m", "{0:x16}", 300)]
     [InlineData("2h", "0x{0:x}", 7200)]

@@ -31,19 +31,22 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     public async Task DeleteAsync(HttpContext context, IKeyValueClient client)
     {
         RequestBody body = await RequestReader.ReadAsync(
-            context, RequestFields.None, RequestFields.Key | RequestFields.Prefix, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        DeleteResult result = body.Given switch
+            context, RequestFields.None, RequestFields.Key | RequestFields.Prefix | RequestFields.Limit, limits, limits.BodyBytesMax).ConfigureAwait(false);
+        (DeleteResult result, KeyRange? left) = body.Given switch
         {
-            RequestFields.Key => Counted(await client.DeleteAsync(body.Key, context.RequestAborted).ConfigureAwait(false)),
-            RequestFields.Prefix => await client.DeleteRangeAsync(KeyRange.Prefix(body.Key), context.RequestAborted).ConfigureAwait(false),
-            RequestFields.None => throw Invalid("""key is missing; expected {"key"} or {"prefix"}"""),
+            RequestFields.Key => (Counted(await client.DeleteAsync(body.Key, context.RequestAborted).ConfigureAwait(false)), default(KeyRange?)),
+            RequestFields.Prefix => (await client.DeleteRangeAsync(KeyRange.Prefix(body.Key), context.RequestAborted).ConfigureAwait(false), default(KeyRange?)),
+            RequestFields.Prefix | RequestFields.Limit => await RangeDeletion.FirstAsync(client, KeyRange.Prefix(body.Key), body.Limit, context.RequestAborted),
+            RequestFields.None or RequestFields.Limit => throw Invalid("""key is missing; expected {"key"} or {"prefix"}"""),
+            RequestFields.Key | RequestFields.Limit => throw Invalid("limit goes with prefix"),
             _ => throw Invalid("give key or prefix, not both"),
         };
-        await ApiResponse.WriteAsync(context, result, static (json, result) =>
+        await ApiResponse.WriteAsync(context, (result, more: body.Has(RequestFields.Limit) ? left is not null : default(bool?)), static (json, answer) =>
         {
-            json.WriteBoolean("succeeded"u8, result.Deleted > 0);
-            json.WriteNumber("revision"u8, result.Revision);
-            json.WriteNumber("deleted"u8, result.Deleted);
+            json.WriteBoolean("succeeded"u8, answer.result.Deleted > 0);
+            json.WriteNumber("revision"u8, answer.result.Revision);
+            json.WriteNumber("deleted"u8, answer.result.Deleted);
+            if (answer.more is { } more) json.WriteBoolean("more"u8, more);
         }).ConfigureAwait(false);
 
         static DeleteResult Counted(ConditionalResult one) => new(one.Succeeded ? 1 : 0, one.Revision);

@@ -28,6 +28,7 @@ internal enum RequestFields
     Id = 8192,
     Prefix = 16384,
     Revision = 32768,
+    Limit = 65536,
 }
 
 /// <summary>What a body said. Only the fields that were <see cref="Given"/> mean anything.</summary>
@@ -54,6 +55,8 @@ internal sealed class RequestBody
 
     /// <summary>The id of a lease; 0: none.</summary>
     public long Lease { get; set; }
+
+    public int Limit { get; set; }
 
     public TimeSpan? TimeToLive { get; set; }
 

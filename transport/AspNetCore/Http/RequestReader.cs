@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using System.Text.Unicode;
+using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
 
@@ -35,6 +36,7 @@ internal static class RequestReader
         (RequestFields.Remove, "remove"),
         (RequestFields.Name, "name"),
         (RequestFields.Index, "index"),
+        (RequestFields.Limit, "limit"),
     ];
 
     /// <exception cref="ApiException">The body is not what the request needs; nothing was done.</exception>
@@ -192,6 +194,11 @@ internal static class RequestReader
                 body.Index = reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out long index) && index > 0
                     ? index
                     : throw Invalid($"{name} must be the number of an entry, from 1");
+                break;
+            case RequestFields.Limit:
+                body.Limit = reader.TokenType == JsonTokenType.Number && reader.TryGetInt32(out int limit) && limit is > 0 and <= StoreLimits.PageEntriesMax
+                    ? limit
+                    : throw Invalid($"limit must be a number from 1 to {StoreLimits.PageEntriesMax}");
                 break;
             case RequestFields.NodeIds:
                 body.NodeIds = NodeNumbers(ref reader, field);

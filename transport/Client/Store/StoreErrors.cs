@@ -16,7 +16,8 @@ internal static class StoreErrors
         StoreStatus.QuotaExceeded => QuotaExceeded(),
         StoreStatus.TooManyKeys => new InvalidRequestException(
             $"Nothing was done: one request may compare and delete {StoreLimits.KeysPerRevisionMax} keys, and compare or keep {StoreLimits.StoredBytesMax >> 20} MiB "
-            + $"of values; one lease may have {StoreLimits.KeysPerRevisionMax} keys. Use narrower ranges, or more leases.",
+            + $"of values; one lease may have {StoreLimits.KeysPerRevisionMax} keys. Use more leases, or delete in pieces: read some keys with a limit, "
+            + "and delete up to the last. DeleteAllAsync and 'dengine delete --prefix --in-pieces' do that.",
             ErrorCodes.TooLarge),
         StoreStatus.TooManyLeases => new OverloadedException($"The store has {StoreLimits.LeasesMax} leases, and grants no more until some have ended."),
         StoreStatus.UpgradeRequired => UpgradeRequired(),

@@ -10,7 +10,7 @@ namespace DEngine.Server.CommandLine;
 /// <summary>What the commands send.</summary>
 internal sealed record WriteRequest(string Key, byte[] Value, double? TtlSecs, string? Lease, string Encoding = "base64");
 
-internal sealed record DeleteRequest(string? Key = null, string? Prefix = null);
+internal sealed record DeleteRequest(string? Key = null, string? Prefix = null, int? Limit = null);
 
 internal sealed record CompactRequest(long Revision);
 

@@ -1,15 +1,19 @@
 using System.CommandLine;
+using System.Net;
 using System.Text.Json;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
 internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal)
 {
+    private const int PieceKeys = 10_000;
+
     private readonly Argument<string> _key = new("KEY") { Description = "The key" };
     private readonly Option<bool> _prefix = new("--prefix") { Description = "All keys that begin with KEY, in one revision" };
+    private readonly Option<bool> _inPieces = new("--in-pieces") { Description = "With --prefix: any number of keys, in many revisions. If it fails, give it again" };
 
     protected override Command Define() =>
-        new("delete", "Delete a key; exit code 1 when there was none") { Arguments = { _key }, Options = { _prefix }, Aliases = { "del" } };
+        new("delete", "Delete a key; exit code 1 when there was none") { Arguments = { _key }, Options = { _prefix, _inPieces }, Aliases = { "del" } };
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -22,7 +26,11 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
             throw new CommandFailedException(
                 ExitCode.WrongUse, """an empty prefix would delete every key; if that is meant, give 'dengine txn' {"success":[{"delete":{"prefix":""}}]}""");
         }
-        return cluster.PostAsync("/delete", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.DeleteRequest), cancellationToken);
+        if (!parsed.GetValue(_inPieces))
+            return SendAsync(cluster, request, cancellationToken);
+        return request.Prefix is not null
+            ? DeletePiecesAsync(cluster, request with { Limit = PieceKeys }, cancellationToken)
+            : throw new CommandFailedException(ExitCode.WrongUse, "delete: --in-pieces goes with --prefix");
     }
 
     protected override int Show(ParseResult parsed, byte[] body)
@@ -35,4 +43,31 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
     }
 
     protected override int Judge(byte[] body) => SwapCommand.JudgeAnswer(body);
+
+    private static Task<ClusterReply> SendAsync(ClusterClient cluster, DeleteRequest request, CancellationToken cancellationToken) =>
+        cluster.PostAsync("/delete", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.DeleteRequest), cancellationToken);
+
+    /// <returns>One answer for all pieces, or the first refusal.</returns>
+    private async Task<ClusterReply> DeletePiecesAsync(ClusterClient cluster, DeleteRequest request, CancellationToken cancellationToken)
+    {
+        (long deleted, bool isDone) = (0, false);
+        try
+        {
+            while (true)
+            {
+                ClusterReply reply = await SendAsync(cluster, request, cancellationToken).ConfigureAwait(false);
+                if (reply.Status != HttpStatusCode.OK)
+                    return reply;
+                ConditionalAnswer piece = JsonSerializer.Deserialize(reply.Body, ApiJson.Default.ConditionalAnswer)!;
+                (deleted, isDone) = (deleted + piece.Deleted, piece.More != true);
+                if (isDone)
+                    return reply with { Body = JsonSerializer.SerializeToUtf8Bytes(new(deleted > 0, piece.Revision, deleted), ApiJson.Default.ConditionalAnswer) };
+            }
+        }
+        finally
+        {
+            if (!isDone && deleted > 0)
+                Terminal.Warn($"{deleted} keys are deleted, and more are left; what follows is about the next piece");
+        }
+    }
 }

@@ -3,7 +3,7 @@ namespace DEngine.Server.CommandLine.KeyValue;
 /// <summary>What the commands read of the HTTP API's answers about keys.</summary>
 internal sealed record PutAnswer(long Revision);
 
-internal sealed record ConditionalAnswer(bool Succeeded, long Revision, long Deleted);
+internal sealed record ConditionalAnswer(bool Succeeded, long Revision, long Deleted, bool? More = null);
 
 internal sealed record CompactAnswer(long CompactRevision);
 

@@ -1,0 +1,35 @@
+using DEngine.Protocol.KeyValue;
+using DEngine.Threads;
+
+namespace DEngine.Store;
+
+/// <summary>Deletes a range in pieces. A read finds where a piece ends, so the command is one that every release applies.</summary>
+internal static class RangeDeletion
+{
+    public static async Call<DeleteResult> AllAsync(IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        for (long deleted = 0; ;)
+        {
+            (DeleteResult piece, KeyRange? rest) = await FirstAsync(client, keys, StoreLimits.PageEntriesMax, cancellationToken);
+            deleted += piece.Deleted;
+            if (rest is null) return piece with { Deleted = deleted };
+            keys = rest.Value;
+        }
+    }
+
+    /// <summary>Deletes the first keys of a range, and any that are put among them after they were read.</summary>
+    /// <returns>With the range behind them; null: it was empty.</returns>
+    public static async Call<(DeleteResult Piece, KeyRange? Left)> FirstAsync(IKeyValueClient client, KeyRange keys, int limit, CancellationToken cancellationToken)
+    {
+        RangeOptions first = new() { KeysOnly = true, Limit = limit, Consistency = Consistency.Linearizable };
+        RangeResult page = await Call.Of(client.GetRangeAsync(keys, first, cancellationToken));
+        if (page.Entries is not [.., var last]) return (new DeleteResult(0, page.Revision), null);
+
+        // The key just behind the last could be longer than a key may be.
+        TxnOperation lastOne = Txn.Delete(KeyRange.Key(last.Key));
+        Txn piece = page.Entries.Count == 1 ? Txn.Do(lastOne) : Txn.Do(Txn.Delete(KeyRange.Between(page.Entries[0].Key, last.Key)), lastOne);
+        TxnResult done = await Call.Of(client.CommitAsync(piece, null, cancellationToken));
+        return (new DeleteResult(done.Responses.Sum(static response => response.Deleted), done.Revision), page.More ? keys.Behind(last.Key, descending: false) : default(KeyRange?));
+    }
+}
