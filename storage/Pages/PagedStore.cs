@@ -94,6 +94,8 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
         return read(_published.Hold(), argument);
     }
 
+    public IDisposable Pin() => _files.Eras.Pin();
+
     public TResult ReadChanges<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read)
     {
         using IDisposable pin = _files.Eras.Pin();

@@ -30,6 +30,10 @@ internal interface IStore
     /// <exception cref="IOException">A value is on a disk and cannot be read.</exception>
     TResult Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read);
 
+    /// <summary>Until it is disposed of, once, the values of every state that is read from now on can be loaded after the read. Any thread.</summary>
+    /// <returns>Null: this store cannot promise that, or its records hold their values.</returns>
+    IDisposable? Pin() => null;
+
     /// <summary><see cref="Read"/> for a caller that never looks at the trees, which spares the writer its copies.</summary>
     TResult ReadChanges<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read) => Read(argument, read);
 }

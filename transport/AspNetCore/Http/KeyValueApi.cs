@@ -99,12 +99,28 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
             return;
         }
 
-        KeyValueEntry? found = await ((EngineClient)client).GetShortAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
+        for (int attempt = 0; attempt < CurrentRead.AttemptsMax; attempt++)
+        {
+            KeyValueEntry? found = await ((EngineClient)client).GetShortAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
 
-        // Without history, the value could not be found again after a put.
-        if (found is { Key.IsEmpty: true } && !Service.HasHistory)
-            found = await client.GetAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
-        await WriteEntryAsync(context, found, found is { Key.IsEmpty: true } unread ? StoredPage.Of(Service, key, unread.Revision) : null, wantsBase64).ConfigureAwait(false);
+            // Without history, the value could not be found again after a put.
+            if (found is { Key.IsEmpty: true } && !Service.HasHistory)
+                found = await client.GetAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
+            StoredPage? stored;
+            try
+            {
+                stored = found is { Key.IsEmpty: true } unread ? StoredPage.Of(Service, key, unread.Revision, limits.Room) : null;
+            }
+            catch (RevisionCompactedException)
+            {
+                continue;
+            }
+
+            await WriteEntryAsync(context, found, stored, wantsBase64).ConfigureAwait(false);
+            return;
+        }
+
+        throw CurrentRead.Overtaken();
     }
 
     public async Task ScanAsync(HttpContext context, IKeyValueClient client)
@@ -159,7 +175,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     private async Task GetAtAsync(HttpContext context, IKeyValueClient client, byte[] key, RangeOptions options, bool wantsBase64)
     {
         RangeResult page = await StoreCalls.Of(client).GetRangeAsync(key, options, leavesLongUnread: true, context.RequestAborted).ConfigureAwait(false);
-        StoredPage? stored = page.IsUnread ? StoredPage.Of(Service, key, page.Revision) : null;
+        StoredPage? stored = page.IsUnread ? StoredPage.Of(Service, key, page.Revision, limits.Room) : null;
         await WriteEntryAsync(context, page.Entries is [var entry] ? entry : null, stored, wantsBase64).ConfigureAwait(false);
     }
 

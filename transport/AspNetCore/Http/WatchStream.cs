@@ -68,6 +68,8 @@ internal sealed class WatchStream(
 
     private async ValueTask WriteAsync(WatchBatch batch)
     {
+        // First, so that a compaction is told as an error between two events.
+        StoredPage? stored = batch.Unread is { } unread ? StoredPage.Of(new EventList(engine.Service, batch.Revision, unread), limits.Room) : null;
         if (!_isInsideEvent)
         {
             _isInsideEvent = true;
@@ -76,18 +78,14 @@ internal sealed class WatchStream(
             Json.WriteNumber("revision"u8, batch.Revision);
             Json.WriteStartArray("events"u8);
         }
-        else if (batch.Unread is not null)
+        else if (stored is not null)
         {
             Json.Flush();
             context.Response.BodyWriter.Write(_format.Separator);
         }
 
-        if (batch.Unread is { } unread)
-        {
-            StoredPage events = new(new EventList(engine.Service, batch.Revision, unread), new ListPart(unread.Count, Bytes: 0, More: false, LastKey: null));
-            await _answer.WriteItemsAsync(events, limits.Room, _format).ConfigureAwait(false);
-        }
-
+        if (stored is not null)
+            await _answer.WriteItemsAsync(stored, limits.Room, _format).ConfigureAwait(false);
         foreach (KeyEvent change in batch.Events)
             _format.Write(Json, change);
         if (batch.More)

@@ -61,7 +61,7 @@ internal sealed class LongJson
 
     /// <summary>With the commas between its items.</summary>
     private static long BytesOf(LongAnswer.StoredField stored) =>
-        stored.List.Measure(new Format(stored.Item, isExact: true).BytesOf, stored.Part.Count).Bytes + stored.Part.Count - 1;
+        stored.List.Measure(new Format(stored.Item, isExact: true).BytesOf, keeper: null, stored.Part.Count).Bytes + stored.Part.Count - 1;
 
     private async Task WriteAsync(AnswerOutput output, bool isExact)
     {

@@ -41,7 +41,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
             return;
         }
 
-        RangeList list = RangeList.Of(call.Engine.Service, query with { Options = query.Options with { Revision = page.Revision } }, node.Limits.Room);
+        RangeList list = RangeList.Of(call.Engine.Service, query with { Options = query.Options with { Revision = page.Revision } }, node.Limits.Room, context.CancellationToken);
         for (long sent = 0, limit = Requests.LimitOf(request); ;)
         {
             (LongAnswer lists, RangeResponse chunk) = (new(node.Limits.Room), new());

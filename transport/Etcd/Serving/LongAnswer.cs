@@ -50,7 +50,7 @@ internal sealed class LongAnswer(AnswerRoom room)
     /// <exception cref="RevisionCompactedException">The list's revision is gone.</exception>
     public ListPart Add(IMessage owner, int field, ItemMessage item, StoredList list, long countMax = long.MaxValue, long bytesMax = long.MaxValue)
     {
-        ListPart part = list.Measure(outline => ItemMessage.BytesSize(item.SizeOf(outline)), countMax, bytesMax);
+        ListPart part = list.Measure(outline => ItemMessage.BytesSize(item.SizeOf(outline)), room, countMax, bytesMax);
         if (part.Count > 0) _byOwner.Add(owner, new StoredField(field, item, list, part));
         return part;
     }

@@ -58,7 +58,7 @@ internal static class LongProto
     public static Task WriteEachAsync(StoredList list, ItemMessage item, AnswerRoom room, HttpContext context, CancellationToken cancellationToken)
     {
         MessageFormat format = new(item);
-        ListPart part = list.Measure(format.BytesOf);
+        ListPart part = list.Measure(format.BytesOf, room);
         return LongAnswer.ResetOnFailureAsync(context, async () =>
         {
             AnswerOutput output = new(context.Response.BodyWriter, room, cancellationToken);

@@ -65,7 +65,9 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
                 {
                     // A native client's socket may complete a write on the loop's thread.
                     if (Poller.IsOnLoop) await Task.Yield();
-                    share = await room.TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
+                    share = share is null
+                        ? await room.TakeAsync(bytes, cancellationToken).ConfigureAwait(false)
+                        : await room.TakeAgainAsync(bytes, cancellationToken).ConfigureAwait(false);
                     isComplete = WritePiece(share.Keep(encode()), ref sent);
                 }
 

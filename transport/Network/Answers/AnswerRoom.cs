@@ -24,9 +24,16 @@ internal sealed class AnswerRoom(long bytesMax)
 
     private readonly Lock _gate = new();
     private readonly SemaphoreSlim _line = new(1);
+
+    /// <summary>Lets one at a time into the line of those whose share was taken back, so that slow clients do not stand before others.</summary>
+    private readonly SemaphoreSlim _lineOfSlow = new(1);
     private readonly LinkedList<Share> _oldestFirst = [];
     private long _heldBytes;
+    private long _keptBytes;
     private int _untakenPieces;
+
+    /// <summary>For <see cref="KeptItems"/>, which have as much again as the shares.</summary>
+    public long KeepableBytes => bytesMax - Volatile.Read(ref _keptBytes);
 
     /// <summary>What an answer hands to its connection at a time. That cannot be taken back, so pieces are small while many wait for their clients.</summary>
     public int PieceBytes => (long)Volatile.Read(ref _untakenPieces) * PieceBytesMax < bytesMax / 4 ? PieceBytesMax : PieceBytesMin;
@@ -34,6 +41,15 @@ internal sealed class AnswerRoom(long bytesMax)
     public void OnPieceSent() => Interlocked.Increment(ref _untakenPieces);
 
     public void OnPieceTaken() => Interlocked.Decrement(ref _untakenPieces);
+
+    public bool TryKeep(long bytes)
+    {
+        if (Interlocked.Add(ref _keptBytes, bytes) <= bytesMax) return true;
+        Unkeep(bytes);
+        return false;
+    }
+
+    public void Unkeep(long bytes) => Interlocked.Add(ref _keptBytes, -bytes);
 
     /// <summary>Takes room at once.</summary>
     public Share Take(long bytes) => TryTake(bytes, TimeSpan.Zero)!;
@@ -54,6 +70,21 @@ internal sealed class AnswerRoom(long bytesMax)
         finally
         {
             _line.Release();
+        }
+    }
+
+    /// <summary><see cref="TakeAsync"/> for an answer whose client was too slow for its turn.</summary>
+    public async ValueTask<Share> TakeAgainAsync(long bytes, CancellationToken cancellationToken)
+    {
+        if (bytes <= ShortBytesMax) return Take(bytes);
+        await _lineOfSlow.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            _lineOfSlow.Release();
         }
     }
 

@@ -16,8 +16,8 @@ internal class RangeList(StoreService service, RangeQuery query) : StoredList(se
     protected override bool FillsCache => query.Keys.IsSingleKey;
 
     /// <summary>The list in the order that the query asks for.</summary>
-    public static RangeList Of(StoreService service, RangeQuery query, AnswerRoom room) =>
-        query.Options.OrderBy == RangeOrder.Key || query.Keys.IsSingleKey ? new RangeList(service, query) : new SortedRangeList(service, query, room);
+    public static RangeList Of(StoreService service, RangeQuery query, AnswerRoom room, CancellationToken cancellationToken) =>
+        query.Options.OrderBy == RangeOrder.Key || query.Keys.IsSingleKey ? new RangeList(service, query) : new SortedRangeList(service, query, room, cancellationToken);
 
     protected override IEnumerable<Item> Items(PublishedRoot root) => PassedKey is not null && query.Keys.IsSingleKey
         ? []

@@ -42,7 +42,7 @@ internal sealed class RereadableAnswer(StoreService service, AnswerRoom room, St
     private List<KeyValueEntry> Read(Source source)
     {
         if (source.Count == 0) return [];
-        RangeList list = RangeList.Of(service, source.Query, room);
+        RangeList list = RangeList.Of(service, source.Query, room, CancellationToken.None);
         List<KeyEvent> items = new(source.Count);
         _ = list.Peek(static _ => 0, source.Count, long.MaxValue, items);
         return list.PeekedKey.SequenceEqual(source.LastKey) ? items.ConvertAll(static item => item.Entry) : throw list.Overtaken();

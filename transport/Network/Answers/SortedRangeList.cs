@@ -6,10 +6,10 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Network.Answers;
 
 /// <summary>
-/// A range in another order than that of its keys. One walk over the range finds a window of the next keys, which is kept as long as the room allows. An item's
-/// position is its number in the list, from 1.
+/// A range in another order than that of its keys. Items that are kept are sorted once. Else one walk over the range finds a window of the next keys, which is
+/// kept as long as the room allows. An item's position is its number in the list, from 1.
 /// </summary>
-internal sealed class SortedRangeList(StoreService service, RangeQuery query, AnswerRoom room) : RangeList(service, query)
+internal sealed class SortedRangeList(StoreService service, RangeQuery query, AnswerRoom room, CancellationToken cancellationToken) : RangeList(service, query)
 {
     private const int WindowBytesMax = 1 << 20;
 
@@ -21,6 +21,13 @@ internal sealed class SortedRangeList(StoreService service, RangeQuery query, An
 
     protected override IEnumerable<Item>? UnorderedItems(PublishedRoot root) =>
         PassedKey is null ? Passing(root, Query.Keys).Select(static record => new Item(record)) : null;
+
+    protected override void Order(PublishedRoot root, List<Item> items)
+    {
+        // Unlike a sort, a heap lets a comparison's exception through.
+        PriorityQueue<Item, KeyValueRecord> heap = new(items.Select(static item => (item, item.Record)), Comparer<KeyValueRecord>.Create((left, right) => Compare(root, left, right)));
+        for (int i = 0; i < items.Count; i++) items[i] = heap.Dequeue() with { Position = i + 1 };
+    }
 
     protected override IEnumerable<Item> Items(PublishedRoot root)
     {
@@ -73,6 +80,7 @@ internal sealed class SortedRangeList(StoreService service, RangeQuery query, An
     /// <summary>Of equal entries the lower key comes first, in both directions.</summary>
     private int Compare(PublishedRoot root, KeyValueRecord left, KeyValueRecord right)
     {
+        cancellationToken.ThrowIfCancellationRequested();
         int order = Query.Options.OrderBy switch
         {
             RangeOrder.Version => left.Version.CompareTo(right.Version),

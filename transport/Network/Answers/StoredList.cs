@@ -12,19 +12,25 @@ namespace DEngine.Network.Answers;
 internal readonly record struct ListPart(long Count, long Bytes, bool More, byte[]? LastKey);
 
 /// <summary>
-/// The entries or events of a long answer, which stay in the store until they are sent. Between two calls it holds a position, and no state or value, so a
-/// reader that stops costs nothing. It checks no rights: its caller has been answered for the same keys and revision. One thread at a time, off the loop.
+/// The entries or events of a long answer, which stay in the store until they are sent. Between two calls it holds a position and, if there is room, its
+/// <see cref="KeptItems"/>. It checks no rights: its caller has been answered for the same keys and revision. One thread at a time, off the loop.
 /// </summary>
 /// <remarks>
-/// <see cref="Measure"/> needs the revision. <see cref="Peek"/> goes on after its compaction, which can only hide items, and only those whose keys have changed.
-/// So a part is complete if it has the count and the last key that were measured.
+/// <see cref="Measure"/> needs the revision. <see cref="Peek"/> goes on after its compaction, which can only hide items that are not kept, and whose keys have
+/// changed. So a part is complete if it has the count and the last key that were measured.
 /// </remarks>
 internal abstract class StoredList(StoreService service, long revision)
 {
     private (byte[]? Key, int Position, long Count) _peeked;
 
+    /// <summary>With the number of items that were passed before them, and behind them.</summary>
+    private (KeptItems Items, long First, long End)? _kept;
+
     /// <summary>Of the last item that was peeked at.</summary>
     public ReadOnlySpan<byte> PeekedKey => _peeked.Key;
+
+    /// <summary>It is one version, which is found also if its revision is compacted, as long as the store has it.</summary>
+    public bool IsOneVersion { get; init; }
 
     protected long Revision => revision;
 
@@ -45,40 +51,70 @@ internal abstract class StoredList(StoreService service, long revision)
     protected virtual bool FillsCache => false;
 
     /// <summary>Weighs the next items without reading a value. The first always counts.</summary>
+    /// <param name="bytesOf">The measure.</param>
+    /// <param name="keeper">Where these items are kept until they are sent; null: nowhere.</param>
+    /// <param name="countMax">Most items.</param>
+    /// <param name="bytesMax">Most bytes.</param>
     /// <exception cref="RevisionCompactedException">The revision is gone.</exception>
-    public ListPart Measure(Func<ItemOutline, long> bytesOf, long countMax = long.MaxValue, long bytesMax = long.MaxValue) => Read(root =>
+    public ListPart Measure(Func<ItemOutline, long> bytesOf, AnswerRoom? keeper, long countMax = long.MaxValue, long bytesMax = long.MaxValue)
     {
-        if (!root.Header.HasHistory) throw StoreErrors.UpgradeRequired();
-        if (revision < root.Header.CompactRevision) throw Overtaken(root);
-        if (UnorderedItems(root) is { } unordered && Sum(root, unordered, bytesOf, countMax, bytesMax) is { More: false } whole) return whole;
-        return Sum(root, Items(root), bytesOf, countMax, bytesMax);
-    });
+        KeptItems? kept = keeper is null ? null : new KeptItems(keeper, Guarded(static store => store.Pin()));
+        try
+        {
+            return Read(root =>
+            {
+                if (!root.Header.HasHistory) throw StoreErrors.UpgradeRequired();
+                if (revision < root.Header.CompactRevision && !IsOneVersion) throw Overtaken(root);
+                ListPart part = SumUnordered(root, bytesOf, kept, countMax, bytesMax) ?? Sum(root.Values, Items(root), bytesOf, kept, countMax, bytesMax);
+                if (IsOneVersion && part.Count == 0) throw Overtaken(root);
+                if (kept?.Begin(root.Values) != true) return part;
+                _kept?.Items.Dispose();
+                (_kept, kept) = ((kept, PassedCount, PassedCount + part.Count), null);
+                return part;
+            });
+        }
+        finally
+        {
+            kept?.Dispose();
+        }
+    }
 
     /// <summary>Reads as many of the next items as fit, of which there must be one or more. It stays where it is.</summary>
     /// <returns>Their bytes; if none fits, those of the first.</returns>
     /// <exception cref="RevisionCompactedException">A compaction has taken an item.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
-    public long Peek(Func<ItemOutline, long> bytesOf, long countMax, long bytesMax, List<KeyEvent> output) => Read(root =>
+    public long Peek(Func<ItemOutline, long> bytesOf, long countMax, long bytesMax, List<KeyEvent> output)
     {
-        (long bytes, Item last) = (0, default);
-        using IEnumerator<Item> items = Items(root).GetEnumerator();
-        while (output.Count < countMax)
-        {
-            if (!items.MoveNext()) throw Overtaken(root);
-            long next = bytesOf(OutlineOf(root, items.Current));
-            if (bytes + next > bytesMax && output.Count == 0) return next;
-            if (bytes + next > bytesMax) break;
-            (bytes, last) = (bytes + next, items.Current);
-            output.Add(EventOf(last, record => HasValues && !record.IsTombstone ? Load(root, record).ToEntry() : record.ToEntry(withValue: false)));
-        }
+        return Guarded(_ => _kept?.Items.TryRead((int)(PassedCount - _kept.Value.First), Take)) ?? Read(root => Take(root.Values, Items(root)));
 
-        // A copy, because a key shares its array with its value.
-        _peeked = (last.Record.KeyBytes.ToArray(), last.Position, PassedCount + output.Count);
-        return bytes;
-    });
+        long Take(IValueReader values, IEnumerable<Item> source)
+        {
+            (long bytes, Item last) = (0, default);
+            using IEnumerator<Item> items = source.GetEnumerator();
+            while (output.Count < countMax)
+            {
+                if (!items.MoveNext()) throw Overtaken();
+                long next = bytesOf(OutlineOf(values, items.Current));
+                if (bytes + next > bytesMax && output.Count == 0) return next;
+                if (bytes + next > bytesMax) break;
+                (bytes, last) = (bytes + next, items.Current);
+                output.Add(EventOf(last, record => HasValues && !record.IsTombstone ? Load(values, record).ToEntry() : record.ToEntry(withValue: false)));
+            }
+
+            // A copy, because a key shares its array with its value.
+            _peeked = (last.Record.KeyBytes.ToArray(), last.Position, PassedCount + output.Count);
+            return bytes;
+        }
+    }
 
     /// <summary>Moves behind what was peeked at last.</summary>
-    public void Pass() => (PassedKey, PassedPosition, PassedCount) = _peeked;
+    public void Pass()
+    {
+        (PassedKey, PassedPosition, PassedCount) = _peeked;
+        if (_kept is not { } kept || PassedCount < kept.End) return;
+        kept.Items.Dispose();
+        _kept = null;
+    }
 
     /// <summary>For a caller that has found another item than it expected.</summary>
     public RevisionCompactedException Overtaken() => Read(Overtaken);
@@ -91,45 +127,57 @@ internal abstract class StoredList(StoreService service, long revision)
     /// <summary>The same items in an order that costs less; null: there is none.</summary>
     protected virtual IEnumerable<Item>? UnorderedItems(PublishedRoot root) => null;
 
+    /// <summary>Puts all of <see cref="UnorderedItems"/> into the order of <see cref="Items"/>, with their positions.</summary>
+    protected virtual void Order(PublishedRoot root, List<Item> items)
+    {
+    }
+
     private static KeyEvent EventOf(Item item, Func<KeyValueRecord, KeyValueEntry> entryOf) =>
         new(item.Record.IsTombstone ? KeyEventType.Delete : KeyEventType.Put, entryOf(item.Record), item.Replaced is null ? null : entryOf(item.Replaced));
 
-    private KeyValueRecord Load(PublishedRoot root, KeyValueRecord record) => FillsCache ? root.Values.Load(record) : root.Values.LoadOnce(record);
+    private KeyValueRecord Load(IValueReader values, KeyValueRecord record) => FillsCache ? values.Load(record) : values.LoadOnce(record);
 
-    private ItemOutline OutlineOf(PublishedRoot root, Item item) => new(
+    private ItemOutline OutlineOf(IValueReader values, Item item) => new(
         EventOf(item, static record => record.ToEntry(withValue: false)),
-        HasValues && !item.Record.IsTombstone ? root.Values.LengthOf(item.Record) : 0,
-        item.Replaced is null ? 0 : root.Values.LengthOf(item.Replaced));
+        HasValues && !item.Record.IsTombstone ? values.LengthOf(item.Record) : 0,
+        item.Replaced is null ? 0 : values.LengthOf(item.Replaced));
 
-    private ListPart Sum(PublishedRoot root, IEnumerable<Item> items, Func<ItemOutline, long> bytesOf, long countMax, long bytesMax)
+    /// <returns>Null: a limit cuts the list, so its order counts.</returns>
+    private ListPart? SumUnordered(PublishedRoot root, Func<ItemOutline, long> bytesOf, KeptItems? kept, long countMax, long bytesMax)
+    {
+        if (UnorderedItems(root) is not { } unordered) return null;
+        ListPart whole = Sum(root.Values, unordered, bytesOf, kept, countMax, bytesMax);
+        if (whole.More) kept?.Clear();
+        else if (kept?.Items is { } items) Order(root, items);
+        return whole.More ? null : whole;
+    }
+
+    private ListPart Sum(IValueReader values, IEnumerable<Item> items, Func<ItemOutline, long> bytesOf, KeptItems? kept, long countMax, long bytesMax)
     {
         (long count, long bytes, Item last) = (0, 0, default);
         foreach (Item item in items)
         {
-            long next = bytesOf(OutlineOf(root, item));
+            long next = bytesOf(OutlineOf(values, item));
             if (count == countMax || (count > 0 && bytes + next > bytesMax)) return new ListPart(count, bytes, More: true, last.Record.KeyBytes.ToArray());
             (count, bytes, last) = (count + 1, bytes + next, item);
+            kept?.Add(values, item);
         }
 
         return new ListPart(count, bytes, More: false, LastKey: null);
     }
 
-    private T Read<T>(Func<PublishedRoot, T> read)
+    private T Read<T>(Func<PublishedRoot, T> read) =>
+        Guarded(store => NeedsTrees ? store.Read(read, static (root, run) => run(root)) : store.ReadChanges(read, static (root, run) => run(root)));
+
+    private T Guarded<T>(Func<IStore, T> use)
     {
         try
         {
-            IStore store = service.Store ?? throw RequestErrors.NoStore();
-            return NeedsTrees ? store.Read(read, static (root, run) => run(root)) : store.ReadChanges(read, static (root, run) => run(root));
+            return use(service.Store ?? throw RequestErrors.NoStore());
         }
         catch (ObjectDisposedException)
         {
             throw new NotReadyException(RequestErrors.Stopped);
         }
     }
-
-    /// <summary>One item in one state.</summary>
-    /// <param name="Record">A version, or a tombstone.</param>
-    /// <param name="Replaced">The previous version, if that is to be sent.</param>
-    /// <param name="Position">Tells the list where to go on behind this item, beside its key.</param>
-    protected readonly record struct Item(KeyValueRecord Record, KeyValueRecord? Replaced = null, int Position = 0);
 }

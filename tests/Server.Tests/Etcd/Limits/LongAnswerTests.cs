@@ -140,22 +140,22 @@ public sealed class LongAnswerTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("other", true)]
-    [InlineData("long/8", false)]
-    public async Task A_compaction_fails_a_transfer_only_if_it_takes_an_entry_that_is_still_to_be_sent(string deleted, bool completes)
+    [InlineData("other")]
+    [InlineData("long/8")]
+    public async Task A_compaction_does_not_cut_a_transfer_that_makes_progress(string deleted)
     {
         await FillAsync(30, Megabyte);
         await _node.PutAsync("other", "1");
         RangeRequest range = Prefix("long/");
         range.Limit = 29;
+        RangeResponse before = await _node.Keys.RangeAsync(range, deadline: Deadline);
         using AsyncServerStreamingCall<RangeResponse> reader = BeginRange(_node.Channel, range);
         await reader.ResponseHeadersAsync;
 
         await _node.Engine.Client.DeleteAsync(deleted);
         await _node.Engine.Client.CompactAsync(await _node.PutAsync("last", "1"));
 
-        if (completes) Assert.Equal(29, (await NextAsync(reader.ResponseStream)).Kvs.Count);
-        else await Assert.ThrowsAsync<RpcException>(async () => await reader.ResponseStream.ReadAllAsync().ToListAsync());
+        Assert.Equal(before.Kvs, (await NextAsync(reader.ResponseStream)).Kvs);
     }
 
     [Fact]

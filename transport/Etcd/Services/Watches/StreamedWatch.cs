@@ -151,7 +151,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         WatchResponse response;
         do
         {
-            long count = request.Fragment ? list.Measure(BytesOf, bytesMax: FragmentBytesMax).Count : events.Count;
+            long count = request.Fragment ? list.Measure(BytesOf, keeper: null, bytesMax: FragmentBytesMax).Count : events.Count;
             LongAnswer lists = new(call.Node.Limits.Room);
             response = ResponseOf(revision, []);
             response.Fragment = lists.Add(response, WatchResponse.EventsFieldNumber, ItemMessage.Event, list, count).More;

@@ -1,0 +1,85 @@
+using DEngine.Core.StateMachine.KeyValue;
+
+namespace DEngine.Network.Answers;
+
+/// <summary>One item of a <see cref="StoredList"/> in one state.</summary>
+/// <param name="Record">A version, or a tombstone.</param>
+/// <param name="Replaced">The previous version, if that is to be sent.</param>
+/// <param name="Position">Tells the list where to go on behind this item, beside its key.</param>
+internal readonly record struct Item(KeyValueRecord Record, KeyValueRecord? Replaced = null, int Position = 0);
+
+/// <summary>
+/// The versions of a part that is being sent, which no compaction takes while its client reads. They are given up when the client stops, for they keep dead pages
+/// on the disk; the list then goes by history. Its list's thread, and a timer.
+/// </summary>
+/// <param name="room">Counts them.</param>
+/// <param name="pin">Taken before the state was; null: the store has none.</param>
+internal sealed class KeptItems(AnswerRoom room, IDisposable? pin) : IDisposable
+{
+    /// <summary>An item with the objects of a version that was packed.</summary>
+    private const int ItemBytes = 192;
+
+    private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30), TimeMax = TimeSpan.FromMinutes(10);
+
+    private readonly Lock _gate = new();
+    private readonly long _bytesMax = room.KeepableBytes;
+    private readonly long _madeAt = TimeProvider.System.GetTimestamp();
+    private List<Item>? _items = [];
+    private IValueReader? _values;
+    private ITimer? _timer;
+    private IDisposable? _pin = pin;
+    private long _bytes;
+
+    /// <summary>Before <see cref="Begin"/>. Null: they are too many.</summary>
+    public List<Item>? Items => _items;
+
+    /// <summary>A value that lies on a disk costs no memory.</summary>
+    public void Add(IValueReader values, Item item)
+    {
+        _bytes += BytesOf(item.Record) + (item.Replaced is { } replaced ? BytesOf(replaced) : 0);
+        if (_bytes > _bytesMax || (_pin is null && values is not MemoryValues)) _items = null;
+        _items?.Add(item);
+
+        long BytesOf(KeyValueRecord record) => ItemBytes + record.KeyLength + (_pin is null ? record.ValueLength : 0);
+    }
+
+    public void Clear() => (_items, _bytes) = ([], 0);
+
+    /// <returns>False: they are not kept.</returns>
+    public bool Begin(IValueReader values)
+    {
+        if (_items is not { Count: > 0 } || !room.TryKeep(_bytes)) return false;
+        lock (_gate)
+        {
+            _values = values;
+            using AsyncFlowControl? flow = ExecutionContext.IsFlowSuppressed() ? null : ExecutionContext.SuppressFlow();
+            _timer = TimeProvider.System.CreateTimer(static kept => ((KeptItems)kept!).Dispose(), this, IdleTime, Timeout.InfiniteTimeSpan);
+        }
+
+        return true;
+    }
+
+    /// <summary>Reads the items from one on, which counts as progress.</summary>
+    /// <returns>Null: they have been given up.</returns>
+    public T? TryRead<T>(int first, Func<IValueReader, IEnumerable<Item>, T> read)
+        where T : struct
+    {
+        lock (_gate)
+        {
+            if (_items is null) return null;
+            if (TimeProvider.System.GetElapsedTime(_madeAt) < TimeMax) _ = _timer!.Change(IdleTime, Timeout.InfiniteTimeSpan);
+            return read(_values!, _items.Skip(first));
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            if (_values is not null) room.Unkeep(_bytes);
+            _timer?.Dispose();
+            _pin?.Dispose();
+            (_items, _values, _timer, _pin) = (null, null, null, null);
+        }
+    }
+}
