@@ -61,8 +61,8 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, Func<Mani
             {
                 // Known damage stays known, or a lone node would take a write that it has refused before its restart.
                 if (listed.HasLost && record.HasLongValue) _ = volume.TryVerify(volume.Pages[^1], record, files.Reads);
-                if (record.ModifyRevision < manifest.FirstRevision) Engine.Keys.AdoptBase(record);
-                else if (!Engine.Keys.TryAdoptChange(record)) throw new InvalidDataException("A checkpoint's history deletes a key that it does not have: another version wrote it.");
+                if (!(record.ModifyRevision < manifest.FirstRevision ? Engine.Keys.TryAdoptBase(record) : Engine.Keys.TryAdoptChange(record)))
+                    throw new InvalidDataException("The versions of a key in a checkpoint are out of order: another version wrote it.");
             }
 
             Packer.Step();

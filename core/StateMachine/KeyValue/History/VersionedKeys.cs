@@ -82,7 +82,13 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts) => SetBase(NewRecord(key, value, facts, step: 0, payload: default));
 
     /// <summary>A version that the value store has already, and that is older than history.</summary>
-    public void AdoptBase(KeyValueRecord record) => SetBase(Counted(record, record.Digest()));
+    /// <returns>False: it has met a version of that key, so they are out of order.</returns>
+    public bool TryAdoptBase(KeyValueRecord record)
+    {
+        long before = Live.Count;
+        SetBase(Counted(record, record.Digest()));
+        return Live.Count > before;
+    }
 
     /// <summary>The same for the next change of history. False: it deletes a key that does not exist.</summary>
     public bool TryAdoptChange(KeyValueRecord record)
