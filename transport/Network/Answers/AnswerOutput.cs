@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.IO.Pipelines;
 using DEngine.Runtime.Polling;
 
@@ -71,7 +70,9 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
                     isComplete = WritePiece(share.Keep(encode()), ref sent);
                 }
 
-                if (isComplete == true) return;
+                if (isComplete != true) continue;
+                room.Recycle(share!.Bytes);
+                return;
             }
         }
         finally
@@ -119,9 +120,9 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
             List<KeyEvent> items = [];
             _ = list.Peek(format.BytesOf, countMax: 1, bytes, items);
             if (items.Count == 0 || !list.PeekedKey.SequenceEqual(key ??= list.PeekedKey.ToArray())) throw list.Overtaken();
-            ArrayBufferWriter<byte> encoded = new(checked((int)bytes + SlackBytes));
+            ItemBuffer encoded = new(room.ArrayOf(checked((int)bytes + SlackBytes)));
             format.Write(encoded, items[0]);
-            return encoded.WrittenMemory;
+            return encoded.Written;
         });
     }
 

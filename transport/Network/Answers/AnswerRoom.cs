@@ -15,6 +15,9 @@ internal sealed class AnswerRoom(long bytesMax)
     /// <summary>A share up to this size does not wait behind larger ones.</summary>
     private const int ShortBytesMax = 128 << 10;
 
+    /// <summary>JSON's escapes make a text up to six times as long, and its buffer grows by doubling.</summary>
+    private const int SpareFactorMax = 8;
+
     private const int PieceBytesMin = 8 << 10, PieceBytesMax = 64 << 10;
 
     /// <summary>Enough for a client that reads to take a value. Without it, answers that do not fit together would read their values anew for each piece.</summary>
@@ -28,6 +31,9 @@ internal sealed class AnswerRoom(long bytesMax)
     /// <summary>Lets one at a time into the line of those whose share was taken back, so that slow clients do not stand before others.</summary>
     private readonly SemaphoreSlim _lineOfSlow = new(1);
     private readonly LinkedList<Share> _oldestFirst = [];
+
+    /// <summary>The buffer that was sent last. Only a full collection frees a large array, so one for each value would pile up; and this one is freed by it too.</summary>
+    private readonly WeakReference<byte[]?> _spare = new(null);
     private long _heldBytes;
     private long _keptBytes;
     private int _untakenPieces;
@@ -41,6 +47,28 @@ internal sealed class AnswerRoom(long bytesMax)
     public void OnPieceSent() => Interlocked.Increment(ref _untakenPieces);
 
     public void OnPieceTaken() => Interlocked.Decrement(ref _untakenPieces);
+
+    /// <summary>For a share. It is not cleared.</summary>
+    public byte[] ArrayOf(int bytesMin)
+    {
+        lock (_gate)
+        {
+            if (_spare.TryGetTarget(out byte[]? spare) && spare.Length >= bytesMin && spare.Length <= (long)bytesMin * SpareFactorMax)
+            {
+                _spare.SetTarget(null);
+                return spare;
+            }
+        }
+
+        return GC.AllocateUninitializedArray<byte>(bytesMin);
+    }
+
+    /// <summary>Takes back the array of a share whose holder reads it no more.</summary>
+    public void Recycle(ReadOnlyMemory<byte> sent)
+    {
+        if (sent.IsEmpty || !MemoryMarshal.TryGetArray(sent, out ArraySegment<byte> part)) return;
+        lock (_gate) _spare.SetTarget(part.Array);
+    }
 
     public bool TryKeep(long bytes)
     {
