@@ -14,9 +14,11 @@ public sealed class TlsCertificates
 
     /// <summary>Certificates that the application has loaded. It must not dispose of them while they are in use.</summary>
     /// <param name="certificate">With its private key. Null for a client that shows none.</param>
-    /// <param name="authorities">The other side's certificate must come from one of them. Null for a client that trusts those of the operating system.</param>
+    /// <param name="authorities">
+    /// Each of them, a root or not, admits itself and what lies below it. Null for a client that trusts those of the operating system.
+    /// </param>
     /// <param name="intermediates">Between the certificate and its root; they are sent with it.</param>
-    /// <exception cref="ArgumentException">The certificate has no private key, or no authority is a root.</exception>
+    /// <exception cref="ArgumentException">The certificate has no private key, or the authorities are none.</exception>
     public TlsCertificates(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates = null) =>
         _current = new CertificateSet(certificate, authorities, intermediates);
 
@@ -37,7 +39,7 @@ public sealed class TlsCertificates
 
     /// <summary>Uses these certificates from now on, and no files any more.</summary>
     /// <inheritdoc cref="TlsCertificates(X509Certificate2, IEnumerable{X509Certificate2}, IEnumerable{X509Certificate2})"/>
-    /// <exception cref="ArgumentException">The certificate has no private key or no authority is a root; or null takes the place of what was given.</exception>
+    /// <exception cref="ArgumentException">The certificate has no private key or the authorities are none; or null takes the place of what was given.</exception>
     public void Replace(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates = null)
     {
         CertificateSet next = new(certificate, authorities, intermediates);

@@ -64,7 +64,6 @@ public sealed class CertificateFileTests : IDisposable
             ("", node.Certificate, node.Key, "ca is empty"),
             (root + root[..200], node.Certificate, node.Key, "ca is cut off"),
             (root.Remove(100, 8), node.Certificate, node.Key, "ca has a damaged certificate"),
-            (node.Certificate, node.Certificate, node.Key, "ca has no root"),
             (root, node.Key, node.Certificate, "cert has no certificate, only PRIVATE KEY"),
             (root, node.Certificate, node.Certificate, "key has no private key, only CERTIFICATE"),
             (root, node.Certificate, _authority.Root.Key, "key has no RSA or ECDSA key that belongs to the certificate"),

@@ -26,6 +26,9 @@ internal sealed class TlsCluster : IAsyncDisposable
     /// <summary>Changes the settings of a node at its next start.</summary>
     public Action<uint, TlsOptions> Configure { get; set; } = (_, _) => { };
 
+    /// <summary>Otherwise the nodes have only the HTTP API.</summary>
+    public bool ServesEtcdApi { get; init; }
+
     public EmbeddedTestCluster Nodes => _nodes!;
 
     public static CertificateAuthority NewAuthority() => new(Now.AddDays(-400), Now.AddDays(400));
@@ -55,8 +58,14 @@ internal sealed class TlsCluster : IAsyncDisposable
         Trust(Authority);
         Write("client", Issue(Authority, "ada"));
         for (int node = 1; node <= nodes; node++) Write($"n{node}", Issue(Authority, $"first {node}", Loopback));
+        await StartOnFilesAsync(nodes, lastIsWitness);
+    }
+
+    /// <summary>Starts with the files that the test has written: ca.pem, and n1.pem with n1-key.pem for node 1.</summary>
+    public async Task StartOnFilesAsync(int nodes, bool lastIsWitness = false)
+    {
         EngineServices services = new() { LoggerFactory = _loggers, RequestTimeout = RealCluster.Patience };
-        _nodes = await EmbeddedTestCluster.StartAsync(nodes, services.WithHttpApi(), options =>
+        _nodes = await EmbeddedTestCluster.StartAsync(nodes, ServesEtcdApi ? services.WithEtcdApi() : services.WithHttpApi(), options =>
         {
             uint node = options.Cluster.NodeId;
             options.Cluster.InitialCluster[^1].Witness = lastIsWitness;

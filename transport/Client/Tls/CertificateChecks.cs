@@ -41,24 +41,10 @@ internal static class CertificateChecks
         static string[] Meanings(string host) => host is "0.0.0.0" or "::" ? [host, "localhost", "127.0.0.1", "::1"] : [host];
     }
 
-    /// <summary>Why a chain that has been built is not good.</summary>
-    public static string DescribeFailure(X509Certificate2 certificate, X509Chain? chain)
-    {
-        X509ChainStatusFlags flags = chain?.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, (all, status) => all | status.Status) ?? default;
-        if ((flags & (X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid)) != 0)
-            return $"comes from \"{Show(certificate.Issuer)}\", which is not among the trusted authorities";
-        if (chain?.ChainElements.FirstOrDefault(IsOutOfDate)?.Certificate is { } stale)
-        {
-            string when = stale.NotAfter < DateTime.Now ? $"expired on {Show(stale.NotAfter)}" : $"is not valid before {Show(stale.NotBefore)}; compare the clocks";
-            return stale.Equals(certificate) ? when : $"comes from \"{Show(stale.Subject)}\", which {when}";
-        }
-
-        return flags.HasFlag(X509ChainStatusFlags.NotValidForUsage)
-            ? "is not for this use: the extended key usage of a node needs serverAuth and clientAuth, that of a client clientAuth"
-            : $"is not valid ({flags})";
-
-        static bool IsOutOfDate(X509ChainElement element) => element.ChainElementStatus.Any(status => status.Status.HasFlag(X509ChainStatusFlags.NotTimeValid));
-    }
+    public static string? CheckTime(X509Certificate2 certificate) =>
+        certificate.NotAfter.ToUniversalTime() < DateTime.UtcNow ? $"expired on {Show(certificate.NotAfter)}"
+        : certificate.NotBefore.ToUniversalTime() > DateTime.UtcNow ? $"is not valid before {Show(certificate.NotBefore)}; compare the clocks"
+        : null;
 
     /// <summary>A stranger's text, short and on one line.</summary>
     public static string Show(string text) =>

@@ -7,14 +7,18 @@ namespace DEngine.Tls;
 /// <summary>One side's certificate and the authorities that it trusts. Immutable, and never disposed of: a handshake may still use a replaced set.</summary>
 internal sealed class CertificateSet
 {
-    /// <exception cref="ArgumentException">The certificate has no private key, or no authority is a root.</exception>
+    /// <exception cref="ArgumentException">The certificate has no private key, or the authorities are none.</exception>
     public CertificateSet(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates)
     {
         if (certificate is { HasPrivateKey: false }) throw new ArgumentException("The certificate has no private key.", nameof(certificate));
         Authorities = authorities is null ? null : [.. authorities];
-        if (Authorities?.Any(IsRoot) == false) throw new ArgumentException("None of the authorities is a root (self-signed) certificate.", nameof(authorities));
+        if (Authorities is []) throw new ArgumentException("No authority is given.", nameof(authorities));
         Intermediates = [.. intermediates ?? []];
-        Own = certificate is null ? null : SslStreamCertificateContext.Create(certificate, [.. Intermediates, .. Authorities ?? []], offline: true);
+        if (certificate is null) return;
+
+        // Of two authorities with one name the first is sent along, so the one that has signed stands before the others.
+        IEnumerable<X509Certificate2> above = TrustAnchors.FindPath(certificate, Intermediates, Authorities ?? []).Certificates.Skip(1);
+        Own = SslStreamCertificateContext.Create(certificate, [.. Intermediates, .. above, .. Authorities ?? []], offline: true);
     }
 
     /// <summary>Null: this side shows no certificate.</summary>
@@ -32,8 +36,6 @@ internal sealed class CertificateSet
     public static CertificateSet Parse(PemFile? authorities, PemFile? certificate, PemFile? key)
     {
         List<X509Certificate2>? trusted = authorities?.Certificates();
-        if (trusted?.Exists(IsRoot) == false)
-            throw new IOException($"{authorities!.Path} has no root (self-signed) certificate; add that of \"{CertificateChecks.Show(trusted[^1].Issuer)}\"");
         if (certificate is null) return new CertificateSet(null, trusted, null);
 
         List<X509Certificate2> chain = certificate.Certificates();
@@ -47,17 +49,19 @@ internal sealed class CertificateSet
         throw new IOException($"{key.Path} has no RSA or ECDSA key that belongs to the certificate in {certificate.Path}");
     }
 
-    public static bool IsRoot(X509Certificate2 certificate) => certificate.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData);
+    /// <summary>For a handshake, whose validation callback must ask <see cref="CheckShown"/>.</summary>
+    public X509ChainPolicy CreatePolicy() => TrustAnchors.CreatePolicy(Authorities);
 
-    /// <summary>Nothing is downloaded: a stranger's certificate must not make this process fetch a URL.</summary>
-    public X509ChainPolicy CreatePolicy()
-    {
-        X509ChainPolicy policy = new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-        if (Authorities is null) return policy;
-        policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        policy.CustomTrustStore.AddRange(Authorities);
-        return policy;
-    }
+    /// <summary>Why the other side's certificate is not trusted, as a sentence without a subject; null: it is. Its names are the caller's to check.</summary>
+    /// <param name="shown">As the validation callback gets it.</param>
+    /// <param name="chain">The same. Its policy has the intermediates that were sent.</param>
+    /// <param name="errors">The same.</param>
+    /// <param name="usage">The other side's part: <see cref="CertificateChecks.ServerUsage"/> or <see cref="CertificateChecks.ClientUsage"/>.</param>
+    public string? CheckShown(X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, string usage) =>
+        shown is not X509Certificate2 certificate || chain is null ? "is missing"
+        : (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None ? null
+        : Authorities is null ? CertificatePath.Refused(chain, certificate).Problem
+        : TrustAnchors.FindPath(certificate, chain.ChainPolicy.ExtraStore, Authorities, usage).Problem;
 
     /// <summary>Null: the key is another certificate's.</summary>
     private static X509Certificate2? WithKey(X509Certificate2 certificate, string key)

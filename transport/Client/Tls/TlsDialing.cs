@@ -43,7 +43,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
                 RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
                 {
                     isAnswered = true;
-                    problem = Check(shown as X509Certificate2, chain, errors, host);
+                    problem = set.CheckShown(shown, chain, errors, CertificateChecks.ServerUsage) ?? CheckIdentity((X509Certificate2)shown!, host);
                     return problem is null;
                 },
             }, cancellationToken).ConfigureAwait(false);
@@ -61,8 +61,6 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
     }
 
     /// <summary>The name is checked here, because a wildcard address stands for several.</summary>
-    private string? Check(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, string host) =>
-        certificate is null ? "is missing"
-        : (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) != 0 ? CertificateChecks.DescribeFailure(certificate, chain)
-        : CertificateChecks.CheckHosts(certificate, host) ?? (IsNode ? CertificateChecks.CheckMark(certificate) : null);
+    private string? CheckIdentity(X509Certificate2 certificate, string host) =>
+        CertificateChecks.CheckHosts(certificate, host) ?? (IsNode ? CertificateChecks.CheckMark(certificate) : null);
 }

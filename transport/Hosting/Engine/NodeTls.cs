@@ -99,11 +99,9 @@ internal sealed partial class NodeTls
 
     private string? CheckChain(CertificateSet set, X509Certificate2 own)
     {
-        using X509Chain chain = new() { ChainPolicy = set.CreatePolicy() };
-        chain.ChainPolicy.ExtraStore.AddRange(set.Intermediates);
-        bool isGood = chain.Build(own);
-        _authority = chain.ChainElements.Skip(1).Select(element => element.Certificate).MinBy(certificate => certificate.NotAfter);
-        return isGood ? null : CertificateChecks.DescribeFailure(own, chain);
+        CertificatePath path = TrustAnchors.FindPath(own, set.Intermediates, set.Authorities!);
+        _authority = path.Certificates.Skip(1).MinBy(certificate => certificate.NotAfter);
+        return path.Problem;
     }
 
     /// <summary>A certificate that lives for a day is renewed when a third of it is left, and must not warn before that.</summary>

@@ -99,8 +99,9 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
         bool Judge(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
         {
             if (shown is not X509Certificate2 certificate) return shown is null;
-            isVerified = errors == SslPolicyErrors.None;
-            refusal = isVerified ? null : $"the certificate \"{CertificateChecks.Show(certificate.Subject)}\" {CertificateChecks.DescribeFailure(certificate, chain)}";
+            string? problem = set.CheckShown(certificate, chain, errors, CertificateChecks.ClientUsage);
+            isVerified = problem is null;
+            refusal = isVerified ? null : $"the certificate \"{CertificateChecks.Show(certificate.Subject)}\" {problem}";
             return true;
         }
     }

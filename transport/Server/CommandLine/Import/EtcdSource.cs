@@ -1,6 +1,8 @@
 using System.Net.Security;
 using System.Runtime.CompilerServices;
+using System.Security.Authentication;
 using DEngine.Etcd.Rpc;
+using DEngine.Tls;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -26,7 +28,17 @@ internal sealed class EtcdSource : IDisposable
     /// <param name="timeout">Of each call.</param>
     public EtcdSource(Uri endpoint, TlsCertificates certificates, TimeSpan timeout)
     {
-        SslClientAuthenticationOptions tls = new() { CertificateChainPolicy = certificates.Current.CreatePolicy(), ClientCertificateContext = certificates.Current.Own };
+        CertificateSet set = certificates.Current;
+        SslClientAuthenticationOptions tls = new()
+        {
+            CertificateChainPolicy = set.CreatePolicy(),
+            ClientCertificateContext = set.Own,
+
+            // Only an exception carries the reason out of the handshake.
+            RemoteCertificateValidationCallback = (_, shown, chain, errors) => set.CheckShown(shown, chain, errors, CertificateChecks.ServerUsage) is { } problem
+                ? throw new AuthenticationException($"its certificate {problem}")
+                : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? throw new AuthenticationException($"its certificate is not for {endpoint.Host}") : true,
+        };
         _timeout = timeout;
         _channel = GrpcChannel.ForAddress(endpoint, new GrpcChannelOptions
         {

@@ -1,0 +1,43 @@
+using System.Security.Cryptography.X509Certificates;
+
+namespace DEngine.Tls;
+
+/// <summary>The way from a certificate up to a trusted one, and what is wrong on it.</summary>
+/// <param name="Certificates">The judged one first. The last is the trusted one, if one was reached.</param>
+/// <param name="Faults">Of all of them.</param>
+internal sealed record CertificatePath(IReadOnlyList<X509Certificate2> Certificates, X509ChainStatusFlags Faults)
+{
+    private const X509ChainStatusFlags Foreign = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid;
+
+    public bool IsAnchored => (Faults & Foreign) == 0;
+
+    /// <summary>Null: the certificate is good. Otherwise a sentence without a subject, as those of <see cref="CertificateChecks"/> are.</summary>
+    public string? Problem => (IsAnchored ? TimeProblem ?? UsageProblem : null) ?? TrustProblem ?? (Faults == X509ChainStatusFlags.NoError ? null : $"is not valid ({Faults})");
+
+    /// <summary>It comes from no trusted authority, or from one that may not issue it.</summary>
+    public string? TrustProblem =>
+        !IsAnchored ? $"comes from \"{CertificateChecks.Show(Certificates[0].Issuer)}\", which is not among the trusted authorities"
+        : (Faults & ~(X509ChainStatusFlags.NotTimeValid | X509ChainStatusFlags.NotValidForUsage)) != 0 ? $"is not valid ({Faults})"
+        : null;
+
+    public string? TimeProblem => Certificates
+        .Select((certificate, at) => CertificateChecks.CheckTime(certificate) is not { } when ? null
+            : at == 0 ? when
+            : $"comes from \"{CertificateChecks.Show(certificate.Subject)}\", which {when}")
+        .FirstOrDefault(problem => problem is not null);
+
+    public string? UsageProblem => Faults.HasFlag(X509ChainStatusFlags.NotValidForUsage)
+        ? "is not for this use: the extended key usage of a node needs serverAuth and clientAuth, that of a client clientAuth"
+        : null;
+
+    public static CertificatePath Unanchored(X509Certificate2 certificate) => new([certificate], X509ChainStatusFlags.PartialChain);
+
+    /// <summary>Of a chain that the operating system has refused. It has a fault even where the system names none.</summary>
+    public static CertificatePath Refused(X509Chain chain, X509Certificate2 certificate) =>
+        FaultsOf(chain.ChainStatus) is var faults and not X509ChainStatusFlags.NoError
+            ? new CertificatePath([certificate, .. chain.ChainElements.Skip(1).Select(element => element.Certificate)], faults)
+            : Unanchored(certificate);
+
+    public static X509ChainStatusFlags FaultsOf(IEnumerable<X509ChainStatus> statuses) =>
+        statuses.Aggregate(X509ChainStatusFlags.NoError, (all, status) => all | status.Status);
+}
