@@ -12,19 +12,31 @@ public sealed class TlsCertificates
     private CertificateFiles? _files;
     private volatile CertificateSet _current;
 
+    /// <summary>The newest set. It is the current one unless a node objects to it.</summary>
+    private CertificateSet _offered;
+
+    private Objection? _objections;
+
     /// <summary>Certificates that the application has loaded. It must not dispose of them while they are in use.</summary>
     /// <param name="certificate">With its private key. Null for a client that shows none.</param>
     /// <param name="authorities">
     /// Each of them, a root or not, admits itself and what lies below it. Null for a client that trusts those of the operating system.
     /// </param>
     /// <param name="intermediates">Between the certificate and its root; they are sent with it.</param>
-    /// <exception cref="ArgumentException">The certificate has no private key, or the authorities are none.</exception>
+    /// <exception cref="ArgumentException">The certificate has no private key or fails a handshake in memory, or the authorities are none.</exception>
     public TlsCertificates(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates = null) =>
-        _current = new CertificateSet(certificate, authorities, intermediates);
+        _current = _offered = CertificateSet.Of(certificate, authorities, intermediates);
 
-    private TlsCertificates(CertificateFiles files) => (_files, _current) = (files, files.LoadIfChanged()!);
+    private TlsCertificates(CertificateFiles files)
+    {
+        _files = files;
+        _current = _offered = files.Load();
+    }
 
-    /// <summary>As last loaded.</summary>
+    /// <summary>Why a node will not give up the present set for the next; null: it will.</summary>
+    internal delegate string? Objection(CertificateSet present, CertificateSet next);
+
+    /// <summary>The set in force.</summary>
     internal CertificateSet Current => _current;
 
     /// <summary>Reads PEM files, and reads them again when they change. While they cannot be used, their last good content stays.</summary>
@@ -37,36 +49,62 @@ public sealed class TlsCertificates
             ? throw new IOException($"the private key {privateKeyPath} is given without its certificate")
             : new TlsCertificates(new CertificateFiles(authorityPath, certificatePath, privateKeyPath));
 
-    /// <summary>Uses these certificates from now on, and no files any more.</summary>
+    /// <summary>
+    /// Uses these certificates from now on, and no files any more. While other nodes would refuse them, a running node keeps the former ones and logs a warning.
+    /// </summary>
     /// <inheritdoc cref="TlsCertificates(X509Certificate2, IEnumerable{X509Certificate2}, IEnumerable{X509Certificate2})"/>
-    /// <exception cref="ArgumentException">The certificate has no private key or the authorities are none; or null takes the place of what was given.</exception>
+    /// <exception cref="ArgumentException">The constructor would refuse them, or null takes the place of what was given.</exception>
     public void Replace(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates = null)
     {
-        CertificateSet next = new(certificate, authorities, intermediates);
+        CertificateSet next = CertificateSet.Of(certificate, authorities, intermediates);
         lock (_gate)
         {
             // A node that lost its authorities would take any public certificate for a member's.
             if (_current.Authorities is not null) ArgumentNullException.ThrowIfNull(authorities);
             if (_current.Own is not null) ArgumentNullException.ThrowIfNull(certificate);
-            (_files, _current) = (null, next);
+            (_files, _offered) = (null, next);
+            _ = TakeOver();
         }
     }
 
-    /// <summary>Takes over what has changed in the files.</summary>
-    /// <returns>Why they cannot be used; null: they can, or there are none.</returns>
+    internal void AddObjection(Objection objection)
+    {
+        lock (_gate) _objections += objection;
+    }
+
+    internal void RemoveObjection(Objection objection)
+    {
+        lock (_gate) _objections -= objection;
+    }
+
+    /// <summary>Takes over what has changed in the files, or what has waited, such as a certificate that was not valid yet.</summary>
+    /// <returns>Why the newest certificates are not in force; null: they are.</returns>
     internal string? Refresh()
     {
         lock (_gate)
         {
             try
             {
-                _current = _files?.LoadIfChanged() ?? _current;
-                return null;
+                _offered = _files?.Load() ?? _offered;
             }
             catch (IOException error)
             {
                 return error.Message;
             }
+
+            return TakeOver();
         }
+    }
+
+    private string? TakeOver()
+    {
+        if (_offered == _current) return null;
+        foreach (Objection objection in Delegate.EnumerateInvocationList(_objections))
+        {
+            if (objection(_current, _offered) is { } reason) return reason;
+        }
+
+        _current = _offered;
+        return null;
     }
 }

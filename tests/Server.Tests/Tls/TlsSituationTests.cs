@@ -82,6 +82,7 @@ public sealed class TlsSituationTests
             Assert.Equal(1, cluster.CountLines(3, "Other nodes will refuse this node: its certificate is for other.test"));
 
             cluster.Write("n3", Issue(cluster.Authority, "a client"));
+            await cluster.Nodes.StartNodeAsync(3);
             await cluster.UntilLoggedAsync(3, "the certificate of node 3 is not a member's");
             Assert.Null(cluster.Nodes[3].Leader);
 

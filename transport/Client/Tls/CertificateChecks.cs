@@ -4,26 +4,29 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace DEngine.Tls;
 
-/// <summary>What a certificate must be. Each check returns null, or the problem as a sentence without a subject: "expired on 2030-01-01 00:00 UTC".</summary>
+/// <summary>
+/// What a certificate must be. Each check returns null, or the problem as a sentence without a subject: "expired on 2030-01-01 00:00 UTC". .NET decodes a
+/// certificate's parts only when they are asked for, and is stricter than the tools that issue them; a part that it cannot decode is a problem, not an exception.
+/// </summary>
 internal static class CertificateChecks
 {
     public const string ServerUsage = "1.3.6.1.5.5.7.3.1";
     public const string ClientUsage = "1.3.6.1.5.5.7.3.2";
 
+    private const string UnreadableNames = "has a subject alternative name that cannot be read: a DNS name must be ASCII (xn--…), and an IP address has no mask";
     private const string CommonName = "2.5.4.3";
     private const int ShownCharactersMax = 200;
 
     /// <summary>Both usages must be written out: a certificate that names none is good for anything, and may be a client's.</summary>
-    public static bool IsMember(X509Certificate2 certificate)
-    {
-        string?[] usages = [.. certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().SelectMany(all => all.EnhancedKeyUsages.Cast<Oid>()).Select(oid => oid.Value)];
-        return usages.Contains(ServerUsage) && usages.Contains(ClientUsage);
-    }
+    public static bool IsMember(X509Certificate2 certificate) => UsagesOf(certificate) is var usages && usages.Contains(ServerUsage) && usages.Contains(ClientUsage);
 
     /// <summary>Null unless the subject has exactly one.</summary>
-    public static string? CommonNameOf(X509Certificate2 certificate) => certificate.SubjectName.EnumerateRelativeDistinguishedNames()
+    public static string? CommonNameOf(X509Certificate2 certificate) => Decode(() => certificate.SubjectName.EnumerateRelativeDistinguishedNames()
         .Where(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
-        .ToArray() is [var only] ? only.GetSingleElementValue() : null;
+        .ToArray() is [var only] ? only.GetSingleElementValue() : null);
+
+    /// <summary>The names of a client's certificate are never read, so they may be anything.</summary>
+    public static string? CheckNames(X509Certificate2 certificate) => UsagesOf(certificate).Contains(ServerUsage) && NamesOf(certificate) is null ? UnreadableNames : null;
 
     public static string? CheckMark(X509Certificate2 certificate) =>
         IsMember(certificate) ? null : "is not a member's: its extended key usage must have both serverAuth and clientAuth";
@@ -31,9 +34,9 @@ internal static class CertificateChecks
     /// <summary>The certificate must name one of the hosts, if there are any. A wildcard address means this machine, as it does for dialling.</summary>
     public static string? CheckHosts(X509Certificate2 certificate, params IReadOnlyCollection<string> hosts)
     {
-        if (hosts.Count == 0 || hosts.SelectMany(Meanings).Any(host => Matches(certificate, host))) return null;
-        string[] names = [.. certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
-            .SelectMany(all => all.EnumerateDnsNames().Concat(all.EnumerateIPAddresses().Select(address => address.ToString())))];
+        if (hosts.Count == 0) return null;
+        if (NamesOf(certificate) is not { } names) return UnreadableNames;
+        if (hosts.SelectMany(Meanings).Any(host => Matches(certificate, host))) return null;
         return names.Length > 0
             ? $"is for {Show(string.Join(", ", names))}, not for {string.Join(" or ", hosts)}"
             : $"names no host; it needs {string.Join(" or ", hosts)} as a subject alternative name";
@@ -53,5 +56,24 @@ internal static class CertificateChecks
     public static string Show(DateTime time) => time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
 
     private static bool Matches(X509Certificate2 certificate, string host) =>
-        Uri.CheckHostName(host) != UriHostNameType.Unknown && certificate.MatchesHostname(host, allowWildcards: true, allowCommonName: false);
+        Uri.CheckHostName(host) != UriHostNameType.Unknown && Decode(() => certificate.MatchesHostname(host, allowWildcards: true, allowCommonName: false));
+
+    private static string?[] UsagesOf(X509Certificate2 certificate) => Decode(() => certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
+        .SelectMany(all => all.EnhancedKeyUsages.Cast<Oid>()).Select(oid => oid.Value).ToArray()) ?? [];
+
+    /// <summary>Null: they cannot be read.</summary>
+    private static string[]? NamesOf(X509Certificate2 certificate) => Decode(() => certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+        .SelectMany(all => all.EnumerateDnsNames().Concat(all.EnumerateIPAddresses().Select(address => address.ToString()))).ToArray());
+
+    private static T? Decode<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (CryptographicException)
+        {
+            return default;
+        }
+    }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Security.Cryptography;
 
 namespace DEngine.Tls;
@@ -8,25 +9,32 @@ namespace DEngine.Tls;
 /// </summary>
 internal sealed class CertificateFiles(string? authorityPath, string? certificatePath, string? keyPath)
 {
-    private readonly string?[] _paths = [.. new[] { authorityPath, certificatePath, keyPath }.Select(path => string.IsNullOrEmpty(path) ? path : Path.GetFullPath(path))];
-    private string? _loaded;
+    /// <summary>Trying files costs a handshake. The same bad ones are tried again only seldom, in case the system was at fault.</summary>
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(30);
 
-    /// <summary>Null: the files are as they were when they last gave a set.</summary>
+    private readonly string?[] _paths = [.. new[] { authorityPath, certificatePath, keyPath }.Select(path => string.IsNullOrEmpty(path) ? path : Path.GetFullPath(path))];
+    private (string Content, CertificateSet Set)? _loaded;
+    private (string Content, string Reason, long At)? _refused;
+
+    /// <summary>The same set as before, while the files are the same.</summary>
     /// <exception cref="IOException">The message names the file and what is wrong with it.</exception>
-    public CertificateSet? LoadIfChanged()
+    public CertificateSet Load()
     {
         PemFile?[] files = [.. _paths.Select(path => path is null ? null : PemFile.Read(path))];
         string content = string.Concat(files.Select(file => Convert.ToHexString(SHA256.HashData(file?.Bytes ?? []))));
-        if (content == _loaded) return null;
+        if (_loaded is { } loaded && loaded.Content == content) return loaded.Set;
+        if (_refused is { } refused && refused.Content == content && Stopwatch.GetElapsedTime(refused.At) < RetryInterval) throw new IOException(refused.Reason);
         try
         {
-            CertificateSet set = CertificateSet.Parse(files[0], files[1], files[2]);
-            _loaded = content;
-            return set;
+            _loaded = (content, CertificateSet.Parse(files[0], files[1], files[2]));
+            return _loaded.Value.Set;
         }
-        catch (Exception error) when (error is CryptographicException or NotSupportedException)
+        catch (Exception error)
         {
-            throw new IOException($"{_paths[1] ?? _paths[0]} cannot be used for TLS: {error.Message}", error);
+            // Whatever a file makes the platform throw, it is that file's fault and ends no node.
+            string reason = error is IOException ? error.Message : $"{_paths[1] ?? _paths[0]} cannot be used for TLS: {error.Message}";
+            _refused = (content, reason, Stopwatch.GetTimestamp());
+            throw new IOException(reason, error);
         }
     }
 }

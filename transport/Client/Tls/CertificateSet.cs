@@ -4,11 +4,14 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace DEngine.Tls;
 
-/// <summary>One side's certificate and the authorities that it trusts. Immutable, and never disposed of: a handshake may still use a replaced set.</summary>
+/// <summary>
+/// One side's certificate and the authorities that it trusts. The certificate has passed a handshake. Immutable, and never disposed of: a connection may still
+/// use a replaced set.
+/// </summary>
 internal sealed class CertificateSet
 {
     /// <exception cref="ArgumentException">The certificate has no private key, or the authorities are none.</exception>
-    public CertificateSet(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates)
+    private CertificateSet(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates)
     {
         if (certificate is { HasPrivateKey: false }) throw new ArgumentException("The certificate has no private key.", nameof(certificate));
         Authorities = authorities is null ? null : [.. authorities];
@@ -29,6 +32,20 @@ internal sealed class CertificateSet
     /// <summary>Null: those of the operating system.</summary>
     public X509Certificate2Collection? Authorities { get; }
 
+    /// <summary>For messages. Null: the certificate was given in code.</summary>
+    public string? CertificateFile { get; private init; }
+
+    /// <summary>The same for the authorities.</summary>
+    public string? AuthorityFile { get; private init; }
+
+    /// <summary>Of certificates that the application has loaded.</summary>
+    /// <exception cref="ArgumentException">They cannot be used for TLS.</exception>
+    public static CertificateSet Of(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates)
+    {
+        CertificateSet set = new(certificate, authorities, intermediates);
+        return set.CheckOwn() is { } problem ? throw new ArgumentException($"The certificate {problem}.", nameof(certificate)) : set;
+    }
+
     /// <param name="authorities">Null: those of the operating system.</param>
     /// <param name="certificate">With its intermediates, in any order. Null: none.</param>
     /// <param name="key">Null: it is in the certificate's file.</param>
@@ -36,14 +53,16 @@ internal sealed class CertificateSet
     public static CertificateSet Parse(PemFile? authorities, PemFile? certificate, PemFile? key)
     {
         List<X509Certificate2>? trusted = authorities?.Certificates();
-        if (certificate is null) return new CertificateSet(null, trusted, null);
+        if (certificate is null) return new CertificateSet(null, trusted, null) { AuthorityFile = authorities?.Path };
 
         List<X509Certificate2> chain = certificate.Certificates();
         key ??= certificate;
         string keyText = key.PrivateKey();
         foreach (X509Certificate2 candidate in chain)
         {
-            if (WithKey(candidate, keyText) is { } own) return new CertificateSet(own, trusted, chain.Where(other => other != candidate));
+            if (WithKey(candidate, keyText) is not { } own) continue;
+            CertificateSet set = new(own, trusted, chain.Where(other => other != candidate)) { CertificateFile = certificate.Path, AuthorityFile = authorities?.Path };
+            return set.CheckOwn() is { } problem ? throw new IOException($"the certificate in {certificate.Path} {problem}") : set;
         }
 
         throw new IOException($"{key.Path} has no RSA or ECDSA key that belongs to the certificate in {certificate.Path}");
@@ -62,6 +81,12 @@ internal sealed class CertificateSet
         : (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None ? null
         : Authorities is null ? CertificatePath.Refused(chain, certificate).Problem
         : TrustAnchors.FindPath(certificate, chain.ChainPolicy.ExtraStore, Authorities, usage).Problem;
+
+    /// <summary>Why no connection can be made with this side's certificate, whoever the other side trusts.</summary>
+    private string? CheckOwn() => Own is null ? null
+        : CertificateChecks.CheckNames(Own.TargetCertificate) ?? (TrialHandshake.Run(Own) is { } failure
+            ? $"fails a TLS handshake ({failure}); this system may refuse its key, its curve or a signature of its chain"
+            : null);
 
     /// <summary>Null: the key is another certificate's.</summary>
     private static X509Certificate2? WithKey(X509Certificate2 certificate, string key)

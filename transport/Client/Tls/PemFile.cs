@@ -43,9 +43,8 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
         List<(string Label, byte[] Data)> blocks = Blocks();
         try
         {
-            if (blocks.Count == 0 && Bytes is [DerSequence, >= 0x81, ..]) return [X509CertificateLoader.LoadCertificate(Bytes)];
-            List<X509Certificate2> found =
-                [.. blocks.Where(block => block.Label is "CERTIFICATE" or "X509 CERTIFICATE").Select(block => X509CertificateLoader.LoadCertificate(block.Data))];
+            if (blocks.Count == 0 && Bytes is [DerSequence, >= 0x81, ..]) return [Load(Bytes)];
+            List<X509Certificate2> found = [.. blocks.Where(block => block.Label is "CERTIFICATE" or "X509 CERTIFICATE").Select(block => Load(block.Data))];
             return found.Count > 0 ? found : throw Lacks("certificate", blocks);
         }
         catch (CryptographicException error)
@@ -67,6 +66,14 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
         }
 
         throw Lacks("private key", blocks);
+    }
+
+    /// <summary>.NET decodes names and dates at their first use, which must not be in a running node.</summary>
+    private static X509Certificate2 Load(byte[] data)
+    {
+        X509Certificate2 certificate = X509CertificateLoader.LoadCertificate(data);
+        _ = (certificate.Subject, certificate.Issuer, certificate.NotBefore, certificate.NotAfter);
+        return certificate;
     }
 
     private IOException Encrypted() => new($"{Path} has a key with a password; write it without one: openssl pkey -in {Path} -out NEW.pem");

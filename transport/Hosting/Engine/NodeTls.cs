@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>TLS of one node. Watches its certificates: takes over changed files, and warns of what the other nodes will refuse, now or soon.</summary>
+/// <summary>TLS of one node. Watches its certificates: takes over changed files that are no worse, and warns of what the other nodes will refuse, now or soon.</summary>
 internal sealed partial class NodeTls
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
@@ -54,6 +54,7 @@ internal sealed partial class NodeTls
 
     public void Start(Meter meter, Task stopped, Action<Exception> onFatal)
     {
+        _certificates.AddObjection(ObjectTo);
         Report();
         _ = meter.CreateObservableGauge("dengine_tls_expiry_seconds", ObserveExpiry, "s", "Until the node's certificate, or its authority's, expires");
         _ = VitalTask.RunAsync(() => WatchAsync(stopped), onFatal);
@@ -74,7 +75,16 @@ internal sealed partial class NodeTls
             _trouble = trouble;
             Report();
         }
+
+        _certificates.RemoveObjection(ObjectTo);
     }
+
+    /// <summary>Nodes often share their files, so a renewal that other nodes refuse would part all of them at once.</summary>
+    private string? ObjectTo(CertificateSet present, CertificateSet next) => FaultsOf(next).FindAddedTo(FaultsOf(present)) is { } fault
+        ? $"the certificate {(next.CertificateFile is { } file ? $"in {file}" : "given in code")} {fault}"
+        : null;
+
+    private NodeCertificateFaults FaultsOf(CertificateSet set) => NodeCertificateFaults.Of(set, _hostsOf(new NodeId(_node)));
 
     private void Report()
     {
@@ -85,8 +95,8 @@ internal sealed partial class NodeTls
             (_reported, _warnsAt) = (set, DateTime.MinValue);
             (string name, string until) = (CertificateChecks.Show(own.Subject), CertificateChecks.Show(own.NotAfter));
             LogLoaded(_log, _node, name, own.SerialNumber, until, set.Authorities!.Count);
-            if ((CheckChain(set, own) ?? CertificateChecks.CheckMark(own) ?? CertificateChecks.CheckHosts(own, _hostsOf(new NodeId(_node)))) is { } problem)
-                LogWillBeRefused(_log, _node, problem);
+            _authority = NodeCertificateFaults.PathOf(set).Certificates.Skip(1).MinBy(certificate => certificate.NotAfter);
+            if (FaultsOf(set).All.FirstOrDefault() is { } problem) LogWillBeRefused(_log, _node, problem, set.CertificateFile ?? "it");
         }
 
         if (DateTime.UtcNow < _warnsAt) return;
@@ -95,13 +105,6 @@ internal sealed partial class NodeTls
             _warnsAt = DateTime.UtcNow + WarningInterval;
             LogExpires(_log, _node, whose, CertificateChecks.Show(certificate.NotAfter));
         }
-    }
-
-    private string? CheckChain(CertificateSet set, X509Certificate2 own)
-    {
-        CertificatePath path = TrustAnchors.FindPath(own, set.Intermediates, set.Authorities!);
-        _authority = path.Certificates.Skip(1).MinBy(certificate => certificate.NotAfter);
-        return path.Problem;
     }
 
     /// <summary>A certificate that lives for a day is renewed when a third of it is left, and must not warn before that.</summary>
@@ -122,11 +125,11 @@ internal sealed partial class NodeTls
     [LoggerMessage(440, LogLevel.Information, "[Node {Node}] TLS uses the certificate \"{Subject}\" (serial {Serial}, until {Until}); trusted authorities: {Authorities}")]
     private static partial void LogLoaded(ILogger logger, uint node, string subject, string serial, string until, int authorities);
 
-    [LoggerMessage(441, LogLevel.Warning, "[Node {Node}] Keeps its TLS certificates as they were, and would not start with the new files: {Trouble}")]
+    [LoggerMessage(441, LogLevel.Warning, "[Node {Node}] Keeps its TLS certificates as they were: {Trouble}")]
     private static partial void LogUnusable(ILogger logger, uint node, string trouble);
 
-    [LoggerMessage(442, LogLevel.Warning, "[Node {Node}] Other nodes will refuse this node: its certificate {Problem}. Replace the files; that needs no restart")]
-    private static partial void LogWillBeRefused(ILogger logger, uint node, string problem);
+    [LoggerMessage(442, LogLevel.Warning, "[Node {Node}] Other nodes will refuse this node: its certificate {Problem}. Replace {File}; that needs no restart")]
+    private static partial void LogWillBeRefused(ILogger logger, uint node, string problem, string file);
 
     [LoggerMessage(443, LogLevel.Warning, "[Node {Node}] The {Whose}'s certificate is valid until {Until}, and no new connection works after that. Replace it; that needs no restart")]
     private static partial void LogExpires(ILogger logger, uint node, string whose, string until);

@@ -1,0 +1,103 @@
+using System.Collections.Concurrent;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+
+namespace DEngine.Tls;
+
+/// <summary>
+/// Shows a certificate to itself in memory, as server and as client. Only a handshake tells whether the system's TLS library takes its key, its curve and the
+/// signatures of its chain.
+/// </summary>
+internal static class TrialHandshake
+{
+    /// <summary>Why the handshake fails; null: it succeeds. It blocks for some milliseconds, and needs no thread of the pool, which may be exhausted.</summary>
+    public static string? Run(SslStreamCertificateContext own)
+    {
+        // Whom the certificate is from is judged elsewhere.
+        X509ChainPolicy policy = TrustAnchors.CreatePolicy([]);
+        SslServerAuthenticationOptions asServer = new()
+        {
+            ServerCertificateContext = own,
+            ClientCertificateRequired = true,
+            EnabledSslProtocols = TlsDialing.Versions,
+            AllowTlsResume = false,
+            CertificateChainPolicy = policy,
+            RemoteCertificateValidationCallback = IsShown,
+        };
+        SslClientAuthenticationOptions asClient = new()
+        {
+            ClientCertificateContext = own,
+            TargetHost = "",
+            EnabledSslProtocols = TlsDialing.Versions,
+            AllowTlsResume = false,
+            CertificateChainPolicy = policy.Clone(),
+            RemoteCertificateValidationCallback = IsShown,
+        };
+        using BlockingCollection<byte> toServer = [], toClient = [];
+        ConcurrentQueue<Exception> failures = new();
+        Thread server = new(() => Play(new Wire(toServer, toClient), stream => stream.AuthenticateAsServer(asServer), failures)) { IsBackground = true, Name = "dengine TLS trial" };
+        server.Start();
+        Play(new Wire(toClient, toServer), stream => stream.AuthenticateAsClient(asClient), failures);
+        server.Join();
+
+        // The side that fails first knows why. The other only sees it go.
+        return failures.TryPeek(out Exception? first) ? first.GetBaseException().Message.TrimEnd('.') : null;
+
+        static bool IsShown(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors) => shown is not null;
+    }
+
+    private static void Play(Wire wire, Action<SslStream> authenticate, ConcurrentQueue<Exception> failures)
+    {
+        using SslStream stream = new(wire);
+        try
+        {
+            authenticate(stream);
+        }
+#pragma warning disable CA1031 // Each platform has its own exceptions for a certificate that it does not take, and none of them may end the process.
+        catch (Exception error)
+#pragma warning restore CA1031
+        {
+            failures.Enqueue(error);
+        }
+    }
+
+    /// <summary>One end of a connection in memory. Disposing of it ends what the other end reads.</summary>
+    private sealed class Wire(BlockingCollection<byte> incoming, BlockingCollection<byte> outgoing) : Stream
+    {
+        public override bool CanRead => true;
+
+        public override bool CanWrite => true;
+
+        public override bool CanSeek => false;
+
+        public override long Length => throw new NotSupportedException();
+
+        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+        public override int Read(byte[] buffer, int offset, int count)
+        {
+            int read = 0;
+            while (read < count && incoming.TryTake(out buffer[offset + read], read == 0 ? Timeout.Infinite : 0)) read++;
+            return read;
+        }
+
+        public override void Write(byte[] buffer, int offset, int count)
+        {
+            foreach (byte next in buffer.AsSpan(offset, count)) outgoing.Add(next);
+        }
+
+        public override void Flush()
+        {
+        }
+
+        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+        public override void SetLength(long value) => throw new NotSupportedException();
+
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing) outgoing.CompleteAdding();
+            base.Dispose(disposing);
+        }
+    }
+}
