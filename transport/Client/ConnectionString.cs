@@ -34,6 +34,8 @@ internal sealed class ConnectionString
         new(nameof(DEngineClientOptions.CertificateAuthorityPath), "a path", (o, text) => text.Length > 0 ? o with { CertificateAuthorityPath = text } : null, "cacert"),
         new(nameof(DEngineClientOptions.CertificatePath), "a path", (o, text) => text.Length > 0 ? o with { CertificatePath = text } : null, "cert"),
         new(nameof(DEngineClientOptions.PrivateKeyPath), "a path", (o, text) => text.Length > 0 ? o with { PrivateKeyPath = text } : null, "key"),
+        new(nameof(DEngineClientOptions.PrivateKeyPasswordPath), "a path",
+            (o, text) => text.Length > 0 ? o with { PrivateKeyPasswordPath = text } : null, "keyPasswordFile"),
     ];
 
     private readonly List<NodeAddress> _endpoints = [];

@@ -49,13 +49,16 @@ public sealed record DEngineClientOptions
     /// <summary>PEM file of the authorities that a node's certificate must come from; null for those of the operating system.</summary>
     public string? CertificateAuthorityPath { get; init; }
 
-    /// <summary>PEM file of the certificate that the client shows; null for none. Each new connection uses the files as they are then.</summary>
+    /// <summary>PEM or PFX file of the certificate that the client shows; null for none. Each new connection uses the files as they are then.</summary>
     public string? CertificatePath { get; init; }
 
     /// <summary>PEM file of its private key; null if the key is in the certificate's file.</summary>
     public string? PrivateKeyPath { get; init; }
 
-    /// <summary>Certificates given in code, in place of the three files.</summary>
+    /// <summary>File whose first line is the password of that key, or of the PFX file; null for none, or for the variable DENGINE_KEY_PASSWORD.</summary>
+    public string? PrivateKeyPasswordPath { get; init; }
+
+    /// <summary>Certificates given in code, in place of the files.</summary>
     public TlsCertificates? Certificates { get; init; }
 
     /// <summary>Reads a connection string: endpoints and options with commas between them, such as <c>a:9081,b:9081,requestTimeout=2000</c>.</summary>
@@ -74,11 +77,11 @@ public sealed record DEngineClientOptions
     /// <exception cref="IOException">A file cannot be used.</exception>
     internal TlsDialing? LoadTls()
     {
-        bool hasFiles = (CertificateAuthorityPath ?? CertificatePath ?? PrivateKeyPath) is not null;
+        bool hasFiles = (CertificateAuthorityPath ?? CertificatePath ?? PrivateKeyPath ?? PrivateKeyPasswordPath) is not null;
         if (Certificates is not null)
             return hasFiles ? throw new ArgumentException($"{nameof(Certificates)} and paths of certificates are both set. Set one of them.") : new TlsDialing(Certificates);
         return UseTls || hasFiles || Endpoints.Any(ConnectionString.AsksForTls)
-            ? new TlsDialing(TlsCertificates.FromPemFiles(CertificateAuthorityPath, CertificatePath, PrivateKeyPath))
+            ? new TlsDialing(TlsCertificates.FromFiles(CertificateAuthorityPath, CertificatePath, PrivateKeyPath, PrivateKeyPasswordPath))
             : null;
     }
 }

@@ -39,15 +39,28 @@ public sealed class TlsCertificates
     /// <summary>The set in force.</summary>
     internal CertificateSet Current => _current;
 
-    /// <summary>Reads PEM files, and reads them again when they change. While they cannot be used, their last good content stays.</summary>
-    /// <param name="authorityPath">One authority or several. Null for a client that trusts those of the operating system.</param>
-    /// <param name="certificatePath">The certificate and its intermediates. Null for a client that shows none.</param>
-    /// <param name="privateKeyPath">Its key, without a password. Null: the key is in the certificate's file.</param>
-    /// <exception cref="IOException">A file cannot be used; the message names it and says why.</exception>
+    /// <summary>The same as <see cref="FromFiles(string, string, string, string)"/> without a file for the password.</summary>
+    /// <inheritdoc cref="FromFiles(string, string, string, string)"/>
     public static TlsCertificates FromPemFiles(string? authorityPath, string? certificatePath = null, string? privateKeyPath = null) =>
-        certificatePath is null && privateKeyPath is not null
-            ? throw new IOException($"the private key {privateKeyPath} is given without its certificate")
-            : new TlsCertificates(new CertificateFiles(authorityPath, certificatePath, privateKeyPath));
+        FromFiles(authorityPath, certificatePath, privateKeyPath);
+
+    /// <summary>Reads files, and reads them again when they change. While they cannot be used, their last good content stays.</summary>
+    /// <param name="authorityPath">One authority or several, as PEM. Null for a client that trusts those of the operating system.</param>
+    /// <param name="certificatePath">The certificate and its intermediates, as PEM or PFX. Null for a client that shows none.</param>
+    /// <param name="privateKeyPath">Its key, as PEM. Null: the key is in the certificate's file.</param>
+    /// <param name="passwordPath">
+    /// Its first line is the password of the key or the PFX file. Null: a password, if one is needed, is in the environment variable DENGINE_KEY_PASSWORD.
+    /// </param>
+    /// <exception cref="IOException">A file cannot be used; the message names it and says why.</exception>
+    public static TlsCertificates FromFiles(string? authorityPath, string? certificatePath = null, string? privateKeyPath = null, string? passwordPath = null) =>
+        FromFiles(authorityPath, certificatePath, privateKeyPath, passwordPath, Environment.GetEnvironmentVariable);
+
+    /// <summary>The same for a caller that has an environment of its own.</summary>
+    internal static TlsCertificates FromFiles(
+        string? authorityPath, string? certificatePath, string? privateKeyPath, string? passwordPath, Func<string, string?> variable) =>
+        certificatePath is null && privateKeyPath is not null ? throw new IOException($"the private key {privateKeyPath} is given without its certificate")
+        : certificatePath is null && passwordPath is not null ? throw new IOException("a file for the key's password is given without a certificate")
+        : new TlsCertificates(new CertificateFiles(authorityPath, certificatePath, privateKeyPath, passwordPath, variable(KeyPassword.Variable)));
 
     /// <summary>
     /// Uses these certificates from now on, and no files any more. While other nodes would refuse them, a running node keeps the former ones and logs a warning.

@@ -67,7 +67,7 @@ public sealed class CertificateFileTests : IDisposable
             (root, node.Key, node.Certificate, "cert has no certificate, only PRIVATE KEY"),
             (root, node.Certificate, node.Certificate, "key has no private key, only CERTIFICATE"),
             (root, node.Certificate, _authority.Root.Key, "key has no RSA or ECDSA key that belongs to the certificate"),
-            (root, node.Certificate, encrypted, "key has a key with a password"),
+            (root, node.Certificate, encrypted, "key needs a password"),
         ];
         Assert.All(cases, given => Assert.Contains(
             given.Expected, Assert.Throws<IOException>(() => Load(Utf8(given.Authority), Utf8(given.Certificate), Utf8(given.Key))).Message, StringComparison.Ordinal));

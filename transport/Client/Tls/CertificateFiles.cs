@@ -4,15 +4,21 @@ using System.Security.Cryptography;
 namespace DEngine.Tls;
 
 /// <summary>
-/// The PEM files of one side. Their content is compared, not their times: that also sees a link that is turned to a new directory, as Kubernetes does it.
+/// The files of one side. Their content is compared, not their times: that also sees a link that is turned to a new directory, as Kubernetes does it.
 /// One thread at a time.
 /// </summary>
-internal sealed class CertificateFiles(string? authorityPath, string? certificatePath, string? keyPath)
+/// <param name="authorityPath">Null: the operating system's authorities.</param>
+/// <param name="certificatePath">Null: none is shown.</param>
+/// <param name="keyPath">Null: the key is in the certificate's file.</param>
+/// <param name="passwordPath">Null: a password, if the key needs one, is in the variable.</param>
+/// <param name="passwordVariable">The value of <see cref="KeyPassword.Variable"/>.</param>
+internal sealed class CertificateFiles(string? authorityPath, string? certificatePath, string? keyPath, string? passwordPath, string? passwordVariable)
 {
     /// <summary>Trying files costs a handshake. The same bad ones are tried again only seldom, in case the system was at fault.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(30);
 
-    private readonly string?[] _paths = [.. new[] { authorityPath, certificatePath, keyPath }.Select(path => string.IsNullOrEmpty(path) ? path : Path.GetFullPath(path))];
+    private readonly string?[] _paths =
+        [.. new[] { authorityPath, certificatePath, keyPath, passwordPath }.Select(path => string.IsNullOrEmpty(path) ? path : Path.GetFullPath(path))];
     private (string Content, CertificateSet Set)? _loaded;
     private (string Content, string Reason, long At)? _refused;
 
@@ -26,7 +32,7 @@ internal sealed class CertificateFiles(string? authorityPath, string? certificat
         if (_refused is { } refused && refused.Content == content && Stopwatch.GetElapsedTime(refused.At) < RetryInterval) throw new IOException(refused.Reason);
         try
         {
-            _loaded = (content, CertificateSet.Parse(files[0], files[1], files[2]));
+            _loaded = (content, CertificateSet.Parse(files[0], files[1], files[2], KeyPassword.Of(files[3], passwordVariable)));
             return _loaded.Value.Set;
         }
         catch (Exception error)

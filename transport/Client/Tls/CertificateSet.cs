@@ -47,25 +47,21 @@ internal sealed class CertificateSet
     }
 
     /// <param name="authorities">Null: those of the operating system.</param>
-    /// <param name="certificate">With its intermediates, in any order. Null: none.</param>
+    /// <param name="certificate">With its intermediates, in any order; PEM or PFX. Null: none.</param>
     /// <param name="key">Null: it is in the certificate's file.</param>
+    /// <param name="password">Counts only if the key needs one.</param>
     /// <exception cref="IOException">The message names the file and what is wrong with it.</exception>
-    public static CertificateSet Parse(PemFile? authorities, PemFile? certificate, PemFile? key)
+    public static CertificateSet Parse(PemFile? authorities, PemFile? certificate, PemFile? key, KeyPassword password)
     {
         List<X509Certificate2>? trusted = authorities?.Certificates();
         if (certificate is null) return new CertificateSet(null, trusted, null) { AuthorityFile = authorities?.Path };
 
-        List<X509Certificate2> chain = certificate.Certificates();
         key ??= certificate;
-        string keyText = key.PrivateKey();
-        foreach (X509Certificate2 candidate in chain)
-        {
-            if (WithKey(candidate, keyText) is not { } own) continue;
-            CertificateSet set = new(own, trusted, chain.Where(other => other != candidate)) { CertificateFile = certificate.Path, AuthorityFile = authorities?.Path };
-            return set.CheckOwn() is { } problem ? throw new IOException($"the certificate in {certificate.Path} {problem}") : set;
-        }
-
-        throw new IOException($"{key.Path} has no RSA or ECDSA key that belongs to the certificate in {certificate.Path}");
+        (X509Certificate2 own, X509Certificate2[] others) = !PfxFile.Is(certificate) ? JoinPem(certificate, key, password)
+            : key.Path == certificate.Path ? PfxFile.Open(certificate, password)
+            : throw new IOException($"{certificate.Path} is a PFX file, which holds its own key; leave out the key {key.Path}");
+        CertificateSet set = new(own, trusted, others) { CertificateFile = certificate.Path, AuthorityFile = authorities?.Path };
+        return set.CheckOwn() is { } problem ? throw new IOException($"the certificate in {certificate.Path} {problem}") : set;
     }
 
     /// <summary>For a handshake, whose validation callback must ask <see cref="CheckShown"/>.</summary>
@@ -87,6 +83,18 @@ internal sealed class CertificateSet
         : CertificateChecks.CheckNames(Own.TargetCertificate) ?? (TrialHandshake.Run(Own) is { } failure
             ? $"fails a TLS handshake ({failure}); this system may refuse its key, its curve or a signature of its chain"
             : null);
+
+    private static (X509Certificate2 Own, X509Certificate2[] Others) JoinPem(PemFile certificate, PemFile key, KeyPassword password)
+    {
+        List<X509Certificate2> chain = certificate.Certificates();
+        string keyText = key.PrivateKey(password);
+        foreach (X509Certificate2 candidate in chain)
+        {
+            if (WithKey(candidate, keyText) is { } own) return (own, [.. chain.Where(other => other != candidate)]);
+        }
+
+        throw new IOException($"{key.Path} has no RSA or ECDSA key that belongs to the certificate in {certificate.Path}");
+    }
 
     /// <summary>Null: the key is another certificate's.</summary>
     private static X509Certificate2? WithKey(X509Certificate2 certificate, string key)

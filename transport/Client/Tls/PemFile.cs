@@ -15,6 +15,7 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
 {
     private const int BytesMax = 4 << 20;
     private const byte DerSequence = 0x30;
+    private const string EncryptedPkcs8 = "ENCRYPTED PRIVATE KEY";
 
     /// <exception cref="IOException">It cannot be read.</exception>
     public static PemFile Read(string path)
@@ -40,7 +41,7 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
     /// <exception cref="IOException">There is none, or one is damaged.</exception>
     public List<X509Certificate2> Certificates()
     {
-        List<(string Label, byte[] Data)> blocks = Blocks();
+        List<Block> blocks = Blocks();
         try
         {
             if (blocks.Count == 0 && Bytes is [DerSequence, >= 0x81, ..]) return [Load(Bytes)];
@@ -53,35 +54,36 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
         }
     }
 
-    /// <summary>The first private key, as well-formed PEM.</summary>
+    /// <summary>The first private key, as well-formed PEM without a password.</summary>
     /// <exception cref="IOException">There is none that can be used.</exception>
-    public string PrivateKey()
+    public string PrivateKey(KeyPassword password)
     {
-        if (Text().Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal)) throw Encrypted();
-        List<(string Label, byte[] Data)> blocks = Blocks();
-        foreach ((string label, byte[] data) in blocks)
+        List<Block> blocks = Blocks();
+        Block key = blocks.Find(block => block.Label is "PRIVATE KEY" or "RSA PRIVATE KEY" or "EC PRIVATE KEY" or EncryptedPkcs8) ?? throw Lacks("private key", blocks);
+        (string label, byte[]? plain) = key switch
         {
-            if (label is "PRIVATE KEY" or "RSA PRIVATE KEY" or "EC PRIVATE KEY") return PemEncoding.WriteString(label, data);
-            if (label == "ENCRYPTED PRIVATE KEY") throw Encrypted();
-        }
-
-        throw Lacks("private key", blocks);
+            { Label: EncryptedPkcs8 } => ("PRIVATE KEY", EncryptedKeys.DecryptPkcs8(key.Data, password.Text ?? "")),
+            { Encryption: { } header } => (key.Label, EncryptedKeys.DecryptTraditional(key.Data, header, password.Text ?? "")),
+            _ => (key.Label, key.Data),
+        };
+        return PemEncoding.WriteString(label, plain ?? throw password.DoesNotOpen(Path, "it is no RSA or ECDSA key under AES or 3DES"));
     }
 
     /// <summary>.NET decodes names and dates at their first use, which must not be in a running node.</summary>
-    private static X509Certificate2 Load(byte[] data)
+    /// <exception cref="CryptographicException">They are damaged.</exception>
+    public static X509Certificate2 Decoded(X509Certificate2 certificate)
     {
-        X509Certificate2 certificate = X509CertificateLoader.LoadCertificate(data);
         _ = (certificate.Subject, certificate.Issuer, certificate.NotBefore, certificate.NotAfter);
         return certificate;
     }
 
-    private IOException Encrypted() => new($"{Path} has a key with a password; write it without one: openssl pkey -in {Path} -out NEW.pem");
+    private static X509Certificate2 Load(byte[] data) => Decoded(X509CertificateLoader.LoadCertificate(data));
 
-    private IOException Lacks(string what, List<(string Label, byte[] Data)> blocks) => new(
+    private IOException Lacks(string what, List<Block> blocks) => new(
         blocks.Count > 0 ? $"{Path} has no {what}, only {string.Join(", ", blocks.Select(block => block.Label).Distinct())}"
         : Bytes.Length == 0 ? $"{Path} is empty"
-        : $"{Path} has no {what} in PEM, which begins with -----BEGIN; openssl converts .pfx, .p12 and DER files");
+        : PfxFile.Is(this) ? $"{Path} is a PFX file, which can only be given as the certificate; keys and authorities of their own are PEM"
+        : $"{Path} has no {what} in PEM, which begins with -----BEGIN; openssl converts other formats");
 
     private string Text()
     {
@@ -89,10 +91,10 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
         return reader.ReadToEnd().Replace("\0", "", StringComparison.Ordinal).Replace('\u00A0', ' ');
     }
 
-    private List<(string Label, byte[] Data)> Blocks()
+    private List<Block> Blocks()
     {
         string text = Text();
-        List<(string Label, byte[] Data)> blocks = [];
+        List<Block> blocks = [];
         MatchCollection marks = Mark().Matches(text);
         for (int i = 0; i < marks.Count; i += 2)
         {
@@ -100,10 +102,12 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
             string label = begin.Groups["label"].Value;
             if (!begin.Groups["begin"].Success || i + 1 == marks.Count || marks[i + 1].Groups["begin"].Success)
                 throw new IOException($"{Path} is cut off: a {label} lacks its BEGIN or END line");
-            string body = Filler().Replace(text[(begin.Index + begin.Length)..marks[i + 1].Index], "");
+            string inside = text[(begin.Index + begin.Length)..marks[i + 1].Index];
+            Match encryption = EncryptionHeader().Match(inside);
+            string body = Filler().Replace(inside[(encryption.Index + encryption.Length)..], "");
             byte[] data = new byte[body.Length];
             if (!Convert.TryFromBase64String(body, data, out int length)) throw new IOException($"{Path} has a damaged {label}: it is not base64");
-            blocks.Add((label, data[..length]));
+            blocks.Add(new Block(label, data[..length], encryption.Success ? encryption.Groups["value"].Value : null));
         }
 
         return blocks;
@@ -115,4 +119,12 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
     /// <summary>A line end may also be written as in a JSON string.</summary>
     [GeneratedRegex("""\\[rn]|[\s"\uFEFF\u200B]""")]
     private static partial Regex Filler();
+
+    [GeneratedRegex(@"DEK-Info:\s*(?<value>[A-Z0-9-]+,[0-9A-Fa-f]+)")]
+    private static partial Regex EncryptionHeader();
+
+    /// <param name="Label">What follows BEGIN.</param>
+    /// <param name="Data">The body.</param>
+    /// <param name="Encryption">The value of its header "DEK-Info"; null: it has none.</param>
+    private sealed record Block(string Label, byte[] Data, string? Encryption);
 }

@@ -12,21 +12,24 @@ public sealed class TlsOptions
     /// <summary>Whether connections without TLS are made and served too, while a running cluster moves to TLS. Default false.</summary>
     public bool AllowClearText { get; set; }
 
-    /// <summary>PEM file of this node's certificate. Default: null, none.</summary>
+    /// <summary>PEM or PFX file of this node's certificate. Default: null, none.</summary>
     public string? ServerCertificatePath { get; set; }
 
     /// <summary>PEM file of its private key. Default: null, the certificate's file.</summary>
     public string? ServerPrivateKeyPath { get; set; }
 
+    /// <summary>File whose first line is the password of that key, or of the PFX file. Default: null, the variable DENGINE_KEY_PASSWORD.</summary>
+    public string? ServerPrivateKeyPasswordPath { get; set; }
+
     /// <summary>PEM file of the authorities that others' certificates are checked against. Default: null, none.</summary>
     public string? CertificateAuthorityRootPath { get; set; }
 
-    /// <summary>The node's certificate and authorities, given in code in place of the three files. Default: null.</summary>
+    /// <summary>The node's certificate and authorities, given in code in place of the files. Default: null.</summary>
     public TlsCertificates? Certificates { get; set; }
 
     /// <exception cref="IOException">A file cannot be used.</exception>
-    internal TlsCertificates Load() =>
-        Certificates ?? TlsCertificates.FromPemFiles(Expand(CertificateAuthorityRootPath), Expand(ServerCertificatePath), Expand(ServerPrivateKeyPath));
+    internal TlsCertificates Load() => Certificates ?? TlsCertificates.FromFiles(
+        Expand(CertificateAuthorityRootPath), Expand(ServerCertificatePath), Expand(ServerPrivateKeyPath), Expand(ServerPrivateKeyPasswordPath));
 
     private static string? Expand(string? path) => path is null ? null : new Loading.PathExpansion(Environment.GetEnvironmentVariable).Expand(path) ?? path;
 }

@@ -5,7 +5,7 @@ namespace DEngine.Configuration.Loading;
 /// <summary>What <c>[tls]</c> needs. A node never starts with less protection than it is asked for.</summary>
 internal static class TlsChecks
 {
-    public const string UsableFiles = "PEM files of a certificate, its key and its authority; `dengine certs init DIRECTORY HOST…` makes them";
+    public const string UsableFiles = "a certificate with its key (PEM or PFX) and its authority (PEM); `dengine certs init DIRECTORY HOST…` makes them";
 
     public static void Run(TlsOptions tls, ConfigurationLedger ledger)
     {
@@ -13,6 +13,7 @@ internal static class TlsChecks
         [
             (FieldPaths.Certificate, tls.ServerCertificatePath),
             (FieldPaths.PrivateKey, tls.ServerPrivateKeyPath),
+            (FieldPaths.KeyPassword, tls.ServerPrivateKeyPasswordPath),
             (FieldPaths.Authority, tls.CertificateAuthorityRootPath),
         ];
         if (!ledger.AreUsable(FieldPaths.EnableTls)) return;
@@ -34,8 +35,8 @@ internal static class TlsChecks
             return;
         }
 
-        if (!ledger.AreUsable(FieldPaths.Certificate, FieldPaths.Authority) || ledger.IsBroken(FieldPaths.PrivateKey)) return;
-        string[] missing = [.. files.Where(file => file.Path is null && file.Field != FieldPaths.PrivateKey).Select(file => file.Field)];
+        if (!ledger.AreUsable(FieldPaths.Certificate, FieldPaths.Authority) || ledger.IsBroken(FieldPaths.PrivateKey) || ledger.IsBroken(FieldPaths.KeyPassword)) return;
+        string[] missing = [.. files.Where(file => file is (FieldPaths.Certificate or FieldPaths.Authority, null)).Select(file => file.Field)];
         if (missing.Length > 0)
             ledger.ReportAcross(FieldPaths.EnableTls, "true", $"true only with {string.Join(" and ", missing)}; `dengine certs init DIRECTORY HOST…` makes the files");
         else

@@ -232,12 +232,15 @@ internal static class ConfigurationSchema
         Boolean(FieldPaths.AllowClearText, o => o.Tls.AllowClearText, (o, v) => o.Tls.AllowClearText = v,
             "Also works without TLS, while a running cluster moves to it."),
         Path(FieldPaths.Certificate, isRequired: false, o => o.Tls.ServerCertificatePath, (o, v) => o.Tls.ServerCertificatePath = v,
-            "PEM file of this node's certificate."),
+            "PEM or PFX file of this node's certificate and its intermediates."),
         Path(FieldPaths.PrivateKey, isRequired: false, o => o.Tls.ServerPrivateKeyPath, (o, v) => o.Tls.ServerPrivateKeyPath = v,
-            "PEM file of its private key."),
+            "PEM file of its private key, unless that is in the certificate's file."),
+        Path(FieldPaths.KeyPassword, isRequired: false,
+            o => o.Tls.ServerPrivateKeyPasswordPath, (o, v) => o.Tls.ServerPrivateKeyPasswordPath = v,
+            "File with the password of the key or the PFX file; without one, DENGINE_KEY_PASSWORD has it."),
         Path(FieldPaths.Authority, isRequired: false,
             o => o.Tls.CertificateAuthorityRootPath, (o, v) => o.Tls.CertificateAuthorityRootPath = v,
-            "PEM file of the trusted authorities."),
+            "PEM file of the trusted authorities. Each admits what lies below it."),
     ];
 
     private static ConfigurationField<DEngineOptions, int> Integer(

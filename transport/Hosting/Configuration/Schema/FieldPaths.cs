@@ -23,5 +23,6 @@ internal static class FieldPaths
     public const string AllowClearText = "tls.allow_clear_text";
     public const string Certificate = "tls.server_certificate_path";
     public const string PrivateKey = "tls.server_private_key_path";
+    public const string KeyPassword = "tls.server_private_key_password_path";
     public const string Authority = "tls.certificate_authority_root_path";
 }

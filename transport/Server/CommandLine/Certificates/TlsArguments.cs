@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using DEngine.Tls;
 
 namespace DEngine.Server.CommandLine.Certificates;
 
@@ -7,8 +8,9 @@ namespace DEngine.Server.CommandLine.Certificates;
 internal sealed class TlsArguments(Terminal terminal)
 {
     private readonly Option<string> _authority = Define("--cacert", "Use TLS, and trust the authorities in this PEM file");
-    private readonly Option<string> _certificate = Define("--cert", "Use TLS, and show this certificate");
+    private readonly Option<string> _certificate = Define("--cert", "Use TLS, and show this certificate, PEM or PFX");
     private readonly Option<string> _key = Define("--key", "The private key of --cert");
+    private readonly Option<string> _password = Define("--key-password-file", $"Has the password of --key or of a PFX file, in place of {KeyPassword.Variable}");
 
     /// <summary>Null: clear text. Set when the command has been validated.</summary>
     public TlsCertificates? Certificates { get; private set; }
@@ -20,13 +22,15 @@ internal sealed class TlsArguments(Terminal terminal)
         command.Add(_authority);
         command.Add(_certificate);
         command.Add(_key);
+        command.Add(_password);
         command.Validators.Add(result =>
         {
             (string? authority, string? certificate, string? key) = (PathOf(result, _authority), PathOf(result, _certificate), PathOf(result, _key));
+            string? password = certificate is null ? null : PathOf(result, _password);
             try
             {
                 if ((authority ?? certificate ?? key) is not null || ConnectionString.AsksForTls(endpointsOf(result)))
-                    Certificates = TlsCertificates.FromPemFiles(authority, certificate, key);
+                    Certificates = TlsCertificates.FromFiles(authority, certificate, key, password, terminal.Variable);
             }
             catch (IOException error)
             {
@@ -38,7 +42,7 @@ internal sealed class TlsArguments(Terminal terminal)
     private static Option<string> Define(string name, string description) =>
         new(name) { Description = $"{description}. When left out: {VariableOf(name)}", HelpName = "FILE" };
 
-    private static string VariableOf(string option) => $"DENGINE_{option[2..].ToUpperInvariant()}";
+    private static string VariableOf(string option) => $"DENGINE_{option[2..].Replace('-', '_').ToUpperInvariant()}";
 
     private string? PathOf(CommandResult command, Option<string> option) =>
         command.GetResult(option) is { Tokens: [var given, ..] } ? given.Value

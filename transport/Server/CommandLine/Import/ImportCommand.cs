@@ -2,6 +2,7 @@ using System.CommandLine;
 using DEngine.Server.CommandLine.Access;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Server.CommandLine.Snapshots;
+using DEngine.Tls;
 using Grpc.Core;
 
 namespace DEngine.Server.CommandLine.Import;
@@ -19,9 +20,15 @@ internal sealed class ImportCommand(Terminal terminal)
     private readonly Argument<string> _file = new("FILE") { Description = "Where to; its directory has to be there" };
     private readonly Option<bool> _force = new("--force") { Description = "Replace FILE when it is there" };
     private readonly Option<string?> _authority = new("--cacert") { Description = "The authority of etcd's certificate (PEM)", HelpName = "FILE" };
-    private readonly Option<string?> _certificate = new("--cert") { Description = "The certificate to show to etcd (PEM)", HelpName = "FILE" };
+    private readonly Option<string?> _certificate = new("--cert") { Description = "The certificate to show to etcd (PEM or PFX)", HelpName = "FILE" };
     private readonly Option<string?> _key = new("--key") { Description = "Its private key (PEM)", HelpName = "FILE" };
     private readonly LoginArguments _login = new(terminal, "ETCDCTL", "A user of etcd that may read every key");
+
+    private readonly Option<string?> _keyPassword = new("--key-password-file")
+    {
+        Description = $"Has the password of --key or of a PFX file, in place of {KeyPassword.Variable}",
+        HelpName = "FILE",
+    };
 
     private readonly Option<double> _timeout = new("--timeout")
     {
@@ -35,7 +42,7 @@ internal sealed class ImportCommand(Terminal terminal)
     {
         Command command = new("import", "Write the keys and leases of a running etcd, with their revisions, as a backup")
         {
-            _endpoint, _file, _force, _authority, _certificate, _key, _login.User, _timeout,
+            _endpoint, _file, _force, _authority, _certificate, _key, _keyPassword, _login.User, _timeout,
         };
         command.SetAction(RunAsync);
         return command;
@@ -52,7 +59,8 @@ internal sealed class ImportCommand(Terminal terminal)
         try
         {
             Login? login = _login.Read(parsed);
-            TlsCertificates certificates = TlsCertificates.FromPemFiles(parsed.GetValue(_authority), parsed.GetValue(_certificate), parsed.GetValue(_key));
+            TlsCertificates certificates = TlsCertificates.FromFiles(
+                parsed.GetValue(_authority), parsed.GetValue(_certificate), parsed.GetValue(_key), parsed.GetValue(_keyPassword), terminal.Variable);
             using BackupFile file = new(path, parsed.GetValue(_force));
             using EtcdSource source = new(endpoint, certificates, TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
             if (login is not null) await source.LogInAsync(login.User, login.Password, cancellationToken).ConfigureAwait(false);

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using DEngine.Server.CommandLine.Access;
+using DEngine.Tls;
 
 namespace DEngine.Server.CommandLine.Locks;
 
@@ -22,7 +23,12 @@ internal static class JobStart
         ProcessStartInfo start = new(FindInPath(words[0]) ?? words[0], words[1..]);
         start.Environment["DENGINE_LOCK_KEY"] = held.Key;
         start.Environment["DENGINE_LOCK_FENCING_NUMBER"] = held.FencingNumber.ToString(CultureInfo.InvariantCulture);
-        if (!keepsPassword) LoginArguments.RemovePassword(start.Environment);
+        if (!keepsPassword)
+        {
+            LoginArguments.RemovePassword(start.Environment);
+            _ = start.Environment.Remove(KeyPassword.Variable);
+        }
+
         if (OperatingSystem.IsWindows()) return Process.Start(start)!;
 
         // The runtime ignores SIGPIPE, which a child would inherit. A signal that is caught has its default action there.

@@ -41,7 +41,7 @@ internal sealed class LockCommand(Terminal terminal)
 
     private readonly Option<bool> _keepPassword = new("--keep-password")
     {
-        Description = "Leave DENGINE_PASSWORD, and a password in DENGINE_USER, to the command: for one that calls dengine itself",
+        Description = "Leave DENGINE_PASSWORD, DENGINE_KEY_PASSWORD and a password in DENGINE_USER, to the command: for one that calls dengine itself",
     };
 
     /// <summary>Ctrl+C has ended the command.</summary>

@@ -1,0 +1,32 @@
+using System.Text;
+
+namespace DEngine.Tls;
+
+/// <summary>The password of a private key or a PFX file. It is no record, which would print it; messages name only where it comes from.</summary>
+internal sealed class KeyPassword
+{
+    public const string Variable = "DENGINE_KEY_PASSWORD";
+
+    private readonly string _source;
+
+    private KeyPassword(string? text, string source) => (Text, _source) = (text, source);
+
+    /// <summary>Null: none is given.</summary>
+    public string? Text { get; }
+
+    /// <param name="file">Its first line is the password, as for openssl. Null: the variable has it, if it is set.</param>
+    /// <param name="variable">The value of <see cref="Variable"/>.</param>
+    public static KeyPassword Of(PemFile? file, string? variable)
+    {
+        if (file is null) return new KeyPassword(string.IsNullOrEmpty(variable) ? null : variable, Variable);
+        using StreamReader lines = new(new MemoryStream(file.Bytes), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
+        return new KeyPassword(lines.ReadLine() ?? "", file.Path);
+    }
+
+    /// <summary>The error for a file that has stayed closed.</summary>
+    /// <param name="path">Of that file.</param>
+    /// <param name="otherCause">What else may be wrong with it.</param>
+    public IOException DoesNotOpen(string path, string otherCause) => new(Text is null
+        ? $"{path} needs a password; give it in {Variable}, or in a file (tls.server_private_key_password_path, --key-password-file, keyPasswordFile=)"
+        : $"{path} does not open with the password in {_source}: that is wrong, or {otherCause}");
+}

@@ -1,0 +1,45 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace DEngine.Tls;
+
+/// <summary>A certificate with its key and intermediates in PKCS #12, as Windows exports them: .pfx or .p12.</summary>
+internal static class PfxFile
+{
+    /// <summary>.NET's own limits are for strangers' files, and refuse the 600,000 iterations that hardened exports have.</summary>
+    private const int IterationsMax = 10_000_000;
+
+    /// <summary>By the content, whatever the name: a SEQUENCE that begins with the version, INTEGER 3 (RFC 7292, section 4).</summary>
+    public static bool Is(PemFile file) =>
+        file.Bytes is [0x30, var length, .. var rest] && rest.AsSpan(Math.Min(rest.Length, length > 0x80 ? length - 0x80 : 0)) is [2, 1, 3, ..];
+
+    /// <exception cref="IOException">It does not open, or has not exactly one key.</exception>
+    public static (X509Certificate2 Own, X509Certificate2[] Others) Open(PemFile file, KeyPassword password)
+    {
+        // The variable may be set for another file, and this one have no password.
+        X509Certificate2Collection all = TryLoad(file, password.Text) ?? (password.Text is null ? null : TryLoad(file, password: null))
+            ?? throw password.DoesNotOpen(file.Path, "the file is damaged");
+        X509Certificate2[] withKey = [.. all.Where(certificate => certificate.HasPrivateKey)];
+        return withKey is [var own]
+            ? (PemFile.Decoded(own), [.. all.Where(certificate => !certificate.HasPrivateKey).Select(PemFile.Decoded)])
+            : throw new IOException($"{file.Path} has {withKey.Length} certificates with a private key; export it with exactly one");
+    }
+
+    private static X509Certificate2Collection? TryLoad(PemFile file, string? password)
+    {
+        Pkcs12LoaderLimits limits = new(Pkcs12LoaderLimits.Defaults)
+        {
+            MacIterationLimit = IterationsMax,
+            IndividualKdfIterationLimit = IterationsMax,
+            TotalKdfIterationLimit = IterationsMax,
+        };
+        try
+        {
+            return X509CertificateLoader.LoadPkcs12Collection(file.Bytes, password, X509KeyStorageFlags.DefaultKeySet, limits);
+        }
+        catch (CryptographicException error) when (error is not Pkcs12LoadLimitExceededException)
+        {
+            return null;
+        }
+    }
+}
