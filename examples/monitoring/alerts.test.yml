@@ -108,6 +108,26 @@ tests:
           - { labels: '{alertname="DEngineDiskFull"}', value: 1 }
           - { labels: '{alertname="DEngineCertificateExpires"}', value: 1 }
 
+  - name: A certificate for a day alerts only in its last fifth, and one for a year in its last two weeks
+    interval: 1h
+    input_series:
+      - { series: 'dengine_tls_expiry_seconds{job="dengine",instance="a",certificate="node"}', values: '86400-3600x22' }
+      - { series: 'dengine_tls_lifetime_seconds{job="dengine",instance="a",certificate="node"}', values: '86400x22' }
+      - { series: 'dengine_tls_expiry_seconds{job="dengine",instance="a",certificate="authority"}', values: '1283400-3600x22' }
+      - { series: 'dengine_tls_lifetime_seconds{job="dengine",instance="a",certificate="authority"}', values: '31536000x22' }
+    promql_expr_test:
+      - eval_time: 19h
+        expr: *firing
+        exp_samples: []
+      - eval_time: 20h
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineCertificateExpires"}', value: 1 }
+      - eval_time: 21h
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineCertificateExpires"}', value: 2 }
+
   - name: Damage and a loss before the first scrape alert for an hour
     interval: 1m
     input_series:

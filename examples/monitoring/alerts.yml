@@ -132,9 +132,10 @@ groups:
           summary: "A state machine has halted at {{ $labels.instance }}."
           description: "GET /machines names it and the cause. See docs/releases.md."
 
+      # A certificate that lives for a day is renewed when a third of it is left. Nodes of 0.2.0 report no lifetime, and go by the two weeks.
       - alert: DEngineCertificateExpires
-        expr: dengine_tls_expiry_seconds < 14 * 86400
+        expr: dengine_tls_expiry_seconds < 14 * 86400 unless dengine_tls_expiry_seconds > dengine_tls_lifetime_seconds / 5
         labels: { severity: warning }
         annotations:
-          summary: "A certificate of {{ $labels.instance }} expires within two weeks."
+          summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
           description: "Replace the files. The node needs no restart."

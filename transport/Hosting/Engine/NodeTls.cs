@@ -56,7 +56,8 @@ internal sealed partial class NodeTls
     {
         _certificates.AddObjection(ObjectTo);
         Report();
-        _ = meter.CreateObservableGauge("dengine_tls_expiry_seconds", ObserveExpiry, "s", "Until the node's certificate, or its authority's, expires");
+        _ = meter.CreateObservableGauge("dengine_tls_expiry_seconds", () => Observe(LeftOf), "s", "Until the node's certificate, or its authority's, expires");
+        _ = meter.CreateObservableGauge("dengine_tls_lifetime_seconds", () => Observe(LifetimeOf), "s", "For how long that certificate was issued");
         _ = VitalTask.RunAsync(() => WatchAsync(stopped), onFatal);
     }
 
@@ -109,7 +110,9 @@ internal sealed partial class NodeTls
 
     /// <summary>A certificate that lives for a day is renewed when a third of it is left, and must not warn before that.</summary>
     private static bool EndsSoon(X509Certificate2 certificate) =>
-        LeftOf(certificate) is var left && left < WarningLeadMax && left < (certificate.NotAfter - certificate.NotBefore) / 5;
+        LeftOf(certificate) is var left && left < WarningLeadMax && left < LifetimeOf(certificate) / 5;
+
+    private static TimeSpan LifetimeOf(X509Certificate2 certificate) => certificate.NotAfter.ToUniversalTime() - certificate.NotBefore.ToUniversalTime();
 
     private static TimeSpan LeftOf(X509Certificate2 certificate) => certificate.NotAfter.ToUniversalTime() - DateTime.UtcNow;
 
@@ -119,8 +122,8 @@ internal sealed partial class NodeTls
         if (_authority is { } authority) yield return ("authority", authority);
     }
 
-    private IEnumerable<Measurement<long>> ObserveExpiry() => Watched().Select(
-        watched => new Measurement<long>((long)LeftOf(watched.Certificate).TotalSeconds, new KeyValuePair<string, object?>("certificate", watched.Whose)));
+    private IEnumerable<Measurement<long>> Observe(Func<X509Certificate2, TimeSpan> time) => Watched().Select(
+        watched => new Measurement<long>((long)time(watched.Certificate).TotalSeconds, new KeyValuePair<string, object?>("certificate", watched.Whose)));
 
     [LoggerMessage(440, LogLevel.Information, "[Node {Node}] TLS uses the certificate \"{Subject}\" (serial {Serial}, until {Until}); trusted authorities: {Authorities}")]
     private static partial void LogLoaded(ILogger logger, uint node, string subject, string serial, string until, int authorities);
