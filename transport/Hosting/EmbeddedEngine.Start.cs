@@ -214,7 +214,7 @@ public sealed partial class EmbeddedEngine
         }
     }
 
-    internal static ConfigurationResult Load(string configPath) => ConfigurationLoader.Load(configPath, EnvironmentVariables(), [], isServer: false);
+    internal static ConfigurationResult Load(string configPath) => ConfigurationLoader.Load(configPath, EnvironmentVariables(), [], ReadingPurpose.Embedded);
 
     private static Dictionary<string, string> EnvironmentVariables()
     {

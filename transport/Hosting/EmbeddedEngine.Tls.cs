@@ -17,6 +17,6 @@ public sealed partial class EmbeddedEngine
     {
         string?[] addresses =
             [AddressOf(id), _loop.Counters.Members.Find(id)?.Address, _options.Cluster.InitialCluster.FirstOrDefault(member => member.Id == id.Value)?.Address];
-        return [.. addresses.Select(text => NodeAddress.TryParse(text, out NodeAddress address) ? address.Host : null).OfType<string>().Distinct()];
+        return NodeCertificateFaults.HostsIn(addresses);
     }
 }

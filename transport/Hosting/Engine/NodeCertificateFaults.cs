@@ -25,6 +25,10 @@ internal sealed record NodeCertificateFaults(string? Trust, string? Time, string
         return new(trust, path.TimeProblem, CertificateChecks.CheckMark(own) ?? path.UsageProblem, CertificateChecks.CheckHosts(own, hosts));
     }
 
+    /// <summary>The hosts of those texts that are addresses.</summary>
+    public static string[] HostsIn(IEnumerable<string?> addresses) =>
+        [.. addresses.Select(text => NodeAddress.TryParse(text, out NodeAddress address) ? address.Host : null).OfType<string>().Distinct()];
+
     public static CertificatePath PathOf(CertificateSet set) =>
         TrustAnchors.FindPath(set.Own!.TargetCertificate, set.Intermediates, set.Authorities!, CertificateChecks.ServerUsage, CertificateChecks.ClientUsage);
 

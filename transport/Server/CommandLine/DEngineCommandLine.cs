@@ -73,6 +73,7 @@ internal static class DEngineCommandLine
         RootCommand root = new(Description)
         {
             new StartCommand(terminal).Build(),
+            new CheckCommand(terminal).Build(),
             new DevCommand(terminal).Build(),
             new DemoCommand(terminal).Build(),
             new PutCommand(terminal).Build(),
@@ -123,7 +124,7 @@ internal static class DEngineCommandLine
             ResponseFileTokenReplacer = null,
 
             // The value -hello is not -h -e llo. Only -cFILE and -eHOST:PORT join an option to its value.
-            EnablePosixBundling = arguments[0] == "start"
+            EnablePosixBundling = arguments[0] is "start" or "check"
                 || arguments.Any(argument => argument is ['-', 'e', .. var rest] && ConnectionString.TryParseEndpoints(rest, out _, out _)),
         });
     }

@@ -15,7 +15,8 @@ internal static class StartSettings
     private const string FieldPrefix = "DENGINE__";
 
     /// <summary>The configuration, or one line for each mistake.</summary>
-    public static (ConfigurationResult? Result, IReadOnlyList<string> Mistakes) Load(string? configOption, IReadOnlyList<string> assignments)
+    public static (ConfigurationResult? Result, IReadOnlyList<string> Mistakes) Load(
+        string? configOption, IReadOnlyList<string> assignments, ReadingPurpose purpose = ReadingPurpose.Server)
     {
         List<string> mistakes = [];
         string? path = configOption;
@@ -36,11 +37,11 @@ internal static class StartSettings
 
         path ??= Environment.GetEnvironmentVariable(PathVariable);
         if (path is null)
-            mistakes.Add("no configuration: run 'dengine start FILE', or name it with --config FILE or CONFIG_PATH=FILE");
+            mistakes.Add($"no configuration: run 'dengine {(purpose == ReadingPurpose.Check ? "check" : "start")} FILE', or name it with --config FILE or CONFIG_PATH=FILE");
         if (mistakes.Count > 0)
             return (null, mistakes);
 
-        ConfigurationResult result = ConfigurationLoader.Load(path!, EnvironmentVariables(), overrides);
+        ConfigurationResult result = ConfigurationLoader.Load(path!, EnvironmentVariables(), overrides, purpose);
         return (result, [.. result.Mistakes.Select(m => m.ToString())]);
     }
 

@@ -7,7 +7,7 @@ namespace DEngine.Configuration.Loading;
 /// What fields owe one another, and what this version refuses or only tolerates. A check whose fields are unusable is left out: their own
 /// mistakes are already reported.
 /// </summary>
-internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationLedger ledger)
+internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationLedger ledger, ReadingPurpose purpose)
 {
     /// <summary>Each clock may run so much too fast or too slow, in percent, before a lease is no longer safe.</summary>
     public const int DriftPercentMax = 5;
@@ -24,8 +24,7 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         $"`{FieldPaths.PrometheusPort}`, when metrics are on, is not the port of `{FieldPaths.ListenAddress}`.",
     ];
 
-    /// <param name="isServer">Only the server writes text logs.</param>
-    public void Run(bool isServer)
+    public void Run()
     {
         CheckTimes();
         CheckMembers();
@@ -34,9 +33,10 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         CheckPorts();
         CheckMemory();
         CheckDirectory(FieldPaths.DbRootDir, options.Cluster.DbRootDir);
-        if (isServer)
+        if (purpose != ReadingPurpose.Embedded)
             CheckDirectory(FieldPaths.LogDir, options.Cluster.LogDir);
-        TlsChecks.Run(options.Tls, ledger);
+        if (TlsChecks.Run(options.Tls, ledger) is { } certificates && purpose == ReadingPurpose.Check)
+            TlsChecks.CheckMembership(certificates, options.Cluster, ledger);
         NoticeMemoryLog();
         NoticeFieldsWithoutEffect();
     }
@@ -176,7 +176,7 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
 
     private void CheckDirectory(string path, string directory)
     {
-        if (ledger.AreUsable(path) && DirectoryProbe.FindFault(directory) is { } fault)
+        if (ledger.AreUsable(path) && (purpose == ReadingPurpose.Check ? DirectoryProbe.ForeseeFault(directory) : DirectoryProbe.FindFault(directory)) is { } fault)
             ledger.ReportAcross(path, $"\"{directory}\", {fault}", "a directory that this process can make and write");
     }
 

@@ -21,10 +21,10 @@ public static class ConfigurationLoader
     public static ConfigurationResult Load(
         string path,
         IReadOnlyDictionary<string, string> environment,
-        IReadOnlyList<KeyValuePair<string, string>> commandLineOverrides) => Load(path, environment, commandLineOverrides, isServer: true);
+        IReadOnlyList<KeyValuePair<string, string>> commandLineOverrides) => Load(path, environment, commandLineOverrides, ReadingPurpose.Server);
 
     internal static ConfigurationResult Load(
-        string path, IReadOnlyDictionary<string, string> environment, IReadOnlyList<KeyValuePair<string, string>> commandLineOverrides, bool isServer)
+        string path, IReadOnlyDictionary<string, string> environment, IReadOnlyList<KeyValuePair<string, string>> commandLineOverrides, ReadingPurpose purpose)
     {
         ArgumentNullException.ThrowIfNull(environment);
         ArgumentNullException.ThrowIfNull(commandLineOverrides);
@@ -51,9 +51,9 @@ public static class ConfigurationLoader
         ReportMissing(document.Root, file.Name, ledger);
         ClusterOptions cluster = options.Cluster;
         cluster.DbRootDir = paths.ExpandDirectory(FieldPaths.DbRootDir, cluster.DbRootDir, cluster.NodeId, ledger);
-        if (isServer)
+        if (purpose != ReadingPurpose.Embedded)
             cluster.LogDir = paths.ExpandDirectory(FieldPaths.LogDir, cluster.LogDir, cluster.NodeId, ledger);
-        new ConfigurationChecks(options, ledger).Run(isServer);
+        new ConfigurationChecks(options, ledger, purpose).Run();
 
         if (!ledger.HasMistakes)
             MakeDirectoriesAbsolute(cluster);
@@ -76,7 +76,7 @@ public static class ConfigurationLoader
         string directory = new PathExpansion(Environment.GetEnvironmentVariable)
             .ExpandDirectory(FieldPaths.DbRootDir, options.Cluster.DbRootDir, options.Cluster.NodeId, ledger);
         DEngineOptions expanded = directory == options.Cluster.DbRootDir ? options : options.WithDbRootDir(directory);
-        new ConfigurationChecks(expanded, ledger).Run(isServer: false);
+        new ConfigurationChecks(expanded, ledger, ReadingPurpose.Embedded).Run();
 
         IReadOnlyList<ConfigurationMistake> mistakes = options.Section?.Merge(ledger.Mistakes, options) ?? [.. ledger.Mistakes.Select(OptionNames.Translate)];
         return new ConfigurationResult(mistakes.Count > 0 ? null : expanded, mistakes, ledger.Notices);

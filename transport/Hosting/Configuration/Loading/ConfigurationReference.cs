@@ -17,7 +17,7 @@ internal static class ConfigurationReference
         - Environment variables override the file: `DENGINE__CLUSTER__NODE_ID=2` sets `cluster.node_id`. Strings need no quotes.
         - Arguments of the command line override both: `dengine start --config n1.toml cluster.node_id=2`.
         - A node with a mistake in its configuration does not start. It prints file, line, field and allowed values of each mistake, and exits with code 2.
-          Of several syntax errors it prints the first.
+          Of several syntax errors it prints the first. [`dengine check`](command-line.md#check-a-configuration) does the same without starting.
         - Names such as `"LeaseRead"` may be written in any case, with or without `_`.
         - A directory may begin with `~`, `$NAME` or `%NAME%`. A node that already has files under the unexpanded name keeps using them, and logs that.
         - Prefer names for `role` and `status`. The numbers are those of d-engine before 0.2.3; its later files count from 1.

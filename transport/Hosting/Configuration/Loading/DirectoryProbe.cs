@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using System.Text;
 using DEngine.Storage.Disk;
 
 namespace DEngine.Configuration.Loading;
@@ -32,4 +34,24 @@ internal static class DirectoryProbe
             return $"a directory that cannot be written ({e.Message.ReplaceLineEndings(" ")})";
         }
     }
+
+    /// <summary>The same without making or writing anything: it asks the system about the nearest directory that exists. Windows is not asked for rights.</summary>
+    public static string? ForeseeFault(string directory)
+    {
+        const int WriteAndSearch = 2 | 1;
+        if (File.Exists(directory))
+            return "a file";
+
+        string? nearest = Path.GetFullPath(directory);
+        while (nearest is not null && !Path.Exists(nearest))
+            nearest = Path.GetDirectoryName(nearest);
+        string? cause = nearest is null ? "its drive is missing"
+            : !Directory.Exists(nearest) ? $"{nearest} is a file"
+            : !OperatingSystem.IsWindows() && Access(Encoding.UTF8.GetBytes($"{nearest}\0"), WriteAndSearch) != 0 ? $"{nearest}: {Marshal.GetLastPInvokeErrorMessage()}"
+            : null;
+        return cause is null ? null : $"a directory that cannot be written ({cause})";
+    }
+
+    [DllImport("libc", EntryPoint = "access", SetLastError = true)]
+    private static extern int Access(byte[] path, int mode);
 }

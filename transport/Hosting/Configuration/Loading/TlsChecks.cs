@@ -1,4 +1,6 @@
 using DEngine.Configuration.Schema;
+using DEngine.Engine;
+using DEngine.Tls;
 
 namespace DEngine.Configuration.Loading;
 
@@ -7,7 +9,8 @@ internal static class TlsChecks
 {
     public const string UsableFiles = "a certificate with its key (PEM or PFX) and its authority (PEM); `dengine certs init DIRECTORY HOST…` makes them";
 
-    public static void Run(TlsOptions tls, ConfigurationLedger ledger)
+    /// <returns>What the files hold; null if none are used, or they cannot be.</returns>
+    public static CertificateSet? Run(TlsOptions tls, ConfigurationLedger ledger)
     {
         (string Field, string? Path)[] files =
         [
@@ -16,13 +19,13 @@ internal static class TlsChecks
             (FieldPaths.KeyPassword, tls.ServerPrivateKeyPasswordPath),
             (FieldPaths.Authority, tls.CertificateAuthorityRootPath),
         ];
-        if (!ledger.AreUsable(FieldPaths.EnableTls)) return;
+        if (!ledger.AreUsable(FieldPaths.EnableTls)) return null;
         if (!tls.EnableTls)
         {
             if (tls.EnableMtls) ledger.ReportAcross(FieldPaths.EnableMtls, "true", $"true only with {FieldPaths.EnableTls} = true");
             if (tls.Certificates is not null) ledger.ReportAcross(FieldPaths.EnableTls, "false", "true, because certificates are given");
             foreach ((string field, _) in files.Where(file => file.Path is not null)) ledger.Notice($"{field}: has no effect without {FieldPaths.EnableTls} = true");
-            return;
+            return null;
         }
 
         if (tls.AllowClearText)
@@ -32,26 +35,41 @@ internal static class TlsChecks
             if (given.Own is null || given.Authorities is null)
                 ledger.ReportAcross(FieldPaths.EnableTls, "certificates without the node's own, or without an authority", "both of them");
             foreach ((string field, _) in files.Where(file => file.Path is not null)) ledger.Notice($"{field}: has no effect, because certificates are given in code");
-            return;
+            return null;
         }
 
-        if (!ledger.AreUsable(FieldPaths.Certificate, FieldPaths.Authority) || ledger.IsBroken(FieldPaths.PrivateKey) || ledger.IsBroken(FieldPaths.KeyPassword)) return;
+        if (!ledger.AreUsable(FieldPaths.Certificate, FieldPaths.Authority) || ledger.IsBroken(FieldPaths.PrivateKey) || ledger.IsBroken(FieldPaths.KeyPassword)) return null;
         string[] missing = [.. files.Where(file => file is (FieldPaths.Certificate or FieldPaths.Authority, null)).Select(file => file.Field)];
-        if (missing.Length > 0)
-            ledger.ReportAcross(FieldPaths.EnableTls, "true", $"true only with {string.Join(" and ", missing)}; `dengine certs init DIRECTORY HOST…` makes the files");
-        else
-            CheckFiles(tls, ledger);
+        if (missing.Length == 0) return LoadFiles(tls, ledger);
+        ledger.ReportAcross(FieldPaths.EnableTls, "true", $"true only with {string.Join(" and ", missing)}; `dengine certs init DIRECTORY HOST…` makes the files");
+        return null;
     }
 
-    private static void CheckFiles(TlsOptions tls, ConfigurationLedger ledger)
+    /// <summary>What a node that starts only warns of. A node without peers needs no member's certificate, only one that is not out of date.</summary>
+    public static void CheckMembership(CertificateSet certificates, ClusterOptions cluster, ConfigurationLedger ledger)
+    {
+        string?[] addresses = [cluster.AdvertiseAddress, cluster.InitialCluster.FirstOrDefault(member => member.Id == cluster.NodeId)?.Address];
+        NodeCertificateFaults faults = NodeCertificateFaults.Of(certificates, NodeCertificateFaults.HostsIn(addresses));
+        foreach (string fault in faults.All)
+        {
+            string found = $"the certificate in {certificates.CertificateFile} {fault}";
+            if (cluster.InitialCluster.Count > 1 || fault == faults.Time)
+                ledger.ReportAcross(FieldPaths.Certificate, $"that {found}", "a member's certificate (docs/security.md)");
+            else
+                ledger.Notice($"{FieldPaths.Certificate}: no other node can join this one, because {found}");
+        }
+    }
+
+    private static CertificateSet? LoadFiles(TlsOptions tls, ConfigurationLedger ledger)
     {
         try
         {
-            _ = tls.Load();
+            return tls.Load().Current;
         }
         catch (IOException error)
         {
             ledger.ReportAcross(FieldPaths.EnableTls, $"true, but {error.Message}", UsableFiles);
+            return null;
         }
     }
 }

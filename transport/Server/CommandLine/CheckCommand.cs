@@ -1,0 +1,51 @@
+using System.CommandLine;
+using System.Security.Cryptography.X509Certificates;
+using DEngine.Configuration.Loading;
+using DEngine.Server.Running;
+using DEngine.Tls;
+
+namespace DEngine.Server.CommandLine;
+
+/// <summary>Reads a node's configuration and certificates as the start does. It opens no port and no data directory, so the node may be running.</summary>
+internal sealed class CheckCommand(Terminal terminal)
+{
+    private readonly StartArguments _arguments = new(terminal);
+
+    public Command Build()
+    {
+        Command command = new("check", "Check a node's configuration and certificates without starting it; exits with 2 and every mistake, or with 0")
+        {
+            _arguments.Config, _arguments.Assignments,
+        };
+        command.SetAction(Run);
+        return command;
+    }
+
+    private int Run(ParseResult parsed)
+    {
+        if (_arguments.Read(parsed, ReadingPurpose.Check) is not var (result, options, _)) return ExitCode.WrongUse;
+        foreach (string notice in NodeProcess.Gather(result.Notices))
+            terminal.Warn(notice);
+        try
+        {
+            if (options.Tls.EnableTls) Describe(options.Tls.Load().Current);
+        }
+        catch (IOException changed)
+        {
+            return terminal.Fail(ExitCode.WrongUse, changed.Message);
+        }
+
+        terminal.Out.WriteLine($"the configuration of node {options.Cluster.NodeId} has no mistakes");
+        return ExitCode.Done;
+    }
+
+    /// <summary>A root that has come along in a bundle is no mistake, but admits more than its owner may think.</summary>
+    private void Describe(CertificateSet set)
+    {
+        terminal.Out.WriteLine($"shows {Show(set.Own!.TargetCertificate)}");
+        foreach (X509Certificate2 authority in set.Authorities!)
+            terminal.Out.WriteLine($"admits all below {Show(authority)}");
+
+        static string Show(X509Certificate2 certificate) => $"\"{CertificateChecks.Show(certificate.Subject)}\", until {CertificateChecks.Show(certificate.NotAfter)}";
+    }
+}

@@ -1,0 +1,37 @@
+using System.CommandLine;
+using DEngine.Configuration;
+using DEngine.Configuration.Loading;
+using DEngine.Server.Logging;
+using DEngine.Server.Running;
+
+namespace DEngine.Server.CommandLine;
+
+/// <summary>The arguments and variables from which a node is started, or checked.</summary>
+internal sealed class StartArguments(Terminal terminal)
+{
+    private const string LevelVariable = "LOG_LEVEL";
+
+    public Option<string?> Config { get; } = new("--config", "-c")
+    {
+        Description = "The configuration: a file, a file without its .toml, or a directory with one .toml file in it",
+        HelpName = "FILE",
+    };
+
+    public Argument<string[]> Assignments { get; } = new("NAME=VALUE")
+    {
+        Description = "FILE or CONFIG_PATH=FILE names the configuration as --config does; DENGINE__SECTION__FIELD=… or section.field=… overrides a field",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
+    /// <summary>Null: there are mistakes, and each has been printed.</summary>
+    public (ConfigurationResult Result, DEngineOptions Options, LogLevel Level)? Read(ParseResult parsed, ReadingPurpose purpose)
+    {
+        (ConfigurationResult? result, IReadOnlyList<string> mistakes) = StartSettings.Load(parsed.GetValue(Config), parsed.GetValue(Assignments) ?? [], purpose);
+        string? levelText = Environment.GetEnvironmentVariable(LevelVariable);
+        if (!LogLevelName.TryParse(levelText, out LogLevel level))
+            mistakes = [.. mistakes, $"{LevelVariable}: found {levelText}, allowed: {LogLevelName.Allowed}"];
+        foreach (string mistake in mistakes)
+            terminal.Error.WriteLine(mistake);
+        return mistakes.Count == 0 && result?.Options is { } options ? (result, options, level) : null;
+    }
+}
