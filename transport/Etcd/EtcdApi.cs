@@ -23,8 +23,11 @@ internal sealed class EtcdApi : IEtcdApi
 
     public Task ServeGatewayAsync(HttpContext context) => _gateway.Value.ServeAsync(context);
 
-    public async Task ServeHttp2Async(ConnectionContext connection) =>
+    public async Task ServeHttp2Async(ConnectionContext connection, Http2Requests others)
+    {
+        connection.Features.Set(others);
         await (await _grpc.Value.ConfigureAwait(false)).ServeAsync(connection).ConfigureAwait(false);
+    }
 
     public async ValueTask DisposeAsync()
     {

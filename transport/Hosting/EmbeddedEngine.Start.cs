@@ -105,6 +105,7 @@ public sealed partial class EmbeddedEngine
             OnPeerHeard = _network.OnPeerHeard,
             HttpConnections = services.HttpConnections,
             HttpsConnections = services.HttpsConnections,
+            ServesHttp2 = services.ServesHttp2,
             Tls = _tls?.Acceptor,
         }, transport);
         SetDirectory(_loop.Directory);
@@ -148,7 +149,8 @@ public sealed partial class EmbeddedEngine
         cancellationToken.ThrowIfCancellationRequested();
         using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
         IHttpApi? http = services.HttpApi is { } startHttp ? await startHttp(options, services.LoggerFactory ?? NullLoggerFactory.Instance).ConfigureAwait(false) : null;
-        if (http is not null) services = services with { HttpConnections = http.Offer, HttpsConnections = http.Offer, Progress = http.Progress };
+        if (http is not null)
+            services = services with { HttpConnections = http.Offer, HttpsConnections = http.Offer, ServesHttp2 = http.ServesHttp2, Progress = http.Progress };
         if (services is { HttpConnections: null, LoggerFactory: { } loggers }) services = services with { LoggerFactory = CommandAdvice.AddTo(loggers) };
         EmbeddedEngine engine;
         try

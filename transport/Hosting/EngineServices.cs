@@ -35,6 +35,9 @@ public sealed record EngineServices
     /// <summary>The same for HTTP inside TLS.</summary>
     internal Func<TlsConnection, bool>? HttpsConnections { get; init; }
 
+    /// <summary>Whether those connections may speak HTTP/2.</summary>
+    internal bool ServesHttp2 { get; init; }
+
     /// <summary>
     /// Called once when the node cannot go on: a broken invariant, or a disk that failed. It has stopped by itself and its process has to end, because
     /// memory may no longer agree with the disk. Null: the reason is logged and the process is ended at once.

@@ -58,21 +58,15 @@ internal static class PlainHttp
         return request.IndexOf("\n\r\n"u8) >= 0 || request.IndexOf("\n\n"u8) >= 0;
     }
 
-    public static byte[] BadCertificate(string reason) =>
-        Answer("401 Unauthorized", ErrorCodes.Unauthenticated, JsonEncodedText.Encode($"The node refuses the connection: {reason}.", JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value);
+    public static byte[] BadCertificate(string reason) => Answer("401 Unauthorized", BadCertificateBody(reason));
 
-    /// <summary>The least that an HTTP/2 client takes for a refusal: empty SETTINGS, then GOAWAY with the reason (RFC 9113, section 6.8).</summary>
-    public static byte[] GoAway(string reason)
-    {
-        const byte Settings = 4, GoAwayFrame = 7, RefusedStream = 7;
-        byte[] payload = [0, 0, 0, 0, 0, 0, 0, RefusedStream, .. Encoding.UTF8.GetBytes(reason)];
-        return [0, 0, 0, Settings, 0, 0, 0, 0, 0, 0, (byte)(payload.Length >> 8), (byte)payload.Length, GoAwayFrame, 0, 0, 0, 0, 0, .. payload];
-    }
+    public static byte[] BadCertificateBody(string reason) =>
+        Body(ErrorCodes.Unauthenticated, JsonEncodedText.Encode($"The node refuses the connection: {reason}.", JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value);
 
-    private static byte[] Answer(string status, string code, string message)
-    {
-        string body = $"{{\"error\":\"{code}\",\"message\":\"{message}\"}}\n";
-        return Encoding.UTF8.GetBytes(
-            $"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {Encoding.UTF8.GetByteCount(body)}\r\nConnection: close\r\n\r\n{body}");
-    }
+    private static byte[] Answer(string status, string code, string message) => Answer(status, Body(code, message));
+
+    private static byte[] Answer(string status, byte[] body) =>
+        [.. Encoding.UTF8.GetBytes($"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n"), .. body];
+
+    private static byte[] Body(string code, string message) => Encoding.UTF8.GetBytes($"{{\"error\":\"{code}\",\"message\":\"{message}\"}}\n");
 }

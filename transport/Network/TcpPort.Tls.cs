@@ -33,14 +33,19 @@ public sealed partial class TcpPort
         {
             // A health check's whole head has to fit, and only a connection without a client's place is looked at for one.
             if (!isForClient) buffer = new byte[Math.Max(buffer.Length, PlainHttp.HeadBytesMax)];
-            tls = await acceptor.AcceptAsync(socket, buffer, deadline.Token).ConfigureAwait(false);
+
+            // Such a connection is told from others, and refused, in HTTP/1.1.
+            tls = await acceptor.AcceptAsync(socket, buffer, prefersHttp2: isForClient && _services.ServesHttp2, deadline.Token).ConfigureAwait(false);
             bool isNative = !tls.IsHttp2 && tls.Received.Span is [Handshake.FirstByte, ..];
             if (tls.Refusal is { } refusal)
             {
                 _ = Handshake.Parse(tls.Received.Span, out ClientHello? hello, out _);
                 bool isPeer = hello is { Role: not ConnectionRole.Client };
                 RefuseTls(source, isPeer ? TlsFault.NoMember : TlsFault.Certificate, isPeer ? $"{Sender(hello)}: {refusal}" : refusal);
-                byte[] answer = isNative ? TlsRefusal.Write(refusal) : tls.IsHttp2 ? PlainHttp.GoAway(refusal) : PlainHttp.BadCertificate(refusal);
+                byte[] answer = isNative ? TlsRefusal.Write(refusal)
+                    : !tls.IsHttp2 ? PlainHttp.BadCertificate(refusal)
+                    : !tls.OffersHttp1 ? Http2Refusal.GoAway(refusal)
+                    : await Http2Refusal.UnauthorizedAsync(tls.Stream, tls.Received, PlainHttp.BadCertificateBody(refusal), deadline.Token).ConfigureAwait(false);
                 await AnswerAsync(tls, answer, buffer, deadline.Token).ConfigureAwait(false);
             }
             else if (isNative)
@@ -70,7 +75,7 @@ public sealed partial class TcpPort
         if (http is not null && isForClient) return http(tls);
         if (http is not null && PlainHttp.IsHealthCheck(tls.Received.Span)) return await _places.OnHealthCheckAsync(tls.Socket).ConfigureAwait(false) && http(tls);
         if (http is null) Refuse(source, "it speaks HTTP, which a node inside an application does not");
-        ReadOnlyMemory<byte> answer = tls.IsHttp2 ? PlainHttp.GoAway(http is null ? "the node has no HTTP API" : "the node has as many connections as it may")
+        ReadOnlyMemory<byte> answer = tls.IsHttp2 ? Http2Refusal.GoAway(http is null ? "the node has no HTTP API" : "the node has as many connections as it may")
             : http is null ? PlainHttp.NoApi
             : PlainHttp.NoPlace;
         await AnswerAsync(tls, answer, buffer, deadline).ConfigureAwait(false);
@@ -85,7 +90,7 @@ public sealed partial class TcpPort
         RefuseTls(source, hello is null ? TlsFault.ClearHttp : TlsFault.ClearNative,
             $"{Sender(hello)} does not use TLS; turn it on there, or set tls.allow_clear_text here while the cluster moves to TLS");
         ReadOnlyMemory<byte> answer = buffer[0] == Handshake.FirstByte ? TlsRefusal.Write(NeedsTls)
-            : buffer.AsSpan().StartsWith("PRI "u8) ? PlainHttp.GoAway(NeedsTls)
+            : buffer.AsSpan().StartsWith("PRI "u8) ? Http2Refusal.GoAway(NeedsTls)
             : PlainHttp.NeedsTls;
         await PlainHttp.AnswerAsync(socket, answer, buffer, deadline).ConfigureAwait(false);
     }

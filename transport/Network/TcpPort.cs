@@ -415,6 +415,9 @@ public sealed record TcpPortServices
     /// <summary>The same for HTTP inside TLS.</summary>
     internal Func<TlsConnection, bool>? HttpsConnections { get; init; }
 
+    /// <summary>Whether those connections may speak HTTP/2.</summary>
+    internal bool ServesHttp2 { get; init; }
+
     /// <summary>Null: the port speaks no TLS.</summary>
     internal TlsAcceptor? Tls { get; init; }
 }

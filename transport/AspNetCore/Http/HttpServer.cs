@@ -8,9 +8,9 @@ namespace DEngine.Server.Http;
 internal sealed class HttpServer : IAsyncDisposable
 {
     /// <summary>A scan names two keys of 4 KiB, each byte of which may be percent-encoded.</summary>
-    private const int RequestLineBytesMax = 25 << 10;
+    public const int RequestLineBytesMax = 25 << 10;
 
-    private const int HeaderBytesMax = 16 << 10;
+    public const int HeaderBytesMax = 16 << 10;
 
     /// <summary>Handlers refuse what is too long for them. So much of it is still read, for its client to get the answer.</summary>
     private const long DrainedBytesMax = 64 << 20;
@@ -60,19 +60,21 @@ internal sealed class HttpServer : IAsyncDisposable
         options.Limits.MaxRequestBodySize = Math.Max(bodyBytesMax, DrainedBytesMax);
         options.Limits.MinRequestBodyDataRate = SlowestClient;
         options.Limits.MinResponseDataRate = SlowestClient;
-        options.Listen(IPAddress.None, 0, listen =>
-        {
-            listen.Protocols = HttpProtocols.Http1;
-            if (etcd is not null) listen.Use(http1 => Http2Preface.Choose(etcd.ServeHttp2Async, http1));
-            listen.Use(JsonRefusals.Around);
-        });
 
         // The port of the metrics takes no bodies, and has too few places to wait for any.
         UnreadBodies unread = new(bodyBytesMax > 0 ? DrainingMax : 0);
+        HttpDispatcher dispatcher = new(routes, etcd, unread, loggers.CreateLogger("DEngine.Http"));
+        Http2Requests others = new(dispatcher, options.Limits);
+        options.Listen(IPAddress.None, 0, listen =>
+        {
+            listen.Protocols = HttpProtocols.Http1;
+            if (etcd is not null) listen.Use(http1 => Http2Preface.Choose(connection => etcd.ServeHttp2Async(connection, others), http1));
+            listen.Use(JsonRefusals.Around);
+        });
+
         KestrelServer kestrel = new(Options.Create(options), transport, loggers);
         try
         {
-            HttpDispatcher dispatcher = new(routes, etcd, unread, loggers.CreateLogger("DEngine.Http"));
             await kestrel.StartAsync(dispatcher, CancellationToken.None).ConfigureAwait(false);
             return new HttpServer(kestrel, dispatcher.Farewell);
         }

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace DEngine.Server.Http;
 
-/// <summary>A response of HTTP/1.1 that is sent from the store.</summary>
+/// <summary>A response that is sent from the store.</summary>
 internal static class LongResponse
 {
     /// <summary>Its client holds no memory that others need, so it may be slow. The rate only frees the connection of one that has stopped.</summary>

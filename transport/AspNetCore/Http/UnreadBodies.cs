@@ -27,10 +27,12 @@ internal sealed class UnreadBodies
         if (!IsUnread(context))
             return;
         await context.Response.CompleteAsync().ConfigureAwait(false);
+        if (context.Items.ContainsKey(this) && await TryDrainAsync(context.Request).ConfigureAwait(false))
+            return;
 
-        // Unlike an abort, the end of the output lets the answer leave first.
-        if (!context.Items.ContainsKey(this) || !await TryDrainAsync(context.Request).ConfigureAwait(false))
-            await context.Features.GetRequiredFeature<JsonRefusals>().CompleteAsync().ConfigureAwait(false);
+        // Unlike an abort, the end of the output lets the answer leave first. On HTTP/2 Kestrel ends the one stream.
+        if (context.Features.Get<JsonRefusals>() is { } output)
+            await output.CompleteAsync().ConfigureAwait(false);
     }
 
     /// <summary>Trailers, if only none, are there once the body has been read.</summary>

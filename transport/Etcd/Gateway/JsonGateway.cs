@@ -7,7 +7,7 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Gateway;
 
-/// <summary>etcd's services as JSON over HTTP/1.1. It only translates: a path leads to the method that gRPC calls too.</summary>
+/// <summary>etcd's services as JSON over HTTP. It only translates: a path leads to the method that gRPC calls too.</summary>
 internal sealed class JsonGateway
 {
     private const string MetadataPrefix = "Grpc-Metadata-";

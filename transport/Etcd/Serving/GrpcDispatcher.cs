@@ -10,7 +10,9 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace DEngine.Etcd.Serving;
 
-/// <summary>Hands each request of HTTP/2 to its gRPC method, without routing or middleware, and keeps the calls within the node's limits.</summary>
+/// <summary>
+/// Hands each request of HTTP/2 to its gRPC method, or else to the HTTP API, without routing or middleware, and keeps the calls within the node's limits.
+/// </summary>
 internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttpApplication<GrpcDispatcher.Slot>
 {
     private const string ContentType = "application/grpc";
@@ -37,9 +39,10 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     public Task ProcessRequestAsync(Slot context)
     {
-        HttpContext http = context.Http;
-        if (Interlocked.Increment(ref _calls) > CallsMax) return RefuseAsync(http, EtcdErrors.TooManyRequests().Status);
-        if (methods.Find(http.Request.Path.Value) is not { } method) return RefuseUnknownAsync(http);
+        DefaultHttpContext http = context.Http;
+        if (Interlocked.Increment(ref _calls) > CallsMax)
+            return IsGrpc(http) ? RefuseAsync(http, EtcdErrors.TooManyRequests().Status) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
+        if (methods.Find(http.Request.Path.Value) is not { } method) return ServeOtherAsync(http);
         http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http, context.RequestMemory, method.Admit));
         return EngineActivities.HasListeners ? ServeTracedAsync(method.Serve, http) : ServeAsync(method.Serve, http);
     }
@@ -78,13 +81,11 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         }
     }
 
-    private static Task RefuseUnknownAsync(HttpContext context)
-    {
-        if (context.Request.ContentType?.StartsWith(ContentType, StringComparison.OrdinalIgnoreCase) == true)
-            return RefuseAsync(context, new Status(StatusCode.Unimplemented, "dengine: unknown service or method"));
-        (context.Response.StatusCode, context.Response.ContentType) = (StatusCodes.Status505HttpVersionNotsupported, "application/json");
-        return context.Response.WriteAsync($$"""{"error":"{{ErrorCodes.InvalidRequest}}","message":"HTTP/2 is for gRPC here; use HTTP/1.1"}""" + "\n");
-    }
+    private static bool IsGrpc(HttpContext context) => context.Request.ContentType?.StartsWith(ContentType, StringComparison.OrdinalIgnoreCase) == true;
+
+    private static Task ServeOtherAsync(DefaultHttpContext context) => IsGrpc(context)
+        ? RefuseAsync(context, new Status(StatusCode.Unimplemented, "dengine: unknown service or method"))
+        : context.Features.GetRequiredFeature<Http2Requests>().ServeAsync(context);
 
     private static Task RefuseAsync(HttpContext context, Status status)
     {

@@ -1,4 +1,5 @@
 using System.Net;
+using DEngine.Server.Http;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
@@ -25,6 +26,10 @@ internal sealed class GrpcServer : IAsyncDisposable
         // TLS ends before Kestrel, which then sees the scheme https on a plain connection.
         KestrelServerOptions options = new() { AddServerHeader = false, AllowAlternateSchemes = true };
         options.RequestHeaderEncodingSelector = AuthorityEncoding.Select;
+
+        // The HTTP API is served here too, and its URL counts as a header.
+        options.Limits.MaxRequestLineSize = HttpServer.RequestLineBytesMax;
+        options.Limits.MaxRequestHeadersTotalSize = HttpServer.RequestLineBytesMax + HttpServer.HeaderBytesMax;
 
         // With the default of 100, a unary call waits behind as many watches.
         options.Limits.Http2.MaxStreamsPerConnection = StreamsMax;

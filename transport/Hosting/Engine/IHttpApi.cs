@@ -11,6 +11,9 @@ internal interface IHttpApi : IAsyncDisposable
     /// <summary>What it tells health checks until it has the node.</summary>
     StartProgress Progress { get; }
 
+    /// <inheritdoc cref="EngineServices.ServesHttp2"/>
+    bool ServesHttp2 { get; }
+
     /// <inheritdoc cref="EngineServices.HttpConnections"/>
     bool Offer(Socket socket);
 

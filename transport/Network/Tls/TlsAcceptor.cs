@@ -33,19 +33,23 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
     /// Does the handshake, and reads the first bytes into the buffer. A bad certificate does not fail the handshake: the result has a <see cref="TlsConnection.Refusal"/>
     /// then, so that the other side can be told why.
     /// </summary>
+    /// <param name="socket">Nothing of it has been read.</param>
+    /// <param name="first">The buffer.</param>
+    /// <param name="prefersHttp2">For a client that offers both versions of HTTP. A proxy does, and can pass gRPC only over HTTP/2.</param>
+    /// <param name="deadline">For the handshake and the first bytes.</param>
     /// <exception cref="TlsException">The handshake has failed, or nothing has followed it.</exception>
-    public async Task<TlsConnection> AcceptAsync(Socket socket, Memory<byte> first, CancellationToken deadline)
+    public async Task<TlsConnection> AcceptAsync(Socket socket, Memory<byte> first, bool prefersHttp2, CancellationToken deadline)
     {
         MeteredStream wire = new(socket) { BytesLeft = HandshakeBytesMax };
         TlsStream stream = new(wire);
         try
         {
-            TlsConnection connection = await ShakeHandsAsync(socket, stream, deadline).ConfigureAwait(false);
+            TlsConnection connection = await ShakeHandsAsync(socket, stream, prefersHttp2, deadline).ConfigureAwait(false);
             int count = await stream.ReadAsync(first, deadline).ConfigureAwait(false);
             if (count == 0) throw new EndOfStreamException();
             wire.BytesLeft = long.MaxValue;
             bool isHttp2 = stream.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2 || first.Span[..count].StartsWith("PRI "u8);
-            return connection with { Received = first[..count], IsHttp2 = isHttp2 };
+            return connection with { Received = first[..count], IsHttp2 = isHttp2, OffersHttp1 = wire.HasSeenHttp1 };
         }
         catch (Exception error)
         {
@@ -64,7 +68,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
             ? $"the certificate of node {peer.Value} {problem}"
             : null;
 
-    private async Task<TlsConnection> ShakeHandsAsync(Socket socket, SslStream stream, CancellationToken deadline)
+    private async Task<TlsConnection> ShakeHandsAsync(Socket socket, SslStream stream, bool prefersHttp2, CancellationToken deadline)
     {
         CertificateSet set = certificates.Current;
         bool isVerified = false;
@@ -76,9 +80,9 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
             {
                 ServerCertificateContext = set.Own,
                 EnabledSslProtocols = TlsDialing.Versions,
-
-                // As in clear text, HTTP/2 is for clients that speak nothing else: those of gRPC. Not every node serves it.
-                ApplicationProtocols = [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2],
+                ApplicationProtocols = prefersHttp2
+                    ? [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]
+                    : [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2],
 
                 // A resumed session would outlive its certificate and its authority.
                 AllowTlsResume = false,
@@ -106,11 +110,19 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
         }
     }
 
-    /// <summary>Ends a handshake that never stops sending.</summary>
+    /// <summary>Ends a handshake that never stops sending, and notes the offer of HTTP/1.1, which <see cref="SslStream"/> does not tell.</summary>
     private sealed class MeteredStream(Socket socket) : MovableStream(socket)
     {
+        private int _matchedBytes;
+
+        /// <summary>The client's hello is in clear text. A wrong guess would only change the form of a refusal.</summary>
+        public bool HasSeenHttp1 => _matchedBytes == Http1Offer.Length;
+
         /// <summary><see cref="long.MaxValue"/>: not counted any more.</summary>
         public long BytesLeft { get; set; }
+
+        /// <summary>With its length, as ALPN lists it (RFC 7301).</summary>
+        private static ReadOnlySpan<byte> Http1Offer => "\bhttp/1.1"u8;
 
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
             BytesLeft == long.MaxValue ? base.ReadAsync(buffer, cancellationToken) : CountAsync(buffer, cancellationToken);
@@ -120,6 +132,11 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
             if (BytesLeft <= 0) throw new TlsException($"its TLS handshake has more than {HandshakeBytesMax >> 10} KiB");
             int count = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
             BytesLeft -= count;
+            foreach (byte next in buffer.Span[..count])
+            {
+                if (!HasSeenHttp1) _matchedBytes = next == Http1Offer[_matchedBytes] ? _matchedBytes + 1 : next == Http1Offer[0] ? 1 : 0;
+            }
+
             return count;
         }
     }

@@ -14,6 +14,9 @@ internal sealed record TlsConnection(Socket Socket, Stream Stream, X509Certifica
 
     public bool IsHttp2 { get; init; }
 
+    /// <summary>The other side would have taken HTTP/1.1 too, as a client of gRPC would not.</summary>
+    public bool OffersHttp1 { get; init; }
+
     /// <summary>Why the other side is refused, which it is told before the connection is closed; null: it may stay.</summary>
     public string? Refusal { get; init; }
 }

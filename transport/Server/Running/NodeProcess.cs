@@ -66,6 +66,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
             LoggerFactory = loggers,
             HttpConnections = http.Offer,
             HttpsConnections = http.Offer,
+            ServesHttp2 = http.ServesHttp2,
             Progress = http.Progress,
             OnFatal = OnFatal,
         };

@@ -1,0 +1,66 @@
+using System.Buffers.Binary;
+using System.Text;
+
+namespace DEngine.Network;
+
+/// <summary>The least of HTTP/2 (RFC 9113) with which a port refuses a connection, without the HTTP server.</summary>
+internal static class Http2Refusal
+{
+    private const int PrefaceBytes = 24;
+    private const int FrameHeadBytes = 9;
+    private const byte Data = 0, Headers = 1, Settings = 4, GoAwayFrame = 7;
+    private const byte EndStream = 1, Acknowledge = 1, EndHeaders = 4;
+    private const byte NoError = 0, RefusedStream = 7;
+
+    /// <summary>For a client of gRPC, which then asks another node: empty SETTINGS, then GOAWAY with the reason (section 6.8).</summary>
+    public static byte[] GoAway(string reason) => [.. Frame(Settings, 0, 0, []), .. GoAwayAfter(0, RefusedStream, Encoding.UTF8.GetBytes(reason))];
+
+    /// <summary>For curl or a browser, which do not show the reason of a GOAWAY: waits for the first request, and makes a 401 for it.</summary>
+    /// <param name="stream">Has the rest of what the client sends.</param>
+    /// <param name="received">What has been read of it, from the preface on.</param>
+    /// <param name="json">The answer's body, which fits into one frame.</param>
+    /// <param name="deadline">Bounds the frames before the request too.</param>
+    /// <returns>What is left to send.</returns>
+    public static async Task<byte[]> UnauthorizedAsync(Stream stream, ReadOnlyMemory<byte> received, byte[] json, CancellationToken deadline)
+    {
+        await stream.WriteAsync(Frame(Settings, 0, 0, []), deadline).ConfigureAwait(false);
+        byte[] buffer = new byte[1024];
+        for (int skipped = PrefaceBytes; ; skipped = BinaryPrimitives.ReadInt32BigEndian(buffer) >>> 8)
+        {
+            for (; skipped > 0; skipped -= buffer.Length) await ReadAsync(Math.Min(skipped, buffer.Length)).ConfigureAwait(false);
+            await ReadAsync(FrameHeadBytes).ConfigureAwait(false);
+            if (buffer[3] == Headers) break;
+        }
+
+        // Literal values for the names 8 (:status) and 31 (content-type) of the static table (RFC 7541, section 6.2.2).
+        byte[] fields = [8, 3, .. "401"u8, 15, 31 - 15, 16, .. "application/json"u8];
+        int request = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(5)) & int.MaxValue;
+        return
+        [
+            .. Frame(Settings, Acknowledge, 0, []), .. Frame(Headers, EndHeaders, request, fields), .. Frame(Data, EndStream, request, json),
+            .. GoAwayAfter(request, NoError, []),
+        ];
+
+        ValueTask ReadAsync(int count)
+        {
+            int known = Math.Min(count, received.Length);
+            received[..known].CopyTo(buffer);
+            received = received[known..];
+            return known == count ? ValueTask.CompletedTask : stream.ReadExactlyAsync(buffer.AsMemory(known..count), deadline);
+        }
+    }
+
+    private static byte[] GoAwayAfter(int lastStream, byte error, ReadOnlySpan<byte> reason)
+    {
+        byte[] payload = [0, 0, 0, 0, 0, 0, 0, error, .. reason];
+        BinaryPrimitives.WriteInt32BigEndian(payload, lastStream);
+        return Frame(GoAwayFrame, 0, 0, payload);
+    }
+
+    private static byte[] Frame(byte type, byte flags, int stream, ReadOnlySpan<byte> payload)
+    {
+        byte[] frame = [0, (byte)(payload.Length >> 8), (byte)payload.Length, type, flags, 0, 0, 0, 0, .. payload];
+        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(5), stream);
+        return frame;
+    }
+}
