@@ -6,8 +6,8 @@ namespace DEngine.Protocol.Access;
 /// <summary>What the log keeps of a password: PBKDF2 with HMAC-SHA-512. Making and verifying one is slow, and never happens on the loop.</summary>
 internal sealed class PasswordHash(int iterations, ReadOnlyMemory<byte> salt, ReadOnlyMemory<byte> hash)
 {
-    /// <summary>OWASP's recommendation for this function.</summary>
-    public const int DefaultIterations = 210_000;
+    /// <summary>OWASP's recommendation for this function. Each hash names its own count, so every release verifies those of another.</summary>
+    public const int DefaultIterations = 220_000;
 
     public const int SaltBytes = 16, HashBytes = 32, PasswordBytesMax = 1024;
 
@@ -33,7 +33,13 @@ internal sealed class PasswordHash(int iterations, ReadOnlyMemory<byte> salt, Re
         else password.Write(fields);
     }
 
-    public bool Verifies(ReadOnlySpan<byte> password) => CryptographicOperations.FixedTimeEquals(Derive(password, salt.Span, iterations), hash.Span);
+    /// <summary>A refusal takes as long for a hash of 0.2.0 as for a new one, so its time does not tell whether a user exists.</summary>
+    public bool Verifies(ReadOnlySpan<byte> password)
+    {
+        if (CryptographicOperations.FixedTimeEquals(Derive(password, salt.Span, iterations), hash.Span)) return true;
+        if (iterations < DefaultIterations) _ = Derive(password, salt.Span, DefaultIterations - iterations);
+        return false;
+    }
 
     private static byte[] Derive(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations) =>
         Rfc2898DeriveBytes.Pbkdf2(password, salt, iterations, HashAlgorithmName.SHA512, HashBytes);
