@@ -119,14 +119,14 @@ internal sealed class ConnectionString
         }
     }
 
-    /// <summary>Sets an option by the name of its property, in any case.</summary>
+    /// <summary>Sets an option by the name of its property, in any case. A password keeps its spaces, and loses only the line end of a secret's file.</summary>
     public void Set(string name, string value, string place)
     {
         _followsEndpoint = false;
         string plain = name.Replace("_", "", StringComparison.Ordinal);
         if (Array.Find(Known, known => known.Aliases.Append(known.Name).Contains(plain, StringComparer.OrdinalIgnoreCase)) is not { } option)
             Report(place, $"found the unknown option {Quote(name)}, allowed: {string.Join(", ", Known.Select(known => known.Name))}");
-        else if (option.Apply(_options, value.Trim()) is { } changed)
+        else if (option.Apply(_options, option.Name == nameof(DEngineClientOptions.Password) ? value.TrimEnd('\r', '\n') : value.Trim()) is { } changed)
             _options = changed;
         else
             Report(place, $"found {name}={Quote(value)}, allowed: {option.Allowed}");

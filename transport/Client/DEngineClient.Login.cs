@@ -26,7 +26,7 @@ public sealed partial class DEngineClient
         string? mistake = options.User is null ? (options.Password is null ? null : "A password needs a user.")
             : AccessFields.MistakeOfName("user", options.User) ?? (Encoding.UTF8.GetByteCount(options.Password ?? "") is 0 or > PasswordHash.PasswordBytesMax
                 ? $"A user needs a password of 1 to {PasswordHash.PasswordBytesMax} bytes. To log in by certificate, give neither."
-                : null);
+                : PasswordText.CanBeEncoded(options.Password!) ? null : "The password has half a surrogate pair, which UTF-8 cannot carry.");
         if (mistake is not null) throw new ArgumentException(mistake, nameof(options));
     }
 

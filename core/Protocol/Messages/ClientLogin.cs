@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using System.Text.Unicode;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Wire;
@@ -9,7 +10,8 @@ namespace DEngine.Protocol.Messages;
 
 /// <summary>
 /// Native client to any node: later requests of this connection are of the user whose name and password are attached. A <see cref="ClientResult"/> answers,
-/// with the reason as its reply if the login has failed. An empty name logs no user in, and only has the node catch up with its leader.
+/// with the reason as its reply if the login has failed, and as overloaded if the password was not looked at. An empty name logs no user in, and only has the
+/// node catch up with its leader.
 /// </summary>
 /// <param name="Id">Chosen by the client; echoed.</param>
 internal readonly record struct ClientLogin(ulong Id) : IMessage<ClientLogin>
@@ -34,8 +36,10 @@ internal readonly record struct ClientLogin(ulong Id) : IMessage<ClientLogin>
     public static bool TryRead(ReadOnlySpan<byte> attached, out string user, out string password)
     {
         var fields = new FieldReader(attached.ToArray());
-        (user, password) = (fields.Name(), Encoding.UTF8.GetString(fields.Bytes().Span));
-        return fields.IsComplete;
+        user = fields.Name();
+        ReadOnlySpan<byte> bytes = fields.Bytes().Span;
+        password = Encoding.UTF8.GetString(bytes);
+        return fields.IsComplete && Utf8.IsValid(bytes);
     }
 
     public void Write(ref BodyWriter body) => body.UInt64(Id);

@@ -107,10 +107,14 @@ public sealed class StoreAuth
     }
 
     /// <summary>Slow on purpose.</summary>
-    /// <exception cref="InvalidRequestException">The password is empty or too long.</exception>
-    internal static PasswordHash Hash(string password, int iterations) => Encoding.UTF8.GetBytes(password) is { Length: > 0 and <= PasswordHash.PasswordBytesMax } bytes
-        ? PasswordHash.Of(bytes, RandomNumberGenerator.GetBytes(PasswordHash.SaltBytes), iterations)
-        : throw new InvalidRequestException($"A password has 1 to {PasswordHash.PasswordBytesMax} bytes. A user for a certificate needs none.");
+    /// <exception cref="InvalidRequestException">The password is empty, too long, or has been misread.</exception>
+    internal static PasswordHash Hash(string password, int iterations)
+    {
+        if (PasswordText.IsMisread(password)) throw new InvalidRequestException($"The password {PasswordText.Misread}. Save the file or variable that it comes from as UTF-8.");
+        return Encoding.UTF8.GetBytes(password) is { Length: > 0 and <= PasswordHash.PasswordBytesMax } bytes
+            ? PasswordHash.Of(bytes, RandomNumberGenerator.GetBytes(PasswordHash.SaltBytes), iterations)
+            : throw new InvalidRequestException($"A password has 1 to {PasswordHash.PasswordBytesMax} bytes. A user for a certificate needs none.");
+    }
 
     private Task<bool> ChangeAsync(AccessCommand command, CancellationToken cancellationToken) => SendAsync(command, cancellationToken).AsTask();
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using DEngine.Server.CommandLine.Shared;
+using DEngine.Store;
 
 namespace DEngine.Server.CommandLine.Access;
 
@@ -25,13 +26,15 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
     }
 
     /// <summary>Null: no user is named.</summary>
-    /// <exception cref="CommandFailedException">The name or the password is missing.</exception>
+    /// <exception cref="CommandFailedException">The name or the password is missing, or the password is no UTF-8.</exception>
     public Login? Read(ParseResult parsed)
     {
         if ((parsed.GetValue(User) ?? Variable("USER")) is not { } text) return null;
         string[] parts = text.Split(':', 2);
         if (parts[0].Length == 0) throw new CommandFailedException(ExitCode.WrongUse, "--user: the name is empty; give NAME or NAME:PASSWORD");
         string? password = parts is [_, var given] ? given : Variable("PASSWORD") ?? terminal.AskSecret?.Invoke($"Password of {ScreenText.Quote(parts[0])}: ");
+        if (password is not null && PasswordText.IsMisread(password))
+            throw new CommandFailedException(ExitCode.WrongUse, $"--user: the password {PasswordText.Misread}; give it in UTF-8");
         return string.IsNullOrEmpty(password)
             ? throw new CommandFailedException(ExitCode.WrongUse, $"--user: the password is missing; give it as NAME:PASSWORD, or in {prefix}_PASSWORD{HintUnderLock}")
             : new Login(parts[0], password);

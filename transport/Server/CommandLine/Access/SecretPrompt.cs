@@ -1,5 +1,6 @@
 using System.Text;
 using DEngine.Server.CommandLine.Shared;
+using DEngine.Store;
 
 namespace DEngine.Server.CommandLine.Access;
 
@@ -9,16 +10,21 @@ internal static class SecretPrompt
     private const char ControlC = '\u0003', ControlD = '\u0004';
 
     /// <summary>Asks twice at a terminal, and else reads one line of standard input.</summary>
-    /// <exception cref="CommandFailedException">There is none, or the two differ.</exception>
+    /// <exception cref="CommandFailedException">There is none, it is no UTF-8, or the two differ.</exception>
     public static string ReadNewPassword(Terminal terminal, string user, bool mayAsk = true)
     {
         if (terminal.AskSecret is not { } ask || !mayAsk)
         {
             using StreamReader input = new(terminal.In, Encoding.UTF8, leaveOpen: true);
-            return input.ReadLine() is { Length: > 0 } line ? line : throw WrongUse("the password is missing: give it as one line of standard input");
+            if (input.ReadLine() is not { Length: > 0 } line) throw WrongUse("the password is missing: give it as one line of standard input");
+            if (PasswordText.IsMisread(line)) throw WrongUse($"the password on standard input {PasswordText.Misread}; save its file as UTF-8");
+
+            // UTF-16 without a byte order mark passes for UTF-8.
+            return line.Contains('\0', StringComparison.Ordinal) ? throw WrongUse("the password on standard input has a zero byte, as UTF-16 has; save its file as UTF-8") : line;
         }
 
         string password = ask($"New password of {ScreenText.Quote(user)}: ") is { Length: > 0 } typed ? typed : throw WrongUse("no password was typed");
+        if (PasswordText.IsMisread(password)) throw WrongUse($"the typed password {PasswordText.Misread}; set the terminal to UTF-8");
         return ask("The same again: ") == password ? password : throw WrongUse("the two passwords differ");
 
         static CommandFailedException WrongUse(string message) => new(ExitCode.WrongUse, $"{message}. Nothing was changed.");
@@ -36,8 +42,7 @@ internal static class SecretPrompt
             while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
             {
                 if (key.KeyChar is ControlC or ControlD) return null;
-                if (key.Key == ConsoleKey.Backspace) typed.Length = Math.Max(0, typed.Length - 1);
-                else if (!char.IsControl(key.KeyChar)) typed.Append(key.KeyChar);
+                Type(key, typed);
             }
 
             return typed.ToString();
@@ -47,5 +52,12 @@ internal static class SecretPrompt
             Console.TreatControlCAsInput = false;
             screen.WriteLine();
         }
+    }
+
+    /// <summary>A tab may be part of a pasted password, and a character beyond U+FFFF comes as two keys.</summary>
+    internal static void Type(ConsoleKeyInfo key, StringBuilder typed)
+    {
+        if (key.Key == ConsoleKey.Backspace) typed.Length = Math.Max(0, typed.Length - (typed.Length > 0 && char.IsLowSurrogate(typed[^1]) ? 2 : 1));
+        else if (key.KeyChar == '\t' || !char.IsControl(key.KeyChar)) typed.Append(key.KeyChar);
     }
 }

@@ -1,0 +1,96 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text;
+using DEngine.Protocol.Messages;
+using DEngine.Server.CommandLine;
+using DEngine.Server.CommandLine.Access;
+using Grpc.Core;
+
+namespace DEngine.Server.Tests.Access;
+
+/// <summary>On each way into a node, a password is the one that was meant, or is refused.</summary>
+public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<SecuredNode>
+{
+    [Theory]
+    [InlineData("utf-8", false, "päss", "\n")]
+    [InlineData("utf-8", true, " päss\t🔑 ", "\r\n")]
+    [InlineData("utf-16", true, "päss", "\r\n")]
+    public async Task A_file_in_Unicode_sets_the_password_that_it_holds(string charset, bool hasMark, string password, string lineEnd)
+    {
+        Encoding encoding = Encoding.GetEncoding(charset);
+        byte[] file = [.. hasMark ? encoding.GetPreamble() : [], .. encoding.GetBytes(password + lineEnd)];
+
+        Assert.Equal((0, ""), await RunAsync("user passwd app --user root:secret:root", terminal => terminal with { In = new MemoryStream(file) }));
+
+        using HttpResponseMessage answer = await node.Http.PostAsJsonAsync("/login", new { user = "app", password });
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("latin1", "päss\r\n")]
+    [InlineData("latin1", "café")]
+    [InlineData("utf-16", "pass\r\n")]
+    public async Task Any_other_file_is_refused(string charset, string text) =>
+        await AssertRefusedAsync("user add new --user root:secret:root", terminal => terminal with { In = new MemoryStream(Encoding.GetEncoding(charset).GetBytes(text)) });
+
+    [Theory]
+    [InlineData("user add new --user root:secret:root")]
+    [InlineData("get own/k --user root")]
+    public async Task So_is_a_terminal_in_another_encoding(string command) => await AssertRefusedAsync(command, terminal => terminal with { AskSecret = _ => "p\uFFFDss" });
+
+    [Theory]
+    [InlineData("get own/k --user root", "DENGINE_PASSWORD", "p\uFFFDss")]
+    [InlineData("get own/k", "DENGINE_USER", "root:p\uFFFDss")]
+    public async Task So_is_a_variable_in_another_encoding(string command, string variable, string value) =>
+        await AssertRefusedAsync(command, terminal => terminal with { Variable = name => name == variable ? value : null });
+
+    [Fact]
+    public void The_prompt_keeps_a_tab_and_takes_back_a_whole_character()
+    {
+        StringBuilder typed = new();
+        foreach (char sign in "a\t🔑\bb") SecretPrompt.Type(new ConsoleKeyInfo(sign, sign == '\b' ? ConsoleKey.Backspace : ConsoleKey.None, false, false, false), typed);
+        Assert.Equal("a\tb", typed.ToString());
+    }
+
+    [Theory]
+    [InlineData("/login", "user")]
+    [InlineData("/v3/auth/authenticate", "name")]
+    [InlineData("/v3/auth/user/add", "name")]
+    public async Task JSON_in_another_encoding_is_refused(string path, string field)
+    {
+        using HttpRequestMessage request = new(HttpMethod.Post, new Uri(path, UriKind.Relative));
+        request.Content = new ByteArrayContent(Encoding.Latin1.GetBytes($$"""{"{{field}}":"new","password":"päss"}"""));
+        request.Headers.TryAddWithoutValidation("Authorization", await node.TokenOfAsync("root"));
+        using HttpResponseMessage answer = await node.Http.SendAsync(request);
+        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+    }
+
+    [Fact]
+    public async Task So_are_such_bytes_in_gRPC_and_in_a_native_login()
+    {
+        byte[] name = [3, .. "new"u8], password = [4, .. Encoding.Latin1.GetBytes("päss")];
+        Assert.False(ClientLogin.TryRead([.. name, .. password], out _, out _));
+
+        Marshaller<byte[]> plain = new(bytes => bytes, bytes => bytes);
+        using AsyncUnaryCall<byte[]> call = node.Channel.CreateCallInvoker().AsyncUnaryCall(
+            new Method<byte[], byte[]>(MethodType.Unary, "etcdserverpb.Auth", "UserAdd", plain, plain), null,
+            new CallOptions([new Metadata.Entry("token", await node.TokenOfAsync("root"))]), [0x0A, .. name, 0x12, .. password]);
+        await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync);
+        Assert.Null(await node.Engine.Client.Auth.GetUserAsync("new"));
+    }
+
+    private async Task AssertRefusedAsync(string command, Func<Terminal, Terminal> change)
+    {
+        (int exitCode, string error) = await RunAsync(command, change);
+        Assert.Equal(2, exitCode);
+        Assert.Contains("UTF-8", error, StringComparison.Ordinal);
+        Assert.Null(await node.Engine.Client.Auth.GetUserAsync("new"));
+    }
+
+    private async Task<(int ExitCode, string Error)> RunAsync(string command, Func<Terminal, Terminal> change)
+    {
+        using StringWriter error = new();
+        int exitCode = await DEngineCommandLine.RunAsync([.. command.Split(' '), "-e", node.Address, "--timeout", "60"], change(new Terminal(TextWriter.Null, error)));
+        return (exitCode, error.ToString());
+    }
+}
