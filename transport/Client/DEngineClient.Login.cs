@@ -18,8 +18,8 @@ public sealed partial class DEngineClient
     /// <summary>No attempt of a session has this id.</summary>
     private const ulong LoginId = 0;
 
-    /// <summary>A login that has failed is not tried again sooner.</summary>
-    private static readonly TimeSpan LoginRetryInterval = TimeSpan.FromSeconds(1);
+    /// <summary>Of all connections. Under the gate.</summary>
+    private readonly LoginBackoff _loginBackoff = new();
 
     private static void CheckLogin(DEngineClientOptions options)
     {
@@ -44,21 +44,27 @@ public sealed partial class DEngineClient
         {
             return await ReadOnceAsync(read, timeout, cancellationToken);
         }
-        catch (UnauthenticatedException)
+        catch (DEngineException error) when (LacksLogin(error))
         {
             if (!TryLoginAgain()) throw;
             return await ReadOnceAsync(read, timeout, cancellationToken);
         }
     }
 
-    /// <summary>False: the login has only just failed.</summary>
+    private bool LacksLogin(DEngineException? error)
+    {
+        if (error is not OverloadedException) return error is UnauthenticatedException;
+        lock (_gate) return _wires.GetValueOrDefault(_router.Connection) is { WasLoginOverloaded: true };
+    }
+
+    /// <summary>False: the login has failed, and its pause is not over.</summary>
     private bool TryLoginAgain()
     {
         lock (_gate)
         {
             // Without a connection, the next one begins with a login.
             if (_wires.GetValueOrDefault(_router.Connection) is not { } wire) return true;
-            if (wire.LoginFailure is not null && _clock.Now - wire.LoginEndedAt < LoginRetryInterval) return false;
+            if (wire.LoginFailure is not null && !_loginBackoff.IsDue(_clock.Now)) return false;
             wire.Login();
             return true;
         }
@@ -69,9 +75,10 @@ public sealed partial class DEngineClient
         string? user = _options.User ?? (_transport.Tls?.Certificates.Current.Own is { } own ? CertificateChecks.CommonNameOf(own.TargetCertificate) : null);
         lock (_gate)
         {
-            return verdict == AccessVerdict.Unauthenticated && _wires.GetValueOrDefault(_router.Connection)?.LoginFailure is { } failure
-                ? new UnauthenticatedException($"Nothing was done. {failure}")
-                : request.ToRefusal(verdict, user);
+            if (verdict != AccessVerdict.Unauthenticated || _wires.GetValueOrDefault(_router.Connection) is not { LoginFailure: { } failure } wire)
+                return request.ToRefusal(verdict, user);
+            string message = $"Nothing was done. {failure}";
+            return wire.WasLoginOverloaded ? new OverloadedException(message) : new UnauthenticatedException(message);
         }
     }
 
@@ -83,7 +90,8 @@ public sealed partial class DEngineClient
         /// <summary>What the node has said of the last login; null: it has not failed.</summary>
         public string? LoginFailure { get; private set; }
 
-        public TimeSpan LoginEndedAt { get; private set; }
+        /// <summary>The last login has met a limit of the node, so its password may be right.</summary>
+        public bool WasLoginOverloaded { get; private set; }
 
         /// <summary>A node of an older release has no logins, and needs none.</summary>
         public void Login()
@@ -93,7 +101,12 @@ public sealed partial class DEngineClient
             _isLoggingIn = connection.RefusalOf(credentials.Length) is null && connection.TrySend(new ClientLogin(LoginId), credentials);
         }
 
-        private void OnLoginResult(ReadOnlySpan<byte> failure) =>
-            (_isLoggingIn, LoginFailure, LoginEndedAt) = (false, failure.IsEmpty ? null : Encoding.UTF8.GetString(failure), client._clock.Now);
+        private void OnLoginResult(CommandStatus status, ReadOnlySpan<byte> failure)
+        {
+            (_isLoggingIn, LoginFailure, WasLoginOverloaded) = (false, failure.IsEmpty ? null : Encoding.UTF8.GetString(failure), status == CommandStatus.Overloaded);
+            if (failure.IsEmpty) client._loginBackoff.OnAccepted();
+            else if (WasLoginOverloaded) client._loginBackoff.OnOverloaded(client._clock.Now);
+            else client._loginBackoff.OnRefused(client._clock.Now);
+        }
     }
 }

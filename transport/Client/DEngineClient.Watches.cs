@@ -57,7 +57,7 @@ public sealed partial class DEngineClient
             }
 
             cancellationToken.ThrowIfCancellationRequested();
-            if (stream.Error is UnauthenticatedException && mayLoginAgain && TryLoginAgain())
+            if (mayLoginAgain && LacksLogin(stream.Error) && TryLoginAgain())
             {
                 mayLoginAgain = false;
                 continue;
@@ -65,6 +65,9 @@ public sealed partial class DEngineClient
 
             // After a failover the watches of a whole node arrive at the others, and one that has begun waits for a place.
             if (stream.Error is { } error && !(error is OverloadedException && position.HasBegun)) throw error;
+
+            // It waits as well for a login that has met a limit, and has to repeat that.
+            if (stream.Error is OverloadedException) mayLoginAgain = _options.User is not null;
             if (stream.WasRefused) await Task.Delay(WatchRetryInterval, cancellationToken).ConfigureAwait(false);
         }
     }

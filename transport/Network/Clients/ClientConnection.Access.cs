@@ -54,7 +54,7 @@ internal sealed partial class ClientConnection
 
     private async Task LoginAsync(ulong id, string user, string password)
     {
-        string failure = "";
+        (CommandStatus status, string failure) = (CommandStatus.Applied, "");
         try
         {
             if (user.Length == 0) _ = await _service.Access.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
@@ -69,9 +69,12 @@ internal sealed partial class ClientConnection
         catch (DEngineException error)
         {
             if (error.Code != ErrorCodes.AuthNotEnabled) (Caller, failure) = (Caller.From(Origin), error.Message);
+
+            // A client of 0.2.0 reads only the text.
+            if (error is OverloadedException) status = CommandStatus.Overloaded;
         }
 
-        AnswerHere(id, CommandStatus.Applied, Encoding.UTF8.GetBytes(failure));
+        AnswerHere(id, status, Encoding.UTF8.GetBytes(failure));
     }
 
     /// <summary>Without a login a long request is neither kept nor parsed, so it takes no room from users.</summary>
