@@ -17,6 +17,8 @@ public sealed partial class Node
 
     internal LoginKeeper Logins { get; }
 
+    internal LoginSharing SharedLogins { get; }
+
     /// <summary>Carries an operator's order to the leader. It has its result one election timeout after its deadline at the latest.</summary>
     public PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline) => SubmitOrder(order, deadline, Access.Published.IsEnabled ? CallerMark.Trusted : default);
 

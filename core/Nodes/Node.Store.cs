@@ -53,6 +53,7 @@ public sealed partial class Node
     {
         bool mayPropose = !_stopping && !IsInDoubt && !_applier.LacksData && !HasNoRoomFor(0);
         Logins.Tick(mayPropose, now);
+        SharedLogins.Tick(now);
         Memory.Tick(IsOutgrown, now);
         _pages?.Tick(WritesCheckpoints, now);
         _raft.StateBytes = Store?.Keys is { } keys ? keys.LiveBytes + keys.HistoryBytes : 0;

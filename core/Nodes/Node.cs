@@ -102,6 +102,7 @@ public sealed partial class Node
         if (_storeKeeper?.Store is IPagedStore paged) _pages = new PageKeeper(paged, _raft, ports, _sender, _options.Raft);
         (_raft.Backlog.Files, _raft.HasCheckpoint) = (_pages?.Store.Backlog, start.Restore?.IsCheckpoint ?? false);
         Logins = new LoginKeeper(_raft, _applier);
+        SharedLogins = new LoginSharing(_raft, _applier.Access, _sender, ports.Network);
         Gate = new ReadGate(ports.Permit ?? new PlainPermit());
         if (_raft.IsRecovering) _pieces = [.. (start.Pieces ?? []).Select(piece => new LogPiece(piece))];
         _mayBeFilled = start.MayBeFilled;
@@ -189,6 +190,7 @@ public sealed partial class Node
     {
         _raft.OnGreeting(from, sender, _now = now);
         Logins.OnGreeting(sender);
+        SharedLogins.OnGreeting(from);
     }
 
     /// <inheritdoc cref="RaftNode.Suspect"/>

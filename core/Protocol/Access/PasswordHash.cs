@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Security.Cryptography;
 using DEngine.Protocol.KeyValue;
 
@@ -40,6 +41,10 @@ internal sealed class PasswordHash(int iterations, ReadOnlyMemory<byte> salt, Re
         if (iterations < DefaultIterations) _ = Derive(password, salt.Span, DefaultIterations - iterations);
         return false;
     }
+
+    /// <summary>The <see cref="LoginProof.Id"/> of a password. Guesses could be tried quickly against it, so it never reaches a disk or a client.</summary>
+    public UInt128 QuickHashOf(ReadOnlySpan<byte> password) =>
+        BinaryPrimitives.ReadUInt128LittleEndian(CryptographicOperations.HmacData(HashAlgorithmName.SHA512, hash.Span, password));
 
     private static byte[] Derive(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations) =>
         Rfc2898DeriveBytes.Pbkdf2(password, salt, iterations, HashAlgorithmName.SHA512, HashBytes);

@@ -68,6 +68,7 @@ public sealed partial class MessageDecoder
             MessageKind.JoinProbe => Read<JoinProbe, THandler>(ref body, ref handler),
             MessageKind.StateRequest => Read<StateRequest, THandler>(ref body, ref handler),
             MessageKind.StateChunk => Read<StateChunk, THandler>(ref body, ref handler),
+            MessageKind.LoginNotice => Read<LoginNotice, THandler>(ref body, ref handler),
             _ => Refuse(kind),
         };
     }

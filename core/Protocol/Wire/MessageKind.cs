@@ -96,6 +96,9 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.StateChunk"/> with its bytes, between peers.</summary>
     StateChunk = 42,
 
+    /// <summary><see cref="Messages.LoginNotice"/> with its proofs, between peers.</summary>
+    LoginNotice = 43,
+
     /// <summary><see cref="Messages.ClientCommand"/> with its payload, client to node.</summary>
     ClientCommand = 64,
 

@@ -102,7 +102,8 @@ public sealed class MalformedBodyTests
         {
             bool hasAfter = sample.Kind == MessageKind.ClientScan && !sample.Expected.Beside.EndsWith("none", StringComparison.Ordinal);
             byte[] body = [.. sample.ToFrame()[FrameFormat.BodyOffset..], 0];
-            Assert.Equal(hasAfter ? DecodeError.None : DecodeError.TrailingBytes, Decode(RawFrame.Of((byte)sample.Kind, body)));
+            DecodeError refusal = sample.Kind == MessageKind.LoginNotice ? DecodeError.InvalidField : DecodeError.TrailingBytes;
+            Assert.Equal(hasAfter ? DecodeError.None : refusal, Decode(RawFrame.Of((byte)sample.Kind, body)));
         }
     }
 

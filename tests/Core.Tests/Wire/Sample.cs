@@ -1,3 +1,4 @@
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Members;
@@ -38,6 +39,13 @@ internal sealed record Sample(MessageKind Kind, Decoded Expected, Action<FrameBu
         TMessage.Kind,
         new Decoded(m, RecordingHandler.Describe(entries)),
         b => MessageEncoder.Write(b, m, new(entries.AsSpan(0, firstPiece), entries.AsSpan(firstPiece))));
+
+    public static Sample Of(LoginProof proof)
+    {
+        byte[] bytes = new byte[LoginProof.Bytes];
+        proof.Write(bytes);
+        return Of(default(LoginNotice), bytes);
+    }
 
     public static Sample Of(ClientScan m, byte[] prefix, byte[]? after) => new(
         MessageKind.ClientScan,
@@ -198,6 +206,10 @@ internal static class SampleGenerators
             from id in Id
             from piece in Gen.Choose(0, int.MaxValue - 1)
             select Sample.Of(new StateChunk("till", new LogPosition(3, 40), id, ~id, piece + 1, piece, piece / 2, id % 2 == 0), [1, 2, 3]),
+        [MessageKind.LoginNotice] =
+            from id in Id
+            from index in Number
+            select Sample.Of(new LoginProof(index, id, index)),
         [MessageKind.ReadIndexRequest] =
             from id in Id
             from consistency in Gen.Elements(ReadConsistency.Linearizable, ReadConsistency.Lease)

@@ -20,13 +20,16 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     private static readonly TimeSpan CheckPatience = TimeSpan.FromSeconds(2);
 
     private readonly AccessControl _control = loop.Access;
-    private readonly PasswordLogins _logins = new();
+    private readonly PasswordLogins _logins = new(loop);
 
     public AccessState State => _control.Published;
 
     public bool IsEnabled => State.IsEnabled;
 
     public AuditLog Audit => audit;
+
+    /// <inheritdoc cref="PasswordLogins.SlowHashes"/>
+    public int SlowHashes => _logins.SlowHashes;
 
     /// <summary>What a caller is told of a refusal.</summary>
     public static DEngineException RefusalOf(Caller caller, AccessVerdict verdict, in StoreRequest request) => SummaryOf(request).ToRefusal(verdict, caller.ClaimedName);
@@ -124,6 +127,9 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         return summary with { Operation = request.Operation ?? summary.Operation };
     }
 
+    private static UnauthenticatedException WrongPassword(string password) => new("The login has failed: the user's name or its password is wrong."
+        + (PasswordText.IsMisread(password) ? $" The password {PasswordText.Misread}: save the file or variable that it comes from as UTF-8." : ""));
+
     private static NotReadyException Lags() => new(
         "Nothing was done: this node has not caught up with its leader, so it cannot tell who may log in. Ask another node. "
         + "To save what this one holds, stop it and say `dengine snapshot save FILE --data-dir DIR`.");
@@ -166,7 +172,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         try
         {
             if (!await _logins.VerifyAsync(user, name, password, origin, cancellationToken).ConfigureAwait(false))
-                throw new UnauthenticatedException("The login has failed: the user's name or its password is wrong.");
+                throw WrongPassword(password);
         }
         catch (DEngineException failure)
         {

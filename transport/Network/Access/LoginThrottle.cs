@@ -16,9 +16,10 @@ internal sealed class LoginThrottle
     private readonly Dictionary<(string Origin, string? User), TimeSpan> _clearAt = [];
 
     /// <summary>How long until the next attempt; zero or less: it may be made.</summary>
-    public TimeSpan WaitOf(string origin, string user, TimeSpan now) => TimeSpan.FromTicks(Math.Max(
-        (_clearAt.GetValueOrDefault((origin, user)) - now - ((FailuresOfUserMax - 1) * Forgiveness)).Ticks,
-        (_clearAt.GetValueOrDefault((origin, null)) - now - ((FailuresOfAddressMax - 1) * Forgiveness)).Ticks));
+    /// <remarks>It counts as if the user and the address had failed so many more times.</remarks>
+    public TimeSpan WaitOf(string origin, string user, TimeSpan now, int moreOfUser = 0, int moreOfAddress = 0) => TimeSpan.FromTicks(Math.Max(
+        (ClearAt((origin, user), now) - now - ((FailuresOfUserMax - 1 - moreOfUser) * Forgiveness)).Ticks,
+        (ClearAt((origin, null), now) - now - ((FailuresOfAddressMax - 1 - moreOfAddress) * Forgiveness)).Ticks));
 
     public void OnFailure(string origin, string user, TimeSpan now)
     {
@@ -30,6 +31,8 @@ internal sealed class LoginThrottle
         Count((origin, user));
         Count((origin, null));
 
-        void Count((string, string?) key) => _clearAt[key] = TimeSpan.FromTicks(Math.Max(now.Ticks, _clearAt.GetValueOrDefault(key).Ticks)) + Forgiveness;
+        void Count((string, string?) key) => _clearAt[key] = ClearAt(key, now) + Forgiveness;
     }
+
+    private TimeSpan ClearAt((string, string?) key, TimeSpan now) => TimeSpan.FromTicks(Math.Max(now.Ticks, _clearAt.GetValueOrDefault(key).Ticks));
 }

@@ -1,67 +1,125 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using System.Text;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
+using DEngine.Runtime.EventLoop;
 using DEngine.Threads;
 
 namespace DEngine.Network.Access;
 
-/// <summary>Verifies passwords, one at a time, so that logins never take more than one core. Any thread.</summary>
+/// <summary>
+/// Verifies passwords. The slow hashes run one at a time, so that logins never take more than one core. A password that any node has verified needs none, and
+/// neither does one that has been refused to the same address. Any thread.
+/// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle needs no disposal.")]
-internal sealed class PasswordLogins
+internal sealed class PasswordLogins(NodeLoop loop)
 {
-    private const int WaitingMax = 1024;
+    private const int WaitingMax = 1024, RefusedMax = 4096;
 
     /// <summary>An unknown user takes as long as a wrong password.</summary>
     private static readonly PasswordHash OfNoUser = new(PasswordHash.DefaultIterations, new byte[PasswordHash.SaltBytes], new byte[PasswordHash.HashBytes]);
 
     private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly Lock _gate = new();
     private readonly LoginThrottle _throttle = new();
     private readonly MonotonicClock _clock = new();
 
-    /// <summary>A quick hash of each password that was right, under a key of this process. After a failover all clients of a node log in at once.</summary>
-    private readonly ConditionalWeakTable<PasswordHash, byte[]> _proved = [];
-    private readonly byte[] _key = RandomNumberGenerator.GetBytes(HMACSHA256.HashSizeInBytes);
-    private int _waiting;
+    /// <summary>Callers with the same attempt share its outcome. It goes on when they have gone: a guess is counted although its sender hangs up.</summary>
+    private readonly Dictionary<Attempt, Task<Outcome>> _waiting = [];
+
+    /// <summary>A repeat of these is no new guess, and is not counted. So an instance with an old password leaves the others at its address their attempts.</summary>
+    private readonly HashSet<Attempt> _refused = [];
+    private readonly Queue<Attempt> _refusedInOrder = new();
+    private int _slowHashes;
+
+    /// <summary>How many this node has computed.</summary>
+    public int SlowHashes => Volatile.Read(ref _slowHashes);
 
     /// <summary>Whether a user of that name exists, and has that password.</summary>
     /// <exception cref="OverloadedException">Too many logins wait, or too many of this address have failed.</exception>
     public async Task<bool> VerifyAsync(Account? user, string name, string password, string origin, CancellationToken cancellationToken)
     {
-        try
-        {
-            if (Interlocked.Increment(ref _waiting) > WaitingMax) throw new OverloadedException("Too many logins are waiting on this node. Try again.");
-            await _turn.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _waiting);
-        }
+        (PasswordHash hash, byte[] bytes) = (user?.Password ?? OfNoUser, Encoding.UTF8.GetBytes(password));
+        var proof = new LoginProof(user?.Login ?? 0, hash.QuickHashOf(bytes), LoginProof.NoEnd);
+        var attempt = new Attempt(origin, name[..Math.Min(name.Length, AccessFields.NameBytesMax)], proof);
+        Outcome outcome = await Begin(attempt, hash, bytes.Length > PasswordHash.PasswordBytesMax ? null : bytes).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return outcome.Wait <= TimeSpan.Zero
+            ? outcome.IsRight
+            : throw new OverloadedException($"Too many logins from this address have failed. Try again in {Math.Ceiling(outcome.Wait.TotalSeconds)} s.");
+    }
 
+    private Task<Outcome> Begin(Attempt attempt, PasswordHash hash, byte[]? password)
+    {
+        lock (_gate)
+        {
+            if (WaitOf(attempt) is { Ticks: > 0 } wait) return Task.FromResult(new Outcome(IsRight: false, wait));
+            if (_refused.Contains(attempt)) return Task.FromResult(new Outcome(IsRight: false));
+            if (_waiting.TryGetValue(attempt, out Task<Outcome>? same)) return same;
+            if (_waiting.Count >= WaitingMax) throw new OverloadedException("Too many logins are waiting on this node. Try again.");
+            if (MayOvertake(attempt) && loop.LoginProofs.Knows(attempt.Proof)) return Task.FromResult(new Outcome(IsRight: true));
+            return _waiting[attempt] = InTurnAsync(attempt, hash, password);
+        }
+    }
+
+    private TimeSpan WaitOf(Attempt attempt) => _throttle.WaitOf(attempt.Origin, attempt.Name, _clock.Now);
+
+    /// <summary>A quick answer tells a guesser as much as a slow one. So there is one only if the limits would allow it when all that wait have failed.</summary>
+    private bool MayOvertake(Attempt attempt)
+    {
+        Attempt[] before = [.. _waiting.Keys.Where(other => other.Origin == attempt.Origin)];
+        return _throttle.WaitOf(attempt.Origin, attempt.Name, _clock.Now, before.Count(other => other.Name == attempt.Name), before.Length) <= TimeSpan.Zero;
+    }
+
+    private async Task<Outcome> InTurnAsync(Attempt attempt, PasswordHash hash, byte[]? password)
+    {
+        await _turn.WaitAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
-            name = name[..Math.Min(name.Length, AccessFields.NameBytesMax)];
-            if (_throttle.WaitOf(origin, name, _clock.Now) is { Ticks: > 0 } wait)
-                throw new OverloadedException($"Too many logins from this address have failed. Try again in {Math.Ceiling(wait.TotalSeconds)} s.");
-            if (Verifies(user?.Password ?? OfNoUser, Encoding.UTF8.GetBytes(password))) return true;
-            _throttle.OnFailure(origin, name, _clock.Now);
-            return false;
+            lock (_gate)
+            {
+                if (WaitOf(attempt) is { Ticks: > 0 } wait) return new Outcome(IsRight: false, wait);
+            }
+
+            if (loop.LoginProofs.Knows(attempt.Proof)) return new Outcome(IsRight: true);
+            Interlocked.Increment(ref _slowHashes);
+            bool isRight = password is not null && hash.Verifies(password);
+            if (isRight) await ShareAsync(attempt.Proof).ConfigureAwait(false);
+            else OnRefused(attempt);
+            return new Outcome(isRight);
         }
         finally
         {
+            lock (_gate) _waiting.Remove(attempt);
             _turn.Release();
         }
     }
 
-    private bool Verifies(PasswordHash hash, byte[] password)
+    /// <summary>Before the next turn, which may be of the same password from another address.</summary>
+    private async Task ShareAsync(LoginProof proof)
     {
-        if (password.Length > PasswordHash.PasswordBytesMax) return false;
-        byte[] quick = HMACSHA256.HashData(_key, password);
-        if (_proved.TryGetValue(hash, out byte[]? proved) && CryptographicOperations.FixedTimeEquals(quick, proved)) return true;
-        if (!hash.Verifies(password)) return false;
-        _proved.AddOrUpdate(hash, quick);
-        return true;
+        try
+        {
+            _ = await loop.CallAsync((node, _) => node.SharedLogins.Add(proof)).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The node has stopped, and the client logs in at another.
+        }
     }
+
+    private void OnRefused(Attempt attempt)
+    {
+        lock (_gate)
+        {
+            _throttle.OnFailure(attempt.Origin, attempt.Name, _clock.Now);
+            if (_refusedInOrder.Count == RefusedMax) _refused.Remove(_refusedInOrder.Dequeue());
+            if (_refused.Add(attempt)) _refusedInOrder.Enqueue(attempt);
+        }
+    }
+
+    private sealed record Attempt(string Origin, string Name, LoginProof Proof);
+
+    /// <param name="IsRight">The user has this password.</param>
+    /// <param name="Wait">Above zero: the attempt was not judged, and the next may be made after so long.</param>
+    private readonly record struct Outcome(bool IsRight, TimeSpan Wait = default);
 }

@@ -34,6 +34,7 @@ internal sealed class StoreService
     {
         (Loop, _reader, _clock, Errors) = (loop, reader, clock, errors);
         Access = new AccessGate(loop, CatchUpAsync, audit);
+        loop.LoginProofs.UnixMs = static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         loop.OnAnswersDue += Answers.Flush;
     }
 

@@ -103,6 +103,9 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     /// <summary>Other threads may read what it has published.</summary>
     internal AccessControl Access => _node.Access;
 
+    /// <summary>To read, on any thread.</summary>
+    internal LoginProofs LoginProofs => _node.SharedLogins.Proofs;
+
     /// <summary>What waits for the loop, and how long. Any thread.</summary>
     public InboxLoad InboxLoad => _inbox.Load;
 
