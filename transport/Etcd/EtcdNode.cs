@@ -49,6 +49,6 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     {
         EmbeddedEngine engine = handle.Engine ?? throw EtcdErrors.Own(StatusCode.Unavailable, "this node is still starting; try again in a moment");
         if (engine.Leader is null && RequiresLeader(context)) throw EtcdErrors.NoLeader();
-        return new EtcdCall(engine, engine.ClientFor(Callers.Of(context), insistsOnConsistency), this);
+        return new EtcdCall(engine, engine.ClientFor(Callers.OfEtcd(context, engine), insistsOnConsistency), this);
     }
 }

@@ -16,6 +16,11 @@ public sealed partial class EmbeddedEngine
     /// <summary>The check that every face of the node uses.</summary>
     internal AccessGate Access => Service.Access;
 
+    internal TimeSpan TokenLifetime => TimeSpan.FromSeconds(_options.Auth.TokenTtlSecs);
+
+    /// <summary>For the callers of etcd's API.</summary>
+    internal TokenUses TokenUses => field ??= new TokenUses(_loop, TokenLifetime);
+
     /// <summary>A client that may do what a caller from the network may.</summary>
     /// <remarks>While authentication is off, anonymous callers share one, so that their renewals of leases are batched.</remarks>
     internal IKeyValueClient ClientFor(Caller caller, bool insistsOnConsistency = false)
@@ -27,7 +32,7 @@ public sealed partial class EmbeddedEngine
 
     /// <inheritdoc cref="AccessGate.IssueTokenAsync"/>
     internal Task<string> IssueTokenAsync(string name, string password, string origin, CancellationToken cancellationToken) =>
-        Access.IssueTokenAsync(name, password, origin, TimeSpan.FromSeconds(_options.Auth.TokenTtlSecs), cancellationToken);
+        Access.IssueTokenAsync(name, password, origin, TokenLifetime, cancellationToken);
 
     private void StartAudit()
     {

@@ -21,7 +21,7 @@ internal static class RequestTargets
         return Texts(token, $"Bearer {token}");
     }
 
-    public static bool ParseToken(byte[] input) => LoginToken.TryRead(Encoding.UTF8.GetString(input), DateTimeOffset.UnixEpoch) is not null;
+    public static bool ParseToken(byte[] input) => LoginToken.TryRead(Encoding.UTF8.GetString(input)) is not null;
 
     public static IEnumerable<byte[]> QuerySamples() => Texts("?key=a%2Fb+c%C3%A4&revision=7", "prefix=a&limit=10&encoding=base64", "start=a&end=%FF&min_revision=2");
 

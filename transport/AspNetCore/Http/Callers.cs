@@ -22,11 +22,12 @@ internal static class Callers
 
     public static Caller Of(HttpContext context) => context.Features.Get<Caller>() ?? Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context));
 
-    /// <summary>For a request that is checked several times: its token is then verified once.</summary>
-    public static Caller Remember(HttpContext context)
+    /// <summary>The caller of etcd's API, whose token stays valid while it is used. <see cref="Of"/> then gives the same one, so the token is verified once.</summary>
+    public static Caller OfEtcd(HttpContext context, EmbeddedEngine engine)
     {
-        Caller caller = Of(context);
-        context.Features.Set(caller);
+        if (context.Features.Get<Caller>() is { } known) return known;
+        Caller caller = Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context), engine.TokenUses);
+        if (caller.HasToken) context.Features.Set(caller);
         return caller;
     }
 

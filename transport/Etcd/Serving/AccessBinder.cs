@@ -1,5 +1,4 @@
 using DEngine.Etcd.Rpc;
-using DEngine.Network.Access;
 using DEngine.Server.Http;
 using Grpc.Core;
 
@@ -18,8 +17,8 @@ internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : Ser
         if (node.Handle.Engine is not { Access.IsEnabled: true } || IsOpen(method) || method.ServiceName == "etcdserverpb.Watch") return;
         try
         {
-            Caller caller = Callers.Remember(context);
-            await node.Enter(context).Engine.Access.DemandLoginAsync(caller, method.FullName, context.RequestAborted).ConfigureAwait(false);
+            EmbeddedEngine engine = node.Enter(context).Engine;
+            await engine.Access.DemandLoginAsync(Callers.Of(context), method.FullName, context.RequestAborted).ConfigureAwait(false);
         }
         catch (Exception error) when (error is not RpcException)
         {

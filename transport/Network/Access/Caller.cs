@@ -12,6 +12,11 @@ internal sealed class Caller : ICaller
 {
     private string? _name;
     private LoginToken? _token;
+    private TokenUses? _uses;
+    private long _arrivedAtMs;
+
+    /// <summary>A use had kept the token valid when the request came. The node may forget that while a stream is open.</summary>
+    private volatile bool _wasInUse;
 
     /// <summary>The <see cref="Account.Login"/> that a password has proved; 0: there was none.</summary>
     private long _login;
@@ -38,13 +43,16 @@ internal sealed class Caller : ICaller
 
     /// <summary>A caller from the network. A token counts before a certificate; without either it is anonymous.</summary>
     /// <param name="origin">Its address, without a port.</param>
-    /// <param name="token">With or without <c>Bearer</c>. Its expiry is looked at here, so an open stream outlives it.</param>
+    /// <param name="token">With or without <c>Bearer</c>. It has to be valid now, so an open stream outlives it.</param>
     /// <param name="certificateName">The name of a certificate that has been verified.</param>
-    public static Caller From(string origin, string? token = null, string? certificateName = null)
+    /// <param name="uses">Each check is a use that keeps the token valid. Null: the token has the end that it was issued with.</param>
+    public static Caller From(string origin, string? token = null, string? certificateName = null, TokenUses? uses = null)
     {
         if (string.IsNullOrEmpty(token)) return new(origin) { _name = certificateName };
-        LoginToken? read = LoginToken.TryRead(token, DateTimeOffset.UtcNow);
-        return new(origin) { HasToken = true, _token = read, _name = read?.User };
+        long nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        return LoginToken.TryRead(token) is { } read && (uses is not null || read.EndMs > nowMs)
+            ? new(origin) { HasToken = true, _token = read, _name = read.User, _uses = uses, _arrivedAtMs = nowMs }
+            : new(origin) { HasToken = true };
     }
 
     /// <summary>A caller that has given the user's password.</summary>
@@ -54,10 +62,12 @@ internal sealed class Caller : ICaller
     public Account? UserIn(AccessState state)
     {
         if (_name is null || state.FindUser(_name) is not { } user || (_login != 0 && _login != user.Login)) return null;
-        if (_token is null || _verifiedIn == state) return user;
-        if (!_token.IsSignedFor(user, state)) return null;
+        if (_token is null) return user;
+        if (_verifiedIn != state && !_token.IsSignedFor(user, state)) return null;
         _verifiedIn = state;
-        return user;
+        if (_uses is null) return user;
+        if (_uses.TryUse(_token.ToProof(user), _arrivedAtMs)) _wasInUse = true;
+        return _wasInUse ? user : null;
     }
 
     public CallerMark MarkIn(AccessState rights) => this == Trusted ? CallerMark.Trusted : UserIn(rights) is { } user ? new(CallerKind.User, user.Login) : default;

@@ -9,7 +9,7 @@ namespace DEngine.Network.Access;
 
 /// <summary>
 /// A token: signature, expiry in Unix milliseconds, and the user's name, in base64url. The key of its HMAC-SHA-256 is the user's salted hash, which every node has
-/// and no client. So no node keeps a list, and a token ends with the password. It also ends when authentication is turned off.
+/// and no client. So any node can verify it, and a token ends with the password. It also ends when authentication is turned off.
 /// </summary>
 internal sealed class LoginToken
 {
@@ -23,6 +23,9 @@ internal sealed class LoginToken
     /// <summary>As the token claims.</summary>
     public string User { get; }
 
+    /// <summary>As it was issued, in Unix milliseconds.</summary>
+    public long EndMs => BinaryPrimitives.ReadInt64LittleEndian(_bytes.AsSpan(HMACSHA256.HashSizeInBytes));
+
     /// <summary>For a user with a password.</summary>
     public static string Issue(Account user, AccessState state, DateTimeOffset expiry)
     {
@@ -32,15 +35,17 @@ internal sealed class LoginToken
         return Base64Url.EncodeToString(bytes);
     }
 
-    /// <summary>Null: the text is no token, or one that has expired.</summary>
-    public static LoginToken? TryRead(string token, DateTimeOffset now)
+    /// <summary>Null: the text is no token.</summary>
+    public static LoginToken? TryRead(string token)
     {
         ReadOnlySpan<char> text = token.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? token.AsSpan(Scheme.Length) : token;
         if (!Base64Url.IsValid(text, out int length) || length is <= NameOffset or > NameOffset + AccessFields.NameBytesMax) return null;
         byte[] bytes = new byte[length];
-        if (Base64Url.DecodeFromChars(text, bytes, out _, out _) != System.Buffers.OperationStatus.Done) return null;
-        return BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(HMACSHA256.HashSizeInBytes)) > now.ToUnixTimeMilliseconds() ? new LoginToken(bytes) : null;
+        return Base64Url.DecodeFromChars(text, bytes, out _, out _) == System.Buffers.OperationStatus.Done ? new LoginToken(bytes) : null;
     }
+
+    /// <summary>Half of its signature names it.</summary>
+    public LoginProof ToProof(Account user) => new(user.Login, BinaryPrimitives.ReadUInt128LittleEndian(_bytes), EndMs);
 
     public bool IsSignedFor(Account user, AccessState state) =>
         user.Password is not null && CryptographicOperations.FixedTimeEquals(Sign(_bytes, user, state), _bytes.AsSpan(0, HMACSHA256.HashSizeInBytes));

@@ -12,6 +12,9 @@ public sealed partial class NodeLoop
 
     private readonly SemaphoreSlim _calls = new(CallsMax);
 
+    /// <summary>Runs an action on the loop, or drops it when the inbox is full. Any thread.</summary>
+    internal void TryPost(Action<Node?, TimeSpan> action) => _inbox.TryPost(InboxItem.Action(action));
+
     /// <summary>
     /// Runs a function on the loop, between passes, and gives back its result. For what is rare: status, transfer. Any thread.
     /// Few calls are in the inbox at once (S3); one that is cancelled while it waits for a place leaves nothing behind.

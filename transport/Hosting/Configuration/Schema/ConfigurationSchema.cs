@@ -222,7 +222,7 @@ internal static class ConfigurationSchema
         Boolean("monitoring.prometheus_enabled", o => o.Monitoring.PrometheusEnabled, (o, v) => o.Monitoring.PrometheusEnabled = v,
             "Whether metrics and health are also served on a separate port."),
         Integer(FieldPaths.PrometheusPort, 1, 65_535, "", o => o.Monitoring.PrometheusPort, (o, v) => o.Monitoring.PrometheusPort = v, "The separate port."),
-        Integer("auth.token_ttl_secs", 1, 2_592_000, "s", o => o.Auth.TokenTtlSecs, (o, v) => o.Auth.TokenTtlSecs = v, "How long a token that this node issues is valid."),
+        Integer("auth.token_ttl_secs", 1, 2_592_000, "s", o => o.Auth.TokenTtlSecs, (o, v) => o.Auth.TokenTtlSecs = v, "How long a token that this node issues is valid; at etcd's API, from its last use."),
         Path("auth.audit_log_path", isRequired: false, o => o.Auth.AuditLogPath, (o, v) => o.Auth.AuditLogPath = v,
             "The audit log's file; without one its lines go to the node's log."),
         Boolean(FieldPaths.EnableTls, o => o.Tls.EnableTls, (o, v) => o.Tls.EnableTls = v,

@@ -1,0 +1,94 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Access;
+
+/// <summary>How long a token lasts. A second token, which is issued later and only shown to the HTTP API, tells when a lifetime is over.</summary>
+[Trait("Size", "Long")]
+public sealed class TokenTests : IAsyncLifetime, IDisposable
+{
+    private const int LifetimeSeconds = 4;
+
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private EmbeddedTestCluster _cluster = null!;
+
+    public async Task InitializeAsync()
+    {
+        _cluster = await EmbeddedTestCluster.StartAsync(3, new EngineServices().WithEtcdApi(), options => options.Auth.TokenTtlSecs = LifetimeSeconds);
+        await SecuredNode.SecureAsync(_cluster[1].Client.Auth);
+    }
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    public void Dispose() => _http.Dispose();
+
+    [Fact]
+    public async Task At_etcds_API_a_token_in_use_outlasts_its_lifetime_a_failover_and_a_restart_but_not_its_password()
+    {
+        uint leader = (await _cluster.WaitForLeaderAsync()).NodeId, first = (leader % 3) + 1, second = (first % 3) + 1;
+        string token = await LogInAsync(first);
+        await ForALifetimeAsync(() => UseAsync(first, token));
+
+        await WhileAsync(_cluster.StopNodeAsync(first), () => UseAsync(second, token));
+        await WhileAsync(_cluster.StartNodeAsync(first), () => UseAsync(second, token));
+        await WhileAsync(_cluster[first].WaitReadyAsync(), () => UseAsync(second, token));
+        await UseAsync(first, token);
+
+        await _cluster[leader].Client.Auth.ChangePasswordAsync("app", "another");
+        foreach (uint node in (uint[])[1, 2, 3]) Assert.Equal(HttpStatusCode.Unauthorized, await RangeAsync(node, token));
+    }
+
+    [Fact]
+    public async Task A_token_that_is_no_longer_used_ends_while_its_user_goes_on_with_another()
+    {
+        string left = await LogInAsync(1);
+        await ForALifetimeAsync(() => UseAsync(1, left));
+        string busy = await LogInAsync(1);
+
+        for (int lifetime = 0; lifetime < 2; lifetime++) await ForALifetimeAsync(() => UseAsync(1, busy));
+
+        foreach (uint node in (uint[])[1, 2, 3]) Assert.Equal(HttpStatusCode.Unauthorized, await RangeAsync(node, left));
+    }
+
+    private static async Task WhileAsync(Task running, Func<Task> step)
+    {
+        for (; !running.IsCompleted; await Task.Delay(50)) await step();
+        await running;
+    }
+
+    private async Task ForALifetimeAsync(Func<Task> step)
+    {
+        string fixedEnd = await LogInAsync(1);
+        for (var waited = Stopwatch.StartNew(); await SendAsync(1, HttpMethod.Get, "/get?key=own/k", fixedEnd) != HttpStatusCode.Unauthorized; await Task.Delay(50))
+        {
+            Assert.True(waited.Elapsed < RealCluster.Patience, "a token of the HTTP API does not end");
+            await step();
+        }
+
+        await step();
+    }
+
+    private async Task UseAsync(uint node, string token) => Assert.Equal(HttpStatusCode.OK, await RangeAsync(node, token));
+
+    private Task<HttpStatusCode> RangeAsync(uint node, string token) => SendAsync(node, HttpMethod.Post, "/v3/kv/range", token);
+
+    private async Task<HttpStatusCode> SendAsync(uint node, HttpMethod method, string path, string token)
+    {
+        using HttpRequestMessage request = new(method, UrlOf(node, path));
+        if (method == HttpMethod.Post) request.Content = JsonContent.Create(new { key = JsonCalls.Base64("own/k") });
+        request.Headers.TryAddWithoutValidation("Authorization", token);
+        using HttpResponseMessage answer = await _http.SendAsync(request);
+        return answer.StatusCode;
+    }
+
+    private async Task<string> LogInAsync(uint node)
+    {
+        using HttpResponseMessage answer = await _http.PostAsJsonAsync(UrlOf(node, "/v3/auth/authenticate"), new { name = "app", password = SecuredNode.PasswordOf("app") });
+        return (await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString()!;
+    }
+
+    private Uri UrlOf(uint node, string path) => new($"http://{_cluster.Endpoints[(int)node - 1]}{path}");
+}
