@@ -31,6 +31,7 @@ internal static class Operations
         ["/cluster"] = (Login, ""),
         ["/ui/members"] = (Nothing, ""),
         ["/ui/state"] = (Login, ""),
+        ["/ui/token"] = (Login, ""),
         ["/ui/readable"] = (Login, ""),
         ["/ui/keys"] = (Login, "?prefix=$KEY"),
         ["/ui/leases"] = (Login, ""),

@@ -2,7 +2,9 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using DEngine.Server.Tests.Page;
 using DEngine.Server.Tests.Processes;
+using DEngine.Simulation.Tests.Reporting;
 
 namespace DEngine.Server.Tests.Access;
 
@@ -51,6 +53,19 @@ public sealed class TokenTests : IAsyncLifetime, IDisposable
         for (int lifetime = 0; lifetime < 2; lifetime++) await ForALifetimeAsync(() => UseAsync(1, busy));
 
         foreach (uint node in (uint[])[1, 2, 3]) Assert.Equal(HttpStatusCode.Unauthorized, await RangeAsync(node, left));
+    }
+
+    [BrowserFact]
+    public async Task An_open_page_stays_logged_in_until_its_password_changes()
+    {
+        await using BrowserTab tab = await BrowserTab.OpenAsync($"http://{_cluster.Endpoints[0]}");
+        await tab.LogInAsync("app", SecuredNode.PasswordOf("app"));
+        await tab.ShowsAsync("#node", "app at node 1");
+
+        for (int lifetime = 0; lifetime < 2; lifetime++) await ForALifetimeAsync(async () => Assert.False(await tab.Page.IsVisibleAsync("#login")));
+
+        await _cluster[1].Client.Auth.ChangePasswordAsync("app", "another");
+        await tab.ShowsAsync("#login", "has ended");
     }
 
     private static async Task WhileAsync(Task running, Func<Task> step)

@@ -78,6 +78,7 @@ internal static class Routes
             routes.ForAnyone(path, Get(PageFiles.ServeAsync));
         routes.ForAnyone(StateApi.MembersPath, Get(state.MembersAsync));
         routes.ForUsers("/ui/state", Get(state.StateAsync));
+        routes.ForUsers("/ui/token", Get(new TokenApi(node).RenewAsync));
         routes.ForUsers("/ui/readable", Get(browse.ReadableAsync));
         routes.ForUsers("/ui/keys", Get(browse.KeysAsync));
         routes.ForUsers("/ui/history", Get(browse.HistoryAsync));

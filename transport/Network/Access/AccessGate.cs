@@ -115,6 +115,20 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         return LoginToken.Issue(user, state, DateTimeOffset.UtcNow + lifetime);
     }
 
+    /// <summary>A new token for the user of a valid one. It is signed in the state that has judged the old one, so a withdrawal ends both.</summary>
+    /// <exception cref="UnauthenticatedException">The caller has no valid token.</exception>
+    /// <exception cref="InvalidRequestException">Authentication is off.</exception>
+    public string RenewToken(Caller caller, TimeSpan lifetime)
+    {
+        AccessState state = State;
+        if (!state.IsEnabled) throw NotEnabled();
+        return caller.HasToken && caller.UserIn(state) is { } user
+            ? LoginToken.Issue(user, state, DateTimeOffset.UtcNow + lifetime)
+            : throw new UnauthenticatedException("Only a valid token can be renewed. Log in with a password.");
+    }
+
+    private static InvalidRequestException NotEnabled() => new("Authentication is off, so there is no login. `dengine auth enable` turns it on.", ErrorCodes.AuthNotEnabled);
+
     private static RequestSummary SummaryOf(in StoreRequest request)
     {
         RequestSummary summary = request.Kind switch
@@ -165,7 +179,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     {
         bool hasCaughtUp = await CatchUpAsync(cancellationToken).ConfigureAwait(false);
         AccessState state = await DecidingAsync(hasCaughtUp, isJudgedAgain, cancellationToken).ConfigureAwait(false) ?? throw Lags();
-        if (!state.IsEnabled) throw new InvalidRequestException("Authentication is off, so there is no login. `dengine auth enable` turns it on.", ErrorCodes.AuthNotEnabled);
+        if (!state.IsEnabled) throw NotEnabled();
         Account? user = state.FindUser(name);
         if (user?.Password is null && RootAccount.IsPresumed(state))
             throw new NotReadyException("This node lacks the entries about users, so it cannot check that login. Ask another node. If none has them, see docs/recovery.md.");

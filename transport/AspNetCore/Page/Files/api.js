@@ -1,8 +1,11 @@
-// Requests to the page's own node. The token lasts as long as the tab.
+// Requests to the page's own node. The login lasts as long as the tab.
 
 import { ofUrl, toUrl } from './bytes.js';
 
 const TOKEN = 'dengine-token';
+
+const RENEWAL_RETRY_MS = 1000;
+const RENEWAL_INTERVAL_MS_MAX = 3600000;
 
 /** The node has answered with an error. Any other failure means that it has not answered. */
 export class Refusal extends Error {
@@ -44,6 +47,22 @@ export const get = async (path, parameters, timeoutMs = 30000) => (await request
 export async function logIn(user, password) {
   const response = await request('login', {}, { method: 'POST', headers: { 'DEngine-Page': '1' }, body: JSON.stringify({ user, password }) });
   sessionStorage.setItem(TOKEN, (await response.json()).token);
+}
+
+/** Exchanges the token for a new one at a third of its time, also while the tab is hidden. */
+export async function renewToken() {
+  if (!hasToken()) return;
+  let waitMs = RENEWAL_RETRY_MS;
+  try {
+    const { token, lifetime_ms } = await get('ui/token');
+
+    // The user may have logged out meanwhile.
+    if (hasToken()) sessionStorage.setItem(TOKEN, token);
+    waitMs = Math.min(lifetime_ms / 3, RENEWAL_INTERVAL_MS_MAX);
+  } catch (error) {
+    if (error.code === 'unauthenticated' || error.code === 'auth_not_enabled') return;
+  }
+  setTimeout(renewToken, waitMs);
 }
 
 /** Waits, and goes on waiting while the tab is hidden: a page that is not looked at does not poll. */

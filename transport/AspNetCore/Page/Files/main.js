@@ -1,6 +1,6 @@
 // Follows the node's state, and switches between the login and the views.
 
-import { Refusal, explain, forgetToken, get, hasToken, logIn, place, rest } from './api.js';
+import { Refusal, explain, forgetToken, get, hasToken, logIn, place, renewToken, rest } from './api.js';
 import { showCluster } from './cluster.js';
 import { byId, el, show } from './dom.js';
 import { openKeys } from './keys.js';
@@ -85,4 +85,5 @@ byId('logout').onclick = () => {
   location.reload();
 };
 addEventListener('hashchange', navigate);
+renewToken();
 follow();

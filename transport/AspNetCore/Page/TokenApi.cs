@@ -1,0 +1,19 @@
+using DEngine.Server.Http;
+
+namespace DEngine.Server.Page;
+
+/// <summary>Gives an open page a new token for one that is still valid, so that the page need not keep the password.</summary>
+internal sealed class TokenApi(NodeHandle node)
+{
+    public Task RenewAsync(HttpContext context)
+    {
+        EmbeddedEngine engine = node.Require();
+        (string Token, TimeSpan Lifetime) renewed = (engine.Access.RenewToken(Callers.Of(context), engine.TokenLifetime), engine.TokenLifetime);
+        context.Response.Headers.CacheControl = "no-store";
+        return ApiResponse.WriteAsync(context, renewed, static (json, renewed) =>
+        {
+            json.WriteString("token"u8, renewed.Token);
+            json.WriteNumber("lifetime_ms"u8, (long)renewed.Lifetime.TotalMilliseconds);
+        });
+    }
+}
