@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using DEngine.Network.Answers;
 using DEngine.Protocol.KeyValue;
@@ -5,6 +6,7 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Server.Http;
 
 /// <summary>The answer of <c>/txn</c>. It walks the transaction beside its result, to know which operations asked for entries.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The answer lives during one call, which disposes of it.")]
 internal sealed class TxnResponseWriter(TxnResult outcome, RequestLimits limits)
 {
     private Dictionary<TxnResponse, StoredPage>? _stored;

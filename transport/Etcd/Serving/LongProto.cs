@@ -12,7 +12,7 @@ namespace DEngine.Etcd.Serving;
 /// <summary>Sends a <see cref="LongAnswer"/> as a message of gRPC. Its length comes first, and is known from the index; the bytes are those that protobuf gives.</summary>
 internal static class LongProto
 {
-    private const int PrefixBytes = 5;
+    private const int PrefixBytes = 5, HeadBytesMax = 11;
 
     /// <summary>The answer of a unary call. A failure leaves it shorter than it has said, so no client takes it.</summary>
     /// <exception cref="RpcException">It is too long, or cannot be completed.</exception>
@@ -109,20 +109,19 @@ internal static class LongProto
         };
         if (content == 0 && value is not IMessage) return 0;
         bool isDelimited = value is IMessage or ByteString;
-        ArrayBufferWriter<byte> head = new(16);
-        WriteHead(head, number, isDelimited ? WireFormat.WireType.LengthDelimited : WireFormat.WireType.Varint, (ulong)content);
-        segments.Insert(position, new Segment(head.WrittenSpan.ToArray()));
-        return head.WrittenCount + (isDelimited ? content : 0);
+        byte[] head = new byte[HeadBytesMax];
+        int headBytes = WriteHead(head, number, isDelimited ? WireFormat.WireType.LengthDelimited : WireFormat.WireType.Varint, (ulong)content);
+        segments.Insert(position, new Segment(head[..headBytes]));
+        return headBytes + (isDelimited ? content : 0);
     }
 
     /// <summary>A tag of one byte, and a varint.</summary>
-    private static void WriteHead(IBufferWriter<byte> output, int number, WireFormat.WireType type, ulong value)
+    private static int WriteHead(Span<byte> head, int number, WireFormat.WireType type, ulong value)
     {
-        Span<byte> head = output.GetSpan(11);
         int length = 0;
         for (head[length++] = (byte)WireFormat.MakeTag(number, type); value >= 0x80; value >>= 7) head[length++] = (byte)(value | 0x80);
         head[length++] = (byte)value;
-        output.Advance(length);
+        return length;
     }
 
     private readonly record struct Segment(byte[] Bytes, LongAnswer.StoredField? Stored = null);
@@ -134,7 +133,7 @@ internal static class LongProto
         public void Write(IBufferWriter<byte> output, KeyEvent item)
         {
             IMessage message = type.Of(item);
-            WriteHead(output, number, WireFormat.WireType.LengthDelimited, (ulong)message.CalculateSize());
+            output.Advance(WriteHead(output.GetSpan(HeadBytesMax), number, WireFormat.WireType.LengthDelimited, (ulong)message.CalculateSize()));
             message.WriteTo(output);
         }
     }
