@@ -27,6 +27,25 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
     }
 
     [Theory]
+    [InlineData("utf-8", true, "secret:root\r\nsecond line", 0)]
+    [InlineData("utf-16", true, "secret:root", 0)]
+    [InlineData("utf-16", false, "secret:root", 2)]
+    [InlineData("latin1", false, "päss", 2)]
+    [InlineData("utf-8", false, "", 2)]
+    public async Task A_login_takes_its_password_from_a_file(string charset, bool hasMark, string text, int exitCode)
+    {
+        Encoding encoding = Encoding.GetEncoding(charset);
+        string path = Path.GetTempFileName();
+        await File.WriteAllBytesAsync(path, [.. hasMark ? encoding.GetPreamble() : [], .. encoding.GetBytes(text)]);
+
+        (int byOption, _) = await RunAsync($"user list --user root --password-file {path}", static terminal => terminal);
+        (int byVariable, _) = await RunAsync("user list --user root", terminal => terminal with { Variable = name => name == "DENGINE_PASSWORD_FILE" ? path : null });
+
+        File.Delete(path);
+        Assert.Equal((exitCode, exitCode), (byOption, byVariable));
+    }
+
+    [Theory]
     [InlineData("latin1", "päss\r\n")]
     [InlineData("latin1", "café")]
     [InlineData("utf-16", "pass\r\n")]

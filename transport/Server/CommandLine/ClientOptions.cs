@@ -57,6 +57,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
         command.Add(_wait);
         command.Add(_json);
         command.Add(_login.User);
+        command.Add(_login.PasswordFile);
         _tls.AddTo(command, result => EndpointsOf(result).Text);
     }
 

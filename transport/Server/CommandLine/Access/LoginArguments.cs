@@ -16,12 +16,19 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
         HelpName = "NAME[:PASSWORD]",
     };
 
+    public Option<string> PasswordFile { get; } = new("--password-file")
+    {
+        Description = $"Its first line is the password of --user. When left out: {prefix}_PASSWORD_FILE",
+        HelpName = "FILE",
+    };
+
     private string HintUnderLock => Variable("LOCK_KEY") is null ? "" : ". 'dengine lock' leaves that to its command only with --keep-password";
 
     /// <summary>Takes this program's password out of the environment of another.</summary>
     public static void RemovePassword(IDictionary<string, string?> environment)
     {
         _ = environment.Remove("DENGINE_PASSWORD");
+        _ = environment.Remove("DENGINE_PASSWORD_FILE");
         if (environment.TryGetValue("DENGINE_USER", out string? user)) environment["DENGINE_USER"] = user?.Split(':')[0];
     }
 
@@ -29,15 +36,33 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
     /// <exception cref="CommandFailedException">The name or the password is missing, or the password is no UTF-8.</exception>
     public Login? Read(ParseResult parsed)
     {
-        if ((parsed.GetValue(User) ?? Variable("USER")) is not { } text) return null;
+        string? file = parsed.GetValue(PasswordFile);
+        if ((parsed.GetValue(User) ?? Variable("USER")) is not { } text)
+            return file is null ? null : throw new CommandFailedException(ExitCode.WrongUse, "--password-file: name its user with --user");
         string[] parts = text.Split(':', 2);
         if (parts[0].Length == 0) throw new CommandFailedException(ExitCode.WrongUse, "--user: the name is empty; give NAME or NAME:PASSWORD");
-        string? password = parts is [_, var given] ? given : Variable("PASSWORD") ?? terminal.AskSecret?.Invoke($"Password of {ScreenText.Quote(parts[0])}: ");
+        string? password = parts is [_, var given] ? given
+            : FirstLineOf(file) ?? Variable("PASSWORD") ?? FirstLineOf(Variable("PASSWORD_FILE")) ?? terminal.AskSecret?.Invoke($"Password of {ScreenText.Quote(parts[0])}: ");
         if (password is not null && PasswordText.IsMisread(password))
             throw new CommandFailedException(ExitCode.WrongUse, $"--user: the password {PasswordText.Misread}; give it in UTF-8");
         return string.IsNullOrEmpty(password)
             ? throw new CommandFailedException(ExitCode.WrongUse, $"--user: the password is missing; give it as NAME:PASSWORD, or in {prefix}_PASSWORD{HintUnderLock}")
             : new Login(parts[0], password);
+    }
+
+    /// <summary>A byte order mark names the encoding. UTF-16 without one would pass for UTF-8 with zeros.</summary>
+    private static string? FirstLineOf(string? path)
+    {
+        try
+        {
+            return path is null ? null
+                : File.ReadLines(path).FirstOrDefault() is { Length: > 0 } line && !line.Contains('\0', StringComparison.Ordinal) ? line
+                : throw new CommandFailedException(ExitCode.WrongUse, $"{path} has no password in its first line, or is not saved as UTF-8");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new CommandFailedException(ExitCode.WrongUse, $"the password's file cannot be read: {error.Message}");
+        }
     }
 
     private string? Variable(string name) => terminal.Variable($"{prefix}_{name}") is { Length: > 0 } value ? value : null;

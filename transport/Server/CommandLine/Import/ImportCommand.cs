@@ -42,7 +42,7 @@ internal sealed class ImportCommand(Terminal terminal)
     {
         Command command = new("import", "Write the keys and leases of a running etcd, with their revisions, as a backup")
         {
-            _endpoint, _file, _force, _authority, _certificate, _key, _keyPassword, _login.User, _timeout,
+            _endpoint, _file, _force, _authority, _certificate, _key, _keyPassword, _login.User, _login.PasswordFile, _timeout,
         };
         command.SetAction(RunAsync);
         return command;
