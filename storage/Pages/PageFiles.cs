@@ -24,6 +24,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     private long _nextNumber = 1;
     private long _firstOfLife = 1;
     private volatile bool _isSweepDue;
+    private volatile int _retiredCount;
 
     public IDisk Disk => disk;
 
@@ -52,6 +53,9 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     /// <summary>Any thread.</summary>
     public bool IsSweepDue => _isSweepDue || !_closed.IsEmpty;
 
+    /// <summary>Pages that have been given up in this life. Any thread.</summary>
+    public int RetiredCount => _retiredCount;
+
     /// <summary>Deletes no page yet: the checkpoint that names it may be missing only until an operator puts it back.</summary>
     public void Open()
     {
@@ -79,6 +83,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     {
         if (pages.Count == 0) return;
         _isSweepDue = true;
+        _retiredCount += pages.Count;
         Retired[] retired = [.. pages.Select(page => new Retired(page, Pins.NeedOf(page), onUnread))];
         Eras.Retire(() => _pinned.AddRange(retired));
     }

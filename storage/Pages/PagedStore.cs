@@ -18,6 +18,9 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     /// <summary>Versions that have died call for a save when they are this share of the pages.</summary>
     private const int DroppedShare = 4;
 
+    /// <summary>A reader's pin keeps every page that is given up after it.</summary>
+    private const int PinnedPagesMax = 128;
+
     /// <summary>About what a change takes in memory.</summary>
     private const int ChangeBytes = 256;
 
@@ -94,7 +97,11 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
         return read(_published.Hold(), argument);
     }
 
-    public IDisposable Pin() => _files.Eras.Pin();
+    public StorePin Pin()
+    {
+        int retired = _files.RetiredCount;
+        return new StorePin(_files.Eras.Pin(), () => _files.RetiredCount - retired > PinnedPagesMax);
+    }
 
     public TResult ReadChanges<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read)
     {

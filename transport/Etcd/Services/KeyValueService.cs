@@ -35,20 +35,21 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         ResponseHeader header = call.Header(Math.Max(page.StoreRevision, query.Options.Revision));
         if (!Answers.IsCut(page.Entries, page.More, request))
         {
-            RangeResponse whole = Answers.RangeOf(page.Entries, page.More, page.Count);
-            whole.Header = header;
-            await responseStream.WriteAsync(new RangeStreamResponse { RangeResponse = whole }, context.CancellationToken).ConfigureAwait(false);
+            RangeResponse only = Answers.RangeOf(page.Entries, page.More, page.Count);
+            only.Header = header;
+            await responseStream.WriteAsync(new RangeStreamResponse { RangeResponse = only }, context.CancellationToken).ConfigureAwait(false);
             return;
         }
 
         RangeList list = RangeList.Of(call.Engine.Service, query with { Options = query.Options with { Revision = page.Revision } }, node.Limits.Room, context.CancellationToken);
-        for (long sent = 0, limit = Requests.LimitOf(request); ;)
+        ListPart whole = list.Measure(static _ => 0, node.Limits.Room, Requests.LimitOf(request));
+        for (long left = whole.Count; ;)
         {
             (LongAnswer lists, RangeResponse chunk) = (new(node.Limits.Room), new());
-            ListPart part = lists.Add(chunk, RangeResponse.KvsFieldNumber, ItemMessage.KeyValue, list, limit - sent, ChunkBytesMax);
-            sent += part.Count;
-            bool isLast = !part.More || sent == limit;
-            if (isLast) (chunk.Header, chunk.More, chunk.Count) = (header, part.More, page.Count ?? sent);
+            ListPart part = lists.Add(chunk, RangeResponse.KvsFieldNumber, ItemMessage.KeyValue, list, left, ChunkBytesMax);
+            left -= part.Count;
+            bool isLast = left == 0 || !part.More;
+            if (isLast) (chunk.Header, chunk.More, chunk.Count) = (header, whole.More, page.Count ?? whole.Count);
             await lists.WriteAsync(responseStream, new RangeStreamResponse { RangeResponse = chunk }, context.GetHttpContext(), context.CancellationToken).ConfigureAwait(false);
             if (isLast) return;
         }

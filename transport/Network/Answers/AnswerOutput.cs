@@ -17,6 +17,9 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
 
     private long _unflushedBytes;
 
+    /// <summary>For a connection that has no least rate of its own: how long its client may take for a piece.</summary>
+    public TimeSpan? PieceTimeout { get; init; }
+
     /// <summary>Writes what stands around lists. The caller's next list or flush sends it.</summary>
     public void Write(ReadOnlySpan<byte> bytes)
     {
@@ -37,13 +40,21 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
     /// <exception cref="IOException">A value cannot be read.</exception>
     public async ValueTask WriteAsync(StoredList list, ListPart part, IItemFormat format)
     {
-        for (long left = part.Count; left > 0; list.Pass())
+        try
         {
-            if (_unflushedBytes >= room.PieceBytes / 2) await FlushAsync().ConfigureAwait(false);
-            if (left < part.Count) Write(format.Separator);
-            int count = WriteShortItems(list, left, format, out long nextBytes);
-            if (count == 0) await WriteLongItemAsync(list, nextBytes, format).ConfigureAwait(false);
-            left -= Math.Max(1, count);
+            for (long left = part.Count; left > 0; list.Pass())
+            {
+                if (_unflushedBytes >= room.PieceBytes / 2) await FlushAsync().ConfigureAwait(false);
+                if (left < part.Count) Write(format.Separator);
+                int count = WriteShortItems(list, left, format, out long nextBytes);
+                if (count == 0) await WriteLongItemAsync(list, nextBytes, format).ConfigureAwait(false);
+                left -= Math.Max(1, count);
+            }
+        }
+        catch
+        {
+            list.Release();
+            throw;
         }
 
         if (part.LastKey is { } lastKey && !list.PeekedKey.SequenceEqual(lastKey)) throw list.Overtaken();
@@ -86,9 +97,11 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
     {
         _unflushedBytes = 0;
         room.OnPieceSent();
+        using CancellationTokenSource? slow = PieceTimeout is null ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        slow?.CancelAfter(PieceTimeout!.Value);
         try
         {
-            if ((await body.FlushAsync(cancellationToken).ConfigureAwait(false)).IsCompleted) throw new OperationCanceledException("The client has left.");
+            if ((await body.FlushAsync(slow?.Token ?? cancellationToken).ConfigureAwait(false)).IsCompleted) throw new OperationCanceledException("The client has left.");
         }
         finally
         {

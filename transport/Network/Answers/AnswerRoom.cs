@@ -38,9 +38,6 @@ internal sealed class AnswerRoom(long bytesMax)
     private long _keptBytes;
     private int _untakenPieces;
 
-    /// <summary>For <see cref="KeptItems"/>, which have as much again as the shares.</summary>
-    public long KeepableBytes => bytesMax - Volatile.Read(ref _keptBytes);
-
     /// <summary>What an answer hands to its connection at a time. That cannot be taken back, so pieces are small while many wait for their clients.</summary>
     public int PieceBytes => (long)Volatile.Read(ref _untakenPieces) * PieceBytesMax < bytesMax / 4 ? PieceBytesMax : PieceBytesMin;
 
@@ -70,6 +67,7 @@ internal sealed class AnswerRoom(long bytesMax)
         lock (_gate) _spare.SetTarget(part.Array);
     }
 
+    /// <summary>For <see cref="KeptItems"/>, which have as much again as the shares.</summary>
     public bool TryKeep(long bytes)
     {
         if (Interlocked.Add(ref _keptBytes, bytes) <= bytesMax) return true;

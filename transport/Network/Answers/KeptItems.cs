@@ -9,26 +9,29 @@ namespace DEngine.Network.Answers;
 internal readonly record struct Item(KeyValueRecord Record, KeyValueRecord? Replaced = null, int Position = 0);
 
 /// <summary>
-/// The versions of a part that is being sent, which no compaction takes while its client reads. They are given up when the client stops, for they keep dead pages
-/// on the disk; the list then goes by history. Its list's thread, and a timer.
+/// The versions of a part that is being sent, which no compaction takes while its client reads. They are given up when the client stops, or when they keep too many
+/// dead pages on the disk; the list then goes by history. Its list's thread, and a timer.
 /// </summary>
 /// <param name="room">Counts them.</param>
 /// <param name="pin">Taken before the state was; null: the store has none.</param>
-internal sealed class KeptItems(AnswerRoom room, IDisposable? pin) : IDisposable
+internal sealed class KeptItems(AnswerRoom room, StorePin? pin) : IDisposable
 {
     /// <summary>An item with the objects of a version that was packed.</summary>
     private const int ItemBytes = 192;
 
+    /// <summary>Room is taken while the items are gathered, so much ahead.</summary>
+    private const int StepBytes = 4 << 10;
+
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30), TimeMax = TimeSpan.FromMinutes(10);
 
     private readonly Lock _gate = new();
-    private readonly long _bytesMax = room.KeepableBytes;
     private readonly long _madeAt = TimeProvider.System.GetTimestamp();
     private List<Item>? _items = [];
     private IValueReader? _values;
     private ITimer? _timer;
-    private IDisposable? _pin = pin;
+    private StorePin? _pin = pin;
     private long _bytes;
+    private long _roomBytes;
 
     /// <summary>Before <see cref="Begin"/>. Null: they are too many.</summary>
     public List<Item>? Items => _items;
@@ -36,8 +39,9 @@ internal sealed class KeptItems(AnswerRoom room, IDisposable? pin) : IDisposable
     /// <summary>A value that lies on a disk costs no memory.</summary>
     public void Add(IValueReader values, Item item)
     {
+        if (_items is null) return;
         _bytes += BytesOf(item.Record) + (item.Replaced is { } replaced ? BytesOf(replaced) : 0);
-        if (_bytes > _bytesMax || (_pin is null && values is not MemoryValues)) _items = null;
+        if ((_pin is null && values is not MemoryValues) || !TryTakeRoom()) _items = null;
         _items?.Add(item);
 
         long BytesOf(KeyValueRecord record) => ItemBytes + record.KeyLength + (_pin is null ? record.ValueLength : 0);
@@ -48,7 +52,7 @@ internal sealed class KeptItems(AnswerRoom room, IDisposable? pin) : IDisposable
     /// <returns>False: they are not kept.</returns>
     public bool Begin(IValueReader values)
     {
-        if (_items is not { Count: > 0 } || !room.TryKeep(_bytes)) return false;
+        if (_items is not { Count: > 0 }) return false;
         lock (_gate)
         {
             _values = values;
@@ -66,6 +70,7 @@ internal sealed class KeptItems(AnswerRoom room, IDisposable? pin) : IDisposable
     {
         lock (_gate)
         {
+            if (_pin is { IsCostly: true }) Dispose();
             if (_items is null) return null;
             if (TimeProvider.System.GetElapsedTime(_madeAt) < TimeMax) _ = _timer!.Change(IdleTime, Timeout.InfiniteTimeSpan);
             return read(_values!, _items.Skip(first));
@@ -76,10 +81,18 @@ internal sealed class KeptItems(AnswerRoom room, IDisposable? pin) : IDisposable
     {
         lock (_gate)
         {
-            if (_values is not null) room.Unkeep(_bytes);
+            room.Unkeep(_roomBytes);
             _timer?.Dispose();
             _pin?.Dispose();
-            (_items, _values, _timer, _pin) = (null, null, null, null);
+            (_items, _values, _timer, _pin, _roomBytes) = (null, null, null, null, 0);
         }
+    }
+
+    private bool TryTakeRoom()
+    {
+        if (_bytes <= _roomBytes) return true;
+        if (!room.TryKeep(_bytes + StepBytes - _roomBytes)) return false;
+        _roomBytes = _bytes + StepBytes;
+        return true;
     }
 }

@@ -50,7 +50,7 @@ internal abstract class StoredList(StoreService service, long revision)
     /// <summary>A pass over many values would push all that others read out of the cache.</summary>
     protected virtual bool FillsCache => false;
 
-    /// <summary>Weighs the next items without reading a value. The first always counts.</summary>
+    /// <summary>Weighs the next items without reading a value. The first always counts. While items are kept, the list ends with them.</summary>
     /// <param name="bytesOf">The measure.</param>
     /// <param name="keeper">Where these items are kept until they are sent; null: nowhere.</param>
     /// <param name="countMax">Most items.</param>
@@ -58,6 +58,7 @@ internal abstract class StoredList(StoreService service, long revision)
     /// <exception cref="RevisionCompactedException">The revision is gone.</exception>
     public ListPart Measure(Func<ItemOutline, long> bytesOf, AnswerRoom? keeper, long countMax = long.MaxValue, long bytesMax = long.MaxValue)
     {
+        if (TryReadKept((values, items) => Sum(values, items, bytesOf, kept: null, countMax, bytesMax)) is { } ofKept) return ofKept;
         KeptItems? kept = keeper is null ? null : new KeptItems(keeper, Guarded(static store => store.Pin()));
         try
         {
@@ -68,7 +69,6 @@ internal abstract class StoredList(StoreService service, long revision)
                 ListPart part = SumUnordered(root, bytesOf, kept, countMax, bytesMax) ?? Sum(root.Values, Items(root), bytesOf, kept, countMax, bytesMax);
                 if (IsOneVersion && part.Count == 0) throw Overtaken(root);
                 if (kept?.Begin(root.Values) != true) return part;
-                _kept?.Items.Dispose();
                 (_kept, kept) = ((kept, PassedCount, PassedCount + part.Count), null);
                 return part;
             });
@@ -85,7 +85,7 @@ internal abstract class StoredList(StoreService service, long revision)
     /// <exception cref="IOException">A value cannot be read.</exception>
     public long Peek(Func<ItemOutline, long> bytesOf, long countMax, long bytesMax, List<KeyEvent> output)
     {
-        return Guarded(_ => _kept?.Items.TryRead((int)(PassedCount - _kept.Value.First), Take)) ?? Read(root => Take(root.Values, Items(root)));
+        return TryReadKept(Take) ?? Read(root => Take(root.Values, Items(root)));
 
         long Take(IValueReader values, IEnumerable<Item> source)
         {
@@ -111,8 +111,13 @@ internal abstract class StoredList(StoreService service, long revision)
     public void Pass()
     {
         (PassedKey, PassedPosition, PassedCount) = _peeked;
-        if (_kept is not { } kept || PassedCount < kept.End) return;
-        kept.Items.Dispose();
+        if (PassedCount >= _kept?.End) Release();
+    }
+
+    /// <summary>Gives up the items that are kept.</summary>
+    public void Release()
+    {
+        _kept?.Items.Dispose();
         _kept = null;
     }
 
@@ -165,6 +170,9 @@ internal abstract class StoredList(StoreService service, long revision)
 
         return new ListPart(count, bytes, More: false, LastKey: null);
     }
+
+    private T? TryReadKept<T>(Func<IValueReader, IEnumerable<Item>, T> read)
+        where T : struct => _kept is { } kept ? Guarded(_ => kept.Items.TryRead((int)(PassedCount - kept.First), read)) : null;
 
     private T Read<T>(Func<PublishedRoot, T> read) =>
         Guarded(store => NeedsTrees ? store.Read(read, static (root, run) => run(root)) : store.ReadChanges(read, static (root, run) => run(root)));

@@ -96,10 +96,10 @@ internal sealed partial class ClientConnection
                     if (Poller.IsOnLoop && (_answers.HasReads || _watches is { HasOutput: true })) await Task.Yield();
                     FrameBuffer frames = Gather(out int answers);
                     if (frames.Length == 0 && _longFrame is null) break;
-                    using CancellationTokenSource? slow = _answerShare > 0 || _longFrame is not null ? new(_options.LongFrameTimeout) : null;
+                    using CancellationTokenSource? slow = _answerShare > 0 ? new(_options.LongFrameTimeout) : null;
                     if (frames.Length > 0) await _stream.WriteAsync(frames.WrittenMemory, slow?.Token ?? default).ConfigureAwait(false);
                     _memory.Release(ref _answerShare);
-                    if (_longFrame is not null) await _longFrame.SendAsync(_stream, Room!, _frameBytesMax, slow!.Token).ConfigureAwait(false);
+                    if (_longFrame is not null) await _longFrame.SendAsync(_stream, Room!, _frameBytesMax, _options.LongFrameTimeout).ConfigureAwait(false);
                     _longFrame = null;
                     _answers.OnSent(answers);
                     if (++turns % TurnsMax == 0 && !Poller.IsOnLoop) await Task.Yield();

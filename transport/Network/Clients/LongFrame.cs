@@ -13,11 +13,11 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write)
     private const int FramingBytes = 8 << 10;
 
     /// <exception cref="IOException">The frame cannot be completed, so the connection has to end. Its client asks again.</exception>
-    public async Task SendAsync(Stream stream, AnswerRoom room, int frameBytesMax, CancellationToken cancellationToken)
+    public async Task SendAsync(Stream stream, AnswerRoom room, int frameBytesMax, TimeSpan pieceTimeout)
     {
         int bytes = checked((int)payloadBytes + FramingBytes);
         PipeWriter pieces = PipeWriter.Create(stream, new StreamPipeWriterOptions(minimumBufferSize: room.PieceBytes, leaveOpen: true));
-        AnswerOutput output = new(pieces, room, cancellationToken);
+        AnswerOutput output = new(pieces, room, CancellationToken.None) { PieceTimeout = pieceTimeout };
         try
         {
             await output.WriteLongAsync(bytes, () =>

@@ -30,7 +30,7 @@ public sealed class LongAnswerTests : IAsyncLifetime
     [InlineData("streamed/", 40)]
     [InlineData("streamed/short", 0)]
     [InlineData("none/", 0)]
-    public async Task The_messages_of_a_range_stream_merge_to_the_range_although_its_keys_change_meanwhile(string prefix, int limit)
+    public async Task The_messages_of_a_range_stream_merge_to_the_range_although_its_keys_are_deleted_and_compacted_meanwhile(string prefix, int limit)
     {
         for (int key = 1; key < 40; key++) await _node.PutAsync($"streamed/{key}", new string((char)('0' + key), 200_000));
         await _node.PutAsync("streamed/short", "v");
@@ -41,6 +41,7 @@ public sealed class LongAnswerTests : IAsyncLifetime
         using AsyncServerStreamingCall<RangeStreamResponse> call = _node.Keys.RangeStream(range, deadline: Deadline);
         List<RangeStreamResponse> chunks = [await NextAsync(call.ResponseStream)];
         await _node.Engine.Client.DeleteRangeAsync(KeyRange.Prefix("streamed/"));
+        await _node.Engine.Client.CompactAsync(await _node.PutAsync("later", "1"));
         chunks.AddRange(await call.ResponseStream.ReadAllAsync().ToListAsync());
 
         RangeResponse merged = new();

@@ -148,6 +148,9 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         (long revision, UnreadEvents events) = (batches.Current.Revision, batches.Current.Unread!);
         while (batches.Current.More && await batches.MoveNextAsync().ConfigureAwait(false)) events = events with { Count = events.Count + (batches.Current.Unread?.Count ?? 0) };
         EventList list = new(call.Engine.Service, revision, events);
+
+        // All are kept, not only those of the first fragment.
+        if (request.Fragment) _ = list.Measure(static _ => 0, call.Node.Limits.Room);
         WatchResponse response;
         do
         {
