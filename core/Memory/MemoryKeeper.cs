@@ -77,7 +77,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     {
         get
         {
-            long bound = !options.Store.YieldsToBudget ? options.Store.HistoryBytesMax : IsLeftToClient ? 0 : HaveAllPages() switch
+            long bound = !options.Store.YieldsToBudget ? options.Store.HistoryBytesMax : IsLeftToClient ? options.Store.ClientHistoryBytesMax : HaveAllPages() switch
             {
                 true => options.Store.PagedHistoryBytesMax,
                 false => options.Store.HistoryBytesMax,

@@ -12,6 +12,9 @@ internal sealed record StoreBounds
     /// <summary>Takes the place of that default where all members with data have pages.</summary>
     public long PagedHistoryBytesMax { get; init; } = 2L << 30;
 
+    /// <summary>The same while a client compacts for itself. There is still a bound, for the leader does not know the disks of its followers.</summary>
+    public long ClientHistoryBytesMax { get; init; } = 8L << 30;
+
     /// <summary>Whether <see cref="HistoryBytesMax"/> is only a default, which a voter's memory budget or a short disk may lower.</summary>
     public bool YieldsToBudget { get; init; }
 
