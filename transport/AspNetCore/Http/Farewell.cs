@@ -14,6 +14,8 @@ internal sealed class Farewell
 
     public void OnRequest(HttpContext context)
     {
+        // HTTP/2 has GOAWAY for this.
+        if (HttpProtocol.IsHttp2(context.Request.Protocol)) return;
         if (Environment.TickCount64 is var now && now != Volatile.Read(ref _requestAtMs)) Volatile.Write(ref _requestAtMs, now);
         if (_hasBegun) context.Response.Headers.Connection = "close";
     }

@@ -33,13 +33,15 @@ internal sealed class HttpServer : IAsyncDisposable
 
     private Task Stopping => _stopping ??= _kestrel.StopAsync(_cut.Token);
 
-    /// <summary>Sends the clients away, and gives requests under way a little time. The rest stay connected: the end of the engine answers them.</summary>
-    public async Task DrainAsync()
+    /// <inheritdoc cref="Farewell"/>
+    public async Task SendClientsAwayAsync()
     {
         using CancellationTokenSource enough = new(FarewellTime);
         await _farewell.SayAsync(enough.Token).ConfigureAwait(false);
-        await Task.WhenAny(Stopping, Task.Delay(DrainTime)).ConfigureAwait(false);
     }
+
+    /// <summary>Takes no more requests, and gives those under way a little time. The rest stay connected: the end of the engine answers them.</summary>
+    public Task DrainAsync() => Task.WhenAny(Stopping, Task.Delay(DrainTime));
 
     /// <summary>Cuts the connections that are left after a moment.</summary>
     public async ValueTask DisposeAsync()

@@ -67,10 +67,13 @@ internal sealed partial class NodeHttp : IHttpApi
     /// <inheritdoc cref="NodeHandle.SetStopping"/>
     public void SetStopping() => _node.SetStopping();
 
-    public Task DrainAsync()
+    /// <summary>Streams are ended only when their connections take no new ones, or their clients would open them again here.</summary>
+    public async Task DrainAsync()
     {
+        await _api!.SendClientsAwayAsync().ConfigureAwait(false);
+        Task draining = _api.DrainAsync();
         SetStopping();
-        return _api!.DrainAsync();
+        await draining.ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()

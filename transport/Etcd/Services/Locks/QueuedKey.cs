@@ -31,7 +31,7 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, node.Stopping);
         try
         {
-            while (!await queued.WaitOnceAsync(call, queue, ending.Token).ConfigureAwait(false)) ending.Token.ThrowIfCancellationRequested();
+            while (!await queued.WaitOnceAsync(call, queue, cancellationToken, ending.Token).ConfigureAwait(false)) ending.Token.ThrowIfCancellationRequested();
             return queued;
         }
         catch when (isCreated)
@@ -54,13 +54,14 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
         return (new QueuedKey(key, result.Succeeded ? result.Revision : result.Responses[0].Entries[0].CreateRevision, lease), result.Succeeded);
     }
 
+    /// <remarks>The node's stop ends only the wait for others, so a lock that is free is had.</remarks>
     /// <returns>True: the key is the first. False: the queue is to be read again.</returns>
-    private async Task<bool> WaitOnceAsync(EtcdCall call, LockQueue queue, CancellationToken cancellationToken)
+    private async Task<bool> WaitOnceAsync(EtcdCall call, LockQueue queue, CancellationToken left, CancellationToken cancellationToken)
     {
         try
         {
             Txn look = Txn.If(Exists).Then(Txn.Get(queue.Keys, LockQueue.PredecessorOf(CreateRevision)));
-            TxnResult seen = await call.Store.CommitAsync(look, ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
+            TxnResult seen = await call.Store.CommitAsync(look, ReadConsistency.Linearizable, left).ConfigureAwait(false);
             if (!seen.Succeeded) throw new RpcException(new Status(StatusCode.Unknown, "mutex: session is expired"));
             if (seen.Responses[0].Entry is not { } predecessor) return true;
             await call.Store.WatchAsync(predecessor.Key, new KeyWatchOptions { FromRevision = seen.Revision + 1, SkipPuts = true }, cancellationToken)
