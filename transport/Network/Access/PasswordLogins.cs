@@ -55,8 +55,8 @@ internal sealed class PasswordLogins(NodeLoop loop)
             if (WaitOf(attempt) is { Ticks: > 0 } wait) return Task.FromResult(new Outcome(IsRight: false, wait));
             if (_refused.Contains(attempt)) return Task.FromResult(new Outcome(IsRight: false));
             if (_waiting.TryGetValue(attempt, out Task<Outcome>? same)) return same;
-            if (_waiting.Count >= WaitingMax) throw new OverloadedException("Too many logins are waiting on this node. Try again.");
             if (MayOvertake(attempt) && loop.LoginProofs.Knows(attempt.Proof)) return Task.FromResult(new Outcome(IsRight: true));
+            if (_waiting.Count >= WaitingMax) throw new OverloadedException("Too many logins are waiting on this node. Try again.");
             return _waiting[attempt] = InTurnAsync(attempt, hash, password);
         }
     }
