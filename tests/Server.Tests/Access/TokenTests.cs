@@ -55,6 +55,16 @@ public sealed class TokenTests : IAsyncLifetime, IDisposable
         foreach (uint node in (uint[])[1, 2, 3]) Assert.Equal(HttpStatusCode.Unauthorized, await RangeAsync(node, left));
     }
 
+    [Fact]
+    public async Task A_node_that_is_cut_off_keeps_no_token_alive()
+    {
+        string token = await LogInAsync(1);
+        await _cluster.StopNodeAsync(2);
+        await _cluster.StopNodeAsync(3);
+
+        await RealCluster.UntilAsync(async () => await SendAsync(1, HttpMethod.Post, "/v3/kv/range", token, isSerializable: true) == HttpStatusCode.Unauthorized);
+    }
+
     [BrowserFact]
     public async Task An_open_page_stays_logged_in_until_its_password_changes()
     {
@@ -90,10 +100,10 @@ public sealed class TokenTests : IAsyncLifetime, IDisposable
 
     private Task<HttpStatusCode> RangeAsync(uint node, string token) => SendAsync(node, HttpMethod.Post, "/v3/kv/range", token);
 
-    private async Task<HttpStatusCode> SendAsync(uint node, HttpMethod method, string path, string token)
+    private async Task<HttpStatusCode> SendAsync(uint node, HttpMethod method, string path, string token, bool isSerializable = false)
     {
         using HttpRequestMessage request = new(method, UrlOf(node, path));
-        if (method == HttpMethod.Post) request.Content = JsonContent.Create(new { key = JsonCalls.Base64("own/k") });
+        if (method == HttpMethod.Post) request.Content = JsonContent.Create(new { key = JsonCalls.Base64("own/k"), serializable = isSerializable });
         request.Headers.TryAddWithoutValidation("Authorization", token);
         using HttpResponseMessage answer = await _http.SendAsync(request);
         return answer.StatusCode;

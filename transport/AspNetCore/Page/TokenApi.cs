@@ -8,6 +8,9 @@ internal sealed class TokenApi(NodeHandle node)
     public Task RenewAsync(HttpContext context)
     {
         EmbeddedEngine engine = node.Require();
+
+        // Such a node would not hear of a withdrawal.
+        if (engine.Leader is null) throw new ApiException(ApiError.NotReady("this node knows no leader, and renews no token until it does"));
         (string Token, TimeSpan Lifetime) renewed = (engine.Access.RenewToken(Callers.Of(context), engine.TokenLifetime), engine.TokenLifetime);
         context.Response.Headers.CacheControl = "no-store";
         return ApiResponse.WriteAsync(context, renewed, static (json, renewed) =>

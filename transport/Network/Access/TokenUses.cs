@@ -17,6 +17,9 @@ internal sealed class TokenUses(NodeLoop loop, TimeSpan lifetime)
         return loop.LoginProofs.IsValid(token, arrivedAtMs);
     }
 
-    /// <summary>If it is dropped, the token's next use posts another.</summary>
-    private void Post(LoginProof renewal) => loop.TryPost((node, _) => node?.SharedLogins.Add(renewal));
+    /// <summary>If it is dropped, the token's next use posts another. A node without a leader would not hear of a withdrawal, so it renews nothing.</summary>
+    private void Post(LoginProof renewal) => loop.TryPost((node, _) =>
+    {
+        if (node is { Raft.Leader.IsNone: false }) node.SharedLogins.Add(renewal);
+    });
 }
