@@ -40,7 +40,10 @@ internal static class PlainHttp
 
     public static bool IsHealthCheck(ReadOnlySpan<byte> head) =>
         IsWhole(head) && Encoding.ASCII.GetString(head[..Math.Min(head.Length, 16)]).Split(' ', '?')
-            is ["GET" or "HEAD", "/healthz" or "/health" or "/livez" or "/readyz" or "/primary" or "/replica" or "/metrics" or "/cluster", ..];
+            is [var method, var path, ..] && IsHealthCheck(method, path);
+
+    public static bool IsHealthCheck(string method, string? path) =>
+        method is "GET" or "HEAD" && path is "/healthz" or "/health" or "/livez" or "/readyz" or "/primary" or "/replica" or "/metrics" or "/cluster";
 
     /// <summary>Reads the request to its end: a socket that is closed with unread bytes is reset, and the answer lost.</summary>
     public static async Task AnswerAsync(Socket socket, ReadOnlyMemory<byte> answer, Memory<byte> buffer, CancellationToken deadline)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using DEngine.Network;
 using DEngine.Server.Http;
 using DEngine.Tracing;
 using Grpc.AspNetCore.Server;
@@ -16,6 +17,9 @@ namespace DEngine.Etcd.Serving;
 internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttpApplication<GrpcDispatcher.Slot>
 {
     private const string ContentType = "application/grpc";
+
+    /// <summary>Beyond the limit of calls, so that a full node is not taken for dead.</summary>
+    private const int HealthChecksMax = 256;
 
     private int _calls;
 
@@ -40,7 +44,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     public Task ProcessRequestAsync(Slot context)
     {
         DefaultHttpContext http = context.Http;
-        if (Interlocked.Increment(ref _calls) > CallsMax)
+        if (Interlocked.Increment(ref _calls) - CallsMax is > 0 and var excess && (excess > HealthChecksMax || !PlainHttp.IsHealthCheck(http.Request.Method, http.Request.Path.Value)))
             return IsGrpc(http) ? RefuseAsync(http, EtcdErrors.TooManyRequests().Status) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
         if (methods.Find(http.Request.Path.Value) is not { } method) return ServeOtherAsync(http);
         http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http, context.RequestMemory, method.Admit));
