@@ -66,6 +66,18 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     /// <summary>The limit of <see cref="DataBytes"/>; 0: none.</summary>
     public long DataBytesMax => Budget is not { } budget ? 0 : budget.DataBytes * (raft.Membership.HasDataBeside(raft.Id) ? 1 : budget.DataFactorAlone);
 
+    /// <summary>The <see cref="DataBytes"/> from which this node refuses new data. At a leader it is less where a voter has less room.</summary>
+    public long RefusedFromBytes
+    {
+        get
+        {
+            long limit = DataBytesMax;
+            if (limit == 0 || !raft.IsLeader || store() is not { } engine) return limit;
+            foreach (Voter voter in _voters) limit = Math.Min(limit, Math.Max(1, DataBytes + voter.Budget.DataBytes - DataBytesIn(voter.Budget, engine)));
+            return limit;
+        }
+    }
+
     /// <summary>
     /// Whether writers have outrun a compaction, or the snapshots of followers that a commit needs. That ends by itself. A leader that held back no puts then
     /// would have renewals wait behind them.

@@ -114,7 +114,7 @@ public sealed class NodeNumber
         "memory_data_bytes", "Memory of keys, values and leases", static node => node.Memory.DataBytes, unit: "By");
 
     internal static readonly NodeNumber MemoryDataLimitBytes = new(
-        "memory_data_limit_bytes", "Memory of data beyond which new data is refused", static node => node.Memory.DataBytesMax, unit: "By");
+        "memory_data_limit_bytes", "Memory of data beyond which new data is refused", static node => node.Memory.RefusedFromBytes, unit: "By");
 
     internal static readonly NodeNumber MemoryRefusals = new(
         "memory_refusals", "Writes that this node has refused as leader, because a voter's memory was full", static node => node.Memory.Refusals,
