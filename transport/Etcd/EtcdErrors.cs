@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.KeyValue;
@@ -70,7 +71,7 @@ internal static partial class EtcdErrors
                 return Stopped();
             case StorageDamagedException damage:
                 return Own(StatusCode.Unavailable, $"this node cannot read a value; ask another one: {damage.Message}");
-            case OperationCanceledException or IOException:
+            case OperationCanceledException or IOException or SocketException:
                 return Of(StatusCode.Cancelled, "request canceled");
             case ObjectDisposedException:
                 return Stopped();

@@ -41,7 +41,7 @@ public sealed partial class EmbeddedEngine
         _board = new ClusterBoard(AddressOf);
         Metrics = new EngineMetrics(NodeId);
 
-        _tls = options.Tls.EnableTls ? new NodeTls(options, _log, HostsOf) : null;
+        _tls = options.Tls.EnableTls ? new NodeTls(options, loggers.CreateLogger(EngineLog.TlsCategory), HostsOf) : null;
         TransportOptions transport = EngineSettings.ToTransport(options) with { Tls = _tls?.Dialing };
         Dialing = transport;
         HandshakeIdentity identity = EngineSettings.ToIdentity(options, transport);

@@ -11,6 +11,9 @@ internal static partial class EngineLog
     /// <summary>Lines that scripts look for; meant to be shown at every level.</summary>
     public const string RolesCategory = "DEngine.Roles";
 
+    /// <summary>A server prints these at every level: without the line of a renewal, an earlier warning would be the last word.</summary>
+    public const string TlsCategory = "DEngine.Tls";
+
     [LoggerMessage(1, LogLevel.Information, "[Node {Node}] {From} → {To} (term {Term})")]
     public static partial void RoleChanged(ILogger logger, uint node, string from, string to, long term);
 

@@ -24,7 +24,7 @@ internal sealed class NodeLogProvider(LineWriter lines, LogLevel minimum) : ILog
     /// <summary>The web server's own messages below a warning are written at level Trace only.</summary>
     private LogLevel LevelOf(string category)
     {
-        if (category is RolesCategory or NodeCategory or AuditWriter.Category)
+        if (category is RolesCategory or NodeCategory or EngineLog.TlsCategory or AuditWriter.Category)
             return LogLevel.Trace;
         return category.StartsWith("Microsoft.", StringComparison.Ordinal) && minimum is LogLevel.Debug or LogLevel.Information ? LogLevel.Warning : minimum;
     }
