@@ -17,17 +17,20 @@ internal static class LeaseArguments
             : text is ['0', 'x' or 'X', .. var digits] ? digits
             : text.Length == EtcdDigits && (text[0] == '0' || text.Any(char.IsAsciiLetter)) ? text
             : null;
-        return long.TryParse(hex, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long id) ? id : WholeNumber.OptionalFrom(long.MinValue)(given);
+        if (given.Tokens.Count == 0) return null;
+        if (long.TryParse(hex ?? given.Tokens[0].Value, hex is null ? NumberStyles.Integer : NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long id)) return id;
+        given.AddError($"{NameOf(given)}: found {ScreenText.Quote(given.Tokens[0].Value)}, allowed: a whole number, 16 hexadecimal digits as etcdctl prints them, or 0x and such digits");
+        return null;
     }
 
-    /// <summary>The node judges the range.</summary>
     public static double? Seconds(ArgumentResult given)
     {
         string text = given.Tokens[0].Value;
-        if (Duration.Seconds(text) is { } seconds)
+        if (Duration.Seconds(text) is >= 0.1 and <= 9e9 and var seconds)
             return seconds;
-        string name = given.Parent is OptionResult option ? option.Option.Name : given.Argument.Name;
-        given.AddError($"{name}: found {ScreenText.Quote(text)}, allowed: a number of seconds without a comma, or with a unit, such as 1.5, 500ms, 5m or 2h");
+        given.AddError($"{NameOf(given)}: found {ScreenText.Quote(text)}, allowed: a number of seconds from 0.1 to 9000000000 without a comma, or with a unit: 500ms, 5m, 2h");
         return null;
     }
+
+    private static string NameOf(ArgumentResult given) => given.Parent is OptionResult option ? option.Option.Name : given.Argument.Name;
 }
