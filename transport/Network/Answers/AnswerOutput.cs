@@ -9,7 +9,7 @@ namespace DEngine.Network.Answers;
 /// </summary>
 internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, CancellationToken cancellationToken)
 {
-    /// <summary>Encoders ask for more than they write, and a buffer that is too short doubles.</summary>
+    /// <summary>Encoders ask for more than they write.</summary>
     private const int SlackBytes = 16 << 10;
 
     /// <summary>Keeps the list of a piece's items off the heap of large objects.</summary>
@@ -62,33 +62,43 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
 
     /// <summary>Writes bytes that are more than a piece.</summary>
     /// <param name="bytes">Of the buffer that they need.</param>
-    /// <param name="encode">Makes them when there is room, and the same ones again whenever the room has been taken back.</param>
-    public async ValueTask WriteLongAsync(long bytes, Func<ReadOnlyMemory<byte>> encode)
+    /// <param name="encode">Makes them from an offset on, when there is room. It is asked again for what is left, and whenever the room has been taken back.</param>
+    public async ValueTask WriteLongAsync(long bytes, Func<int, Window> encode)
     {
         AnswerRoom.Share? share = null;
+        (int start, int sent, bool isLast) = (0, 0, false);
         try
         {
-            for (int sent = 0; ; await FlushAsync().ConfigureAwait(false))
+            for (; ; await FlushAsync().ConfigureAwait(false))
             {
-                bool? isComplete = WritePiece(share?.Bytes ?? default, ref sent);
-                if (isComplete is null)
+                bool? isWritten = WritePiece(share?.Bytes ?? default, start, ref sent);
+                if (isWritten is null)
                 {
                     // A native client's socket may complete a write on the loop's thread.
                     if (Poller.IsOnLoop) await Task.Yield();
                     share = share is null
                         ? await room.TakeAsync(bytes, cancellationToken).ConfigureAwait(false)
                         : await room.TakeAgainAsync(bytes, cancellationToken).ConfigureAwait(false);
-                    isComplete = WritePiece(share.Keep(encode()), ref sent);
+                    isWritten = BeginWindow(share);
                 }
 
-                if (isComplete != true) continue;
+                if (isWritten != true) continue;
                 room.Recycle(share!.Bytes);
-                return;
+                share.Dispose();
+                share = null;
+                if (isLast) return;
             }
         }
         finally
         {
             share?.Dispose();
+        }
+
+        bool? BeginWindow(AnswerRoom.Share taken)
+        {
+            Window window = encode(sent);
+            (start, isLast) = (sent, window.IsLast);
+            return WritePiece(taken.Keep(window.Bytes), start, ref sent);
         }
     }
 
@@ -128,24 +138,24 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
     private ValueTask WriteLongItemAsync(StoredList list, long bytes, IItemFormat format)
     {
         byte[]? key = null;
-        return WriteLongAsync(bytes + SlackBytes, () =>
+        return WriteLongAsync(bytes + SlackBytes, offset =>
         {
             List<KeyEvent> items = [];
             _ = list.Peek(format.BytesOf, countMax: 1, bytes, items);
             if (items.Count == 0 || !list.PeekedKey.SequenceEqual(key ??= list.PeekedKey.ToArray())) throw list.Overtaken();
-            ItemBuffer encoded = new(room.ArrayOf(checked((int)bytes + SlackBytes)));
+            ItemWindow encoded = new(room.ArrayOf(checked((int)bytes + SlackBytes)), offset);
             format.Write(encoded, items[0]);
-            return encoded.Written;
+            return encoded.Window;
         });
     }
 
-    /// <returns>Whether the item is complete; null: it is not in memory.</returns>
-    private bool? WritePiece(ReadOnlyMemory<byte> item, ref int sent)
+    /// <returns>Whether the window is written to its end; null: it is not in memory.</returns>
+    private bool? WritePiece(ReadOnlyMemory<byte> window, int start, ref int sent)
     {
-        if (item.IsEmpty) return null;
-        int count = Math.Min(item.Length - sent, room.PieceBytes);
-        Write(item.Span.Slice(sent, count));
+        if (window.IsEmpty) return null;
+        int count = Math.Min(start + window.Length - sent, room.PieceBytes);
+        Write(window.Span.Slice(sent - start, count));
         sent += count;
-        return sent == item.Length;
+        return sent == start + window.Length;
     }
 }

@@ -15,8 +15,8 @@ internal sealed class AnswerRoom(long bytesMax)
     /// <summary>A share up to this size does not wait behind larger ones.</summary>
     private const int ShortBytesMax = 128 << 10;
 
-    /// <summary>JSON's escapes make a text up to six times as long, and its buffer grows by doubling.</summary>
-    private const int SpareFactorMax = 8;
+    /// <summary>A longer array would take the room of others.</summary>
+    private const int SpareFactorMax = 2;
 
     private const int PieceBytesMin = 8 << 10, PieceBytesMax = 64 << 10;
 

@@ -20,11 +20,11 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write)
         AnswerOutput output = new(pieces, room, CancellationToken.None) { PieceTimeout = pieceTimeout };
         try
         {
-            await output.WriteLongAsync(bytes, () =>
+            await output.WriteLongAsync(bytes, offset =>
             {
                 FrameBuffer frame = new(frameBytesMax, bytes);
                 write(frame);
-                return frame.WrittenMemory;
+                return new Window(frame.WrittenMemory[offset..], IsLast: true);
             }).ConfigureAwait(false);
             await output.FlushAsync().ConfigureAwait(false);
             await pieces.CompleteAsync().ConfigureAwait(false);
