@@ -36,6 +36,8 @@ internal sealed class Tool : IDisposable
 
     public StreamWriter In => _process.StandardInput;
 
+    public bool HasExited => _process.HasExited;
+
     public async Task UntilPrintedAsync(string text)
     {
         for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; !Out.Contains(text, StringComparison.Ordinal); await Task.Delay(20))

@@ -1,0 +1,43 @@
+using System.Diagnostics;
+using System.Net;
+using DEngine.Server.Tests.Etcd.Support;
+using DEngine.Server.Tests.Kubernetes.Support;
+using DEngine.Server.Tests.Limits;
+
+namespace DEngine.Server.Tests.Kubernetes;
+
+[Collection(nameof(Flood))]
+[Trait("Size", "Long")]
+public sealed class ExpiryTests(ForgetfulControlPlane plane) : IClassFixture<ForgetfulControlPlane>
+{
+    private ApiClient Api => plane.Server.Client;
+
+    [FactWith(ApiServer.Program)]
+    public async Task An_Event_is_deleted_after_its_time_and_its_watchers_are_told()
+    {
+        await using ObjectWatch watch = await Api.WatchAsync(Objects.Events, await Api.VersionAsync());
+        var clock = Stopwatch.StartNew();
+        await Api.CreateAsync(Objects.Events, Objects.For(Objects.Events, "brief"));
+
+        Change[] changes = await watch.UntilAsync(change => change.Type == "DELETED");
+
+        Assert.True(clock.Elapsed.TotalSeconds >= ForgetfulControlPlane.EventSeconds, $"it has lasted {clock.Elapsed}");
+        Assert.Equal([("ADDED", "brief"), ("DELETED", "brief")], changes.Select(change => (change.Type, change.Name)));
+        Assert.Equal(HttpStatusCode.NotFound, await Api.StatusOfAsync($"{Objects.Events}/brief"));
+    }
+
+    [FactWith(ApiServer.Program)]
+    public async Task The_compaction_of_Kubernetes_ends_old_versions_and_keeps_the_objects()
+    {
+        long old = (await Api.CreateAsync(Objects.ConfigMaps, Objects.WithData("lasting", "kept"))).Version();
+
+        await Eventually.HoldsAsync(
+            async () => await Api.StatusOfAsync($"{Objects.Events}?resourceVersion={old}&resourceVersionMatch=Exact") == HttpStatusCode.Gone,
+            () => $"version {old} is still served: {plane.Server.Log}");
+
+        await using ObjectWatch late = await Api.WatchAsync(Objects.Events, old - 1);
+        await late.AssertGoneAsync();
+        Assert.Equal("kept", (await Api.GetAsync($"{Objects.ConfigMaps}/lasting")).Data());
+        Assert.DoesNotContain("compact failed", plane.Server.Log, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,74 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using DEngine.Server.CommandLine.Certificates;
+using DEngine.Server.Tests.Etcd.Admin;
+using DEngine.Server.Tests.Tls;
+
+namespace DEngine.Server.Tests.Kubernetes.Support;
+
+/// <summary>The files of one authority, for a store and the API servers on it, and the token of Kubernetes' administrator.</summary>
+internal sealed class Credentials : IDisposable
+{
+    private readonly ScratchDirectory _directory = new();
+
+    public Credentials()
+    {
+        using CertificateAuthority authority = TlsCluster.NewAuthority();
+        Authority = Write("ca.crt", authority.Root.Certificate);
+        Member = Issue("member", TlsCluster.Loopback);
+        Client = Issue("apiserver-etcd-client");
+        ApiServer = Issue("apiserver", TlsCluster.Loopback);
+        Tokens = Write("tokens.csv", $"{Token},admin,admin,system:masters\n");
+
+        (string, string) Issue(string name, params string[] hosts)
+        {
+            IssuedCertificate issued = TlsCluster.Issue(authority, name, hosts);
+            return (Write($"{name}.crt", issued.Certificate), Write($"{name}.key", issued.Key));
+        }
+    }
+
+    public string Authority { get; }
+
+    /// <summary>Of every member of the store, be it etcd or DEngine.</summary>
+    public (string Certificate, string Key) Member { get; }
+
+    /// <summary>What an API server shows to the store.</summary>
+    public (string Certificate, string Key) Client { get; }
+
+    /// <summary>What an API server shows to its own clients.</summary>
+    public (string Certificate, string Key) ApiServer { get; }
+
+    public string Token { get; } = RandomNumberGenerator.GetHexString(32);
+
+    public string Tokens { get; }
+
+    /// <summary>For dengine and etcdctl, which spell them alike.</summary>
+    public string[] ClientArguments => ["--cacert", Authority, "--cert", Client.Certificate, "--key", Client.Key];
+
+    /// <returns>The file's path.</returns>
+    public string Write(string name, string text)
+    {
+        string path = Path.Combine(_directory.Path, name);
+        File.WriteAllText(path, text);
+        return path;
+    }
+
+    /// <summary>A client that trusts only this authority.</summary>
+    public HttpClient Connect(string url) => new(new SocketsHttpHandler
+    {
+        UseProxy = false,
+        AllowAutoRedirect = false,
+        SslOptions =
+        {
+            CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile(Authority) },
+                RevocationMode = X509RevocationMode.NoCheck,
+            },
+        },
+    })
+    { BaseAddress = new Uri(url) };
+
+    public void Dispose() => _directory.Dispose();
+}
