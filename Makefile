@@ -33,7 +33,7 @@ export DOTNET_NOLOGO := 1
 export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/tools/conda/bin
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test release-check test-long test-store test-etcd test-update coverage tidy api format bench bench-etcd bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
+.PHONY: build packages test release-check test-long test-store test-etcd test-kubernetes test-update coverage tidy api format bench bench-etcd bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
@@ -72,7 +72,7 @@ release-check: ## every test that CI leaves out; installs what they need, and a 
 		.ci/release-check $(PARTS)
 
 test-long: build ## the long tests of real processes; then core, storage, simulator and engine at full size; PROPERTY_SEEDS=360
-	@FILTER='Size=Long&FullyQualifiedName!~Tests.Etcd.Clients&FullyQualifiedName!~Tests.Etcd.Differential' DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
+	@FILTER='Size=Long&FullyQualifiedName!~Tests.Etcd.Clients&FullyQualifiedName!~Tests.Etcd.Differential&FullyQualifiedName!~Tests.Kubernetes.' DENGINE_PROGRAM=$(CURDIR)/dist/dengine .ci/test.sh tests/Server.Tests/DEngine.Server.Tests.csproj
 	@FILTER='Size=Long|Size!=Long' DENGINE_FULL_SIZE=1 DENGINE_SEEDS=$(PROPERTY_SEEDS) .ci/test.sh $(wildcard $(patsubst %,tests/%.Tests/*.csproj,Core Storage Storage.Faster Simulation Hosting))
 	@TRIMMED=1 .ci/test-packages.sh
 	@.ci/test-extensions.sh
@@ -88,6 +88,9 @@ test-etcd: build ## random requests beside a real etcd; etcdctl, client librarie
 		|| echo "npm cannot install etcd3: its test is skipped."
 	@DENGINE_ETCD_SEEDS=$(ETCD_SEEDS) NODE_PATH=$(CURDIR)/artifacts/npm/node_modules DENGINE_PROGRAM=$(CURDIR)/dist/dengine \
 		dotnet test tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false --filter Tests.Etcd --logger "console;verbosity=detailed"
+
+test-kubernetes: ## a real kube-apiserver and controller manager on three nodes with mutual TLS, and a move from etcd and back; installs them
+	@.ci/release-check kubernetes
 
 test-update: ## updates real clusters of 0.1.0 and 0.2.0, which it builds from the history, and runs programs compiled for them
 	@.ci/release-check update

@@ -24,18 +24,30 @@ install_packages() {
 # install_program PROGRAM PACKAGE
 install_program() { command -v "$1" >/dev/null || install_packages "$2"; }
 
+# Installs a package of conda-forge, and asks no other channel: conda_install PACKAGE
+conda_install() {
+  local verb=create
+  [ ! -d "$tools/conda" ] || verb=install
+  micromamba "$verb" -y -p "$tools/conda" --override-channels -c conda-forge "$1" >/dev/null 2>&1
+}
+
 # Unpacks a program that needs no library, from Debian or else from conda-forge. Installing it would start a service, and needs root:
 # unpack_program PROGRAM DEBIAN_PACKAGE CONDA_PACKAGE
 unpack_program() {
   command -v "$1" >/dev/null && return 0
   mkdir -p "$tools"
   (cd "$tools" && apt_get download "$2" && dpkg-deb -x "$2"_*.deb . && rm "$2"_*.deb) && return 0
-  local verb=create
-  [ ! -d "$tools/conda" ] || verb=install
-  micromamba "$verb" -y -p "$tools/conda" --override-channels -c conda-forge "$3" >/dev/null 2>&1 || lacks "$1" "Debian has it in $2"
+  conda_install "$3" || lacks "$1" "Debian has it in $2"
 }
 
 need_etcd() { unpack_program etcd etcd-server etcd && unpack_program etcdctl etcd-client etcd; }
+
+# Debian has no servers of Kubernetes.
+need_kubernetes() {
+  command -v kube-apiserver >/dev/null && command -v kube-controller-manager >/dev/null && return 0
+  echo "installing Kubernetes 1.34"
+  conda_install kubernetes-server=1.34 || lacks Kubernetes "put kube-apiserver and kube-controller-manager on PATH, or install micromamba"
+}
 
 need_promtool() { unpack_program promtool prometheus prometheus; }
 
