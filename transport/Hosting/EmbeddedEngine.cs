@@ -65,6 +65,9 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <summary>The leader as this node knows it, or null.</summary>
     public LeaderInfo? Leader => _board.Current.Leader;
 
+    /// <summary>How long a remote watch stays at a node that has no leader.</summary>
+    internal TimeSpan WatchPatience => TimeSpan.FromMilliseconds(_options.Election.ElectionTimeoutMaxMs) * Store.WatchGuard.UnconfirmedTimeoutsMax;
+
     /// <summary>Whether this node leads, as far as it knows. False as soon as it stops or fails.</summary>
     public bool IsLeader => Leader?.NodeId == NodeId;
 

@@ -45,9 +45,10 @@ public sealed class OutageTests(ControlPlane plane, ITestOutputHelper output) : 
     }
 
     [FactWith(ApiServer.Program)]
-    public async Task Three_rolling_restarts_fail_no_request()
+    public async Task Three_rolling_restarts_fail_no_request_and_no_watch()
     {
         double fills = await Api.CacheFillsAsync();
+        int logged = plane.Server.Log.Length;
         JsonNode item = await Api.CreateAsync(Objects.ConfigMaps, Objects.WithData("rolling", ""));
         await using Repeater writer = new(number => Api.UpdateAsync(Objects.ConfigMaps, Objects.WithData(item.Name(), $"{number}")));
         await using Repeater reader = new(_ => Api.GetAsync($"{Objects.ConfigMaps}/{item.Name()}"));
@@ -66,6 +67,7 @@ public sealed class OutageTests(ControlPlane plane, ITestOutputHelper output) : 
         string[] failures = [.. await writer.StopAsync(), .. await reader.StopAsync()];
         output.WriteLine($"writes: {writer}\nreads: {reader}");
         Assert.Empty(failures);
+        Assert.DoesNotContain("watch chan error", plane.Server.Log[logged..], StringComparison.Ordinal);
         Assert.Equal(fills, await Api.CacheFillsAsync());
     }
 }

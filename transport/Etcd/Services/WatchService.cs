@@ -9,6 +9,8 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
 {
     public override async Task Watch(IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
+        if (node.Handle.Engine is { Leader: null } engine && EtcdNode.RequiresLeader(context.GetHttpContext()))
+            await OutlastElectionAsync(engine, context.CancellationToken).ConfigureAwait(false);
         EtcdCall call = node.Enter(context);
         try
         {
@@ -22,6 +24,24 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
             throw hasNoLeader && EtcdNode.RequiresLeader(context.GetHttpContext())
                 ? EtcdErrors.NoLeader()
                 : EtcdErrors.Own(StatusCode.Unavailable, error.Message);
+        }
+    }
+
+    /// <summary>
+    /// Gives a new stream the time that an open one has. The streams of a leader that stops reach the other nodes just while they elect, and "no leader"
+    /// would make their clients give the watches up: Kubernetes then lists all objects of a kind again.
+    /// </summary>
+    private async Task OutlastElectionAsync(EmbeddedEngine engine, CancellationToken cancellationToken)
+    {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, node.Stopping);
+        waiting.CancelAfter(engine.WatchPatience);
+        try
+        {
+            await engine.WaitReadyAsync(waiting.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && !node.Stopping.IsCancellationRequested)
+        {
+            // The stream is refused next, unless the node has a leader by now.
         }
     }
 }

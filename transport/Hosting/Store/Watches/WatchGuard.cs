@@ -11,7 +11,7 @@ namespace DEngine.Store;
 internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, MonotonicClock clock, TimeSpan electionTimeoutMax)
 {
     /// <summary>Longer than a change of leader takes.</summary>
-    private const int UnconfirmedTimeoutsMax = 3;
+    public const int UnconfirmedTimeoutsMax = 3;
 
     /// <summary>A lease is proof enough, and spares the leader a round.</summary>
     private readonly LagProbe _lag = new(
