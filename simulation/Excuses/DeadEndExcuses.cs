@@ -40,7 +40,8 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
         world.Checker.PossibleMemberships.Any(members => members.Voters.ToArray().Any(voter => !world.IsIntact(voter, members))) && !Nodes.Any(CanBeElected);
 
     private bool HasNoSoundState =>
-        Nodes.Where(node => node is { Node.Raft.IsRecovering: false, LacksData: false } && world.TakesPart(node) && world.Members.IsVoter(node.Id)).ToArray() is [_, ..] whole
+        Nodes.Where(node => node is { Node.Raft.IsRecovering: false, LacksData: false } && world.TakesPart(node) && world.Members.IsVoter(node.Id)
+            && !IsTooFarBehind(node)).ToArray() is [_, ..] whole
         && Array.TrueForAll(whole, node => node.HasLostValue);
 
     private SimulatedNode[] Nodes => world.Nodes.ToArray();
@@ -59,6 +60,9 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
     private bool CanBeElected(SimulatedNode node) => node.Node is { Raft.Membership: Membership members }
         && !(members.IsInitial && (node.WasWiped || !node.HasOwnDirectory)) && !node.LacksData && members.IsVoter(node.Id)
         && members.IsQuorum(voter => world.IsIntact(voter, members) && MayVoteFor(world.Nodes[(int)voter.Value - 1], LastOf(node)));
+
+    /// <summary>No quorum would vote for its log, and only a state from the others could bring it on.</summary>
+    private bool IsTooFarBehind(SimulatedNode node) => !node.Node!.Raft.Membership.IsQuorum(voter => MayVoteFor(world.Nodes[(int)voter.Value - 1], LastOf(node)));
 
     private static bool MayVoteFor(SimulatedNode voter, LogPosition last) => voter.Node is null || LastOf(voter) <= last;
 
