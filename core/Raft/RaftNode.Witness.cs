@@ -96,7 +96,12 @@ public sealed partial class RaftNode
         }
 
         // The anchor need not exist: if an entry of the same term follows the last one, it follows exactly these.
-        int count = (int)Math.Min(Log.LastIndex - last.Index, WitnessedEntriesMax);
+        int count = 1;
+        for (long bytes = Log[last.Index + 1].Size; count < Math.Min(Log.LastIndex - last.Index, WitnessedEntriesMax); count++)
+        {
+            if ((bytes += Log[last.Index + count + 1].Size) > _options.AppendBytesMax) break;
+        }
+
         LogPosition end = Log[last.Index + count].Position;
         Effects.Outbox.Send(candidate, new FillAnswer(new LogPosition(end.Term, end.Index + 1), last, count));
     }
