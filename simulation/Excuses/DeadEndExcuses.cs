@@ -61,8 +61,9 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
         && !(members.IsInitial && (node.WasWiped || !node.HasOwnDirectory)) && !node.LacksData && members.IsVoter(node.Id)
         && members.IsQuorum(voter => world.IsIntact(voter, members) && MayVoteFor(world.Nodes[(int)voter.Value - 1], LastOf(node)));
 
-    /// <summary>No quorum would vote for its log, and only a state from the others could bring it on.</summary>
-    private bool IsTooFarBehind(SimulatedNode node) => !node.Node!.Raft.Membership.IsQuorum(voter => MayVoteFor(world.Nodes[(int)voter.Value - 1], LastOf(node)));
+    /// <summary>No quorum would vote for its log, for one that recovers has no vote. Only a state from the others could bring it on.</summary>
+    private bool IsTooFarBehind(SimulatedNode node) => !node.Node!.Raft.Membership.IsQuorum(
+        voter => world.Nodes[(int)voter.Value - 1] is var other && other.Node is not { Raft.IsRecovering: true } && MayVoteFor(other, LastOf(node)));
 
     private static bool MayVoteFor(SimulatedNode voter, LogPosition last) => voter.Node is null || LastOf(voter) <= last;
 
