@@ -66,7 +66,7 @@ public sealed class OutageTests(ControlPlane plane, ITestOutputHelper output) : 
         await writer.ProgressAsync(50);
         string[] failures = [.. await writer.StopAsync(), .. await reader.StopAsync()];
         output.WriteLine($"writes: {writer}\nreads: {reader}");
-        Assert.Empty(failures);
+        Assert.True(failures.Length == 0, string.Join('\n', failures));
         Assert.DoesNotContain("watch chan error", plane.Server.Log[logged..], StringComparison.Ordinal);
         Assert.Equal(fills, await Api.CacheFillsAsync());
     }
