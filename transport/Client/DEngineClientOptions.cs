@@ -34,7 +34,7 @@ public sealed record DEngineClientOptions
     /// <summary>Longest key to send, in bytes; the cluster has a limit of its own. Default 4096.</summary>
     public int KeyBytesMax { get; init; } = KeyValueLimits.MaxKeyBytes;
 
-    /// <summary>Longest value to send, in bytes; the cluster has a limit of its own. Default 1 MiB.</summary>
+    /// <summary>Longest value to send, in bytes; the cluster has a limit of its own. Default 1.5 MiB.</summary>
     public int ValueBytesMax { get; init; } = KeyValueLimits.DefaultValueBytesMax;
 
     /// <summary>Most requests that wait, 1 and up; more are refused as overloaded. Default 10000.</summary>
