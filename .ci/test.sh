@@ -64,6 +64,7 @@ run() {
       echo "$name did not run to its end (exit code $code)"
       failed=1
     fi
+    grep -E -A 2 '^  Failed .* \[.*\]$' "$work/$name.out" | grep -vE '^(--|  Error Message:)$' | cut -c 1-300 >>"$work/failures"
     echo "$passed $failed $skipped" >>"$work/counts"
     printf '%-28s %6d passed %4d failed %4d skipped %6ds\n' "$name" "$passed" "$failed" "$skipped" "$((SECONDS - start))"
   done
@@ -82,6 +83,8 @@ done
 exec 3>&1
 run 15 ${computing[@]+"${computing[@]}"} >&3 | run 0 ${on_clocks[@]+"${on_clocks[@]}"} >&3 | run 0 ${processes[@]+"${processes[@]}"}
 
+# Once more, because the end of the output is what one reads first.
+cat "$work/failures"
 awk -v projects=${#projects[@]} -v no_skips="${NO_SKIPS:-}" '
   { passed += $1; failed += $2; skipped += $3 }
   END {
