@@ -28,19 +28,19 @@ internal sealed class ValueFunctions : FunctionsBase<ValueKey, SpanByte, SpanByt
 
     public override bool SingleReader(ref ValueKey key, ref SpanByte input, ref SpanByte value, ref ValueBytes dst, ref ReadInfo readInfo)
     {
-        dst.Bytes = value.ToByteArray();
+        dst.Length = value.AsReadOnlySpan().TryCopyTo(dst.Buffer) ? value.Length : -1;
         return true;
     }
 
-    public override bool ConcurrentReader(ref ValueKey key, ref SpanByte input, ref SpanByte value, ref ValueBytes dst, ref ReadInfo readInfo)
-    {
-        dst.Bytes = value.ToByteArray();
-        return true;
-    }
+    public override bool ConcurrentReader(ref ValueKey key, ref SpanByte input, ref SpanByte value, ref ValueBytes dst, ref ReadInfo readInfo) =>
+        SingleReader(ref key, ref input, ref value, ref dst, ref readInfo);
 }
 
-/// <summary>What a read of FASTER gives: a copy of the record's bytes.</summary>
+/// <summary>Where a read of FASTER puts a record's bytes.</summary>
 internal struct ValueBytes
 {
-    public byte[]? Bytes;
+    public byte[]? Buffer;
+
+    /// <summary>Below 0: they do not fit.</summary>
+    public int Length;
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using DEngine.Core.Persistence;
@@ -132,15 +133,17 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     public byte[] Read(StoredValue stored, int offset)
     {
         if (!_readers.TryTake(out ValueSession? session)) session = NewSession();
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(HeaderBytes + Math.Min(stored.Length, _partBytesMax));
         try
         {
             byte[] value = GC.AllocateUninitializedArray<byte>(offset + stored.Length);
             for (int part = 0; part < PartsOf(stored); part++)
-                Read(session, new ValueKey(stored.Number, part)).AsSpan(HeaderBytes).CopyTo(value.AsSpan(offset + (part * _partBytesMax)));
+                Read(session, new ValueKey(stored.Number, part), buffer)[HeaderBytes..].CopyTo(value.AsSpan(offset + (part * _partBytesMax)));
             return value;
         }
         finally
         {
+            ArrayPool<byte>.Shared.Return(buffer);
             _readers.Add(session);
         }
     }
@@ -184,19 +187,19 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     private ValueSession NewSession() => _store.For(new ValueFunctions()).NewSession<ValueFunctions>();
 
     /// <summary>Looks again when the value is not where it was: files may be tidied away between the look-up and the end of the read.</summary>
-    private byte[] Read(ValueSession session, ValueKey key)
+    private ReadOnlySpan<byte> Read(ValueSession session, ValueKey key, byte[] buffer)
     {
         for (int look = 1; look < LooksMax; look++)
         {
-            if (TryRead(session, key, out byte[] bytes)) return bytes;
+            if (TryRead(session, key, buffer, out ReadOnlySpan<byte> bytes)) return bytes;
         }
 
         throw Unreadable(key);
     }
 
-    private bool TryRead(ValueSession session, ValueKey key, out byte[] bytes)
+    private bool TryRead(ValueSession session, ValueKey key, byte[] buffer, out ReadOnlySpan<byte> bytes)
     {
-        var output = default(ValueBytes);
+        var output = new ValueBytes { Buffer = buffer };
         Status status = session.Read(ref key, ref output);
         if (status.IsPending)
         {
@@ -208,7 +211,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
         }
 
         _device.ThrowIfFailed();
-        bytes = output.Bytes ?? [];
+        bytes = buffer.AsSpan(0, Math.Max(0, output.Length));
         if (!status.Found) return false;
         if (bytes.Length >= HeaderBytes && Checksum(key, bytes) == BinaryPrimitives.ReadUInt32LittleEndian(bytes)) return true;
         throw Unreadable(key);

@@ -138,11 +138,18 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
     private ValueTask WriteLongItemAsync(StoredList list, long bytes, IItemFormat format)
     {
         byte[]? key = null;
+
+        // A client that keeps up costs one read for all windows, and one that stops keeps no value in memory.
+        WeakReference<List<KeyEvent>?> read = new(null);
         return WriteLongAsync(bytes + SlackBytes, offset =>
         {
-            List<KeyEvent> items = [];
-            _ = list.Peek(format.BytesOf, countMax: 1, bytes, items);
-            if (items.Count == 0 || !list.PeekedKey.SequenceEqual(key ??= list.PeekedKey.ToArray())) throw list.Overtaken();
+            if (!read.TryGetTarget(out List<KeyEvent>? items))
+            {
+                _ = list.Peek(format.BytesOf, countMax: 1, bytes, items = []);
+                if (items.Count == 0 || !list.PeekedKey.SequenceEqual(key ??= list.PeekedKey.ToArray())) throw list.Overtaken();
+                read.SetTarget(items);
+            }
+
             ItemWindow encoded = new(room.ArrayOf(checked((int)bytes + SlackBytes)), offset);
             format.Write(encoded, items[0]);
             return encoded.Window;
