@@ -35,6 +35,8 @@ public sealed partial class Node
                 case DigestReport m: node.OnDigestReport(from, m); break;
                 case MemoryNotice m: node.Memory.OnNotice(from, m, now); break;
                 case StateWanted m: node._raft.OnStateWanted(from, m, now); break;
+                case ValueRequest m: node._donor?.OnRequest(from, m, attachment.Bytes); break;
+                case ValueAnswer m: node._pages?.OnValueAnswer(m, attachment.Bytes); break;
                 case FillRequest m: node.OnFillRequest(from, m); break;
                 case FillAnswer m: node.OnFillAnswer(from, m, attachment.Entries, now); break;
                 case ReadIndexRequest m: node.OnReadIndexRequest(from, m, now); break;

@@ -161,6 +161,7 @@ public sealed partial class Node
     private void OnStoreJobDone(StoreJob job, TimeSpan now)
     {
         if (job is ValueFetch fetch) _pages!.OnFetched(fetch, now);
+        if (job is VersionRead version) _donor!.OnRead(version);
         if (job is BacklogRead read) _raft.OnBacklogRead(read, now);
         if (job is not StateOffer offer) return;
         _raft.OnReadEnded(now);

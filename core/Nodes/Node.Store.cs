@@ -21,6 +21,9 @@ public sealed partial class Node
     /// <summary>Null: the store has no pages.</summary>
     private readonly PageKeeper? _pages;
 
+    /// <summary>Null: the node has no key-value store.</summary>
+    private readonly ValueDonor? _donor;
+
     /// <inheritdoc cref="PageKeeper.IsWaiting"/>
     internal bool WaitsForValues => _pages is { IsWaiting: true };
 

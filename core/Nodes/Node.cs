@@ -99,6 +99,7 @@ public sealed partial class Node
         Memory = new MemoryKeeper(_raft, () => Store, _options, _sender);
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
         _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
+        if (_storeKeeper is not null) _donor = new ValueDonor(_storeKeeper.Store, ports.Snapshots, _sender);
         if (_storeKeeper?.Store is IPagedStore paged) _pages = new PageKeeper(paged, _raft, ports, _sender, _options.Raft);
         (_raft.Backlog.Files, _raft.HasCheckpoint) = (_pages?.Store.Backlog, start.Restore?.IsCheckpoint ?? false);
         Logins = new LoginKeeper(_raft, _applier);

@@ -19,7 +19,7 @@ internal sealed record PagesDamaged(string? Damage, bool HasPeers) : NodeEvent
     public ReadOnlyMemory<byte> Key { get; init; }
 }
 
-/// <summary>Stands between the loop and a paged store: it has values read before they are needed, and gets a damaged state from a peer (K6).</summary>
+/// <summary>Stands between the loop and a paged store: it has values read before they are needed, and gets what is damaged from its peers (K6).</summary>
 internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts ports, MessageSender sender, RaftOptions options)
 {
     private const int FetchedEntriesMax = 256;
@@ -27,6 +27,10 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     /// <summary>In election timeouts. If all members are damaged, none can help, and they do not keep handing over.</summary>
     private const int HandOverInterval = 30;
 
+    /// <summary>In election timeouts: so long the damaged values may come back one by one, before the whole state is asked for.</summary>
+    private const int RepairTimeouts = 2;
+
+    private readonly ValueRepair _repair = new(store, raft, sender, options.ElectionTimeoutMin);
     private readonly Func<TreeView> _live = () => store.Engine.Keys.Live.Present;
     private readonly Func<KeyValueRecord, KeyValueRecord?> _inMemory = record => record.TryCopy() ?? store.Engine.Keys.Values.FindCached(record)?.TryCopy();
     private ValueFetch? _fetch;
@@ -79,6 +83,11 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
         else throw new StorageDamagedException($"{fetch.Damage}, and a committed entry needs it. {PageAdvice.ForLoneNode}");
     }
 
+    public void OnValueAnswer(in ValueAnswer answer, ReadOnlySpan<byte> value)
+    {
+        if (_repair.OnAnswer(answer, value)) _stuckIn = null;
+    }
+
     /// <summary>At the end of a pass.</summary>
     /// <param name="hasCheckpoints">The applied entries have reached feature level 0.3.</param>
     /// <param name="now">The instant of the pass.</param>
@@ -97,10 +106,11 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
         // The state has been replaced, or the value could be read after all.
         if (damage is null || _stuckIn != store.Engine.Keys.Values) _stuckIn = null;
         raft.IsStateDamaged = damage is not null;
-        if (_isDamageTold != raft.IsStateDamaged) ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = store.Lost.FirstOrDefault()?.Key ?? default });
-        _isDamageTold = raft.IsStateDamaged;
+        if (_isDamageTold != raft.IsStateDamaged) OnDamageChanged(damage, now);
         if (damage is null) return;
         if (!hasCheckpoints) throw new StorageDamagedException($"{damage}. {PageAdvice.BelowThirdLevel}");
+        if (raft.Membership.Level < FeatureLevel.Third) return;
+        _repair.Ask(now);
         if (!raft.IsLeader) AskLeader(now);
     }
 
@@ -110,9 +120,17 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
         if (raft.IsStateDamaged && raft.IsLeader && now >= _nextHandOverAt && raft.TryHandOver(LeaderTrouble.StateDamaged, now)) _nextHandOverAt = now + (options.ElectionTimeoutMax * HandOverInterval);
     }
 
+    private void OnDamageChanged(string? damage, TimeSpan now)
+    {
+        _isDamageTold = damage is not null;
+        _nextWantAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
+        _repair.End();
+        ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = store.Lost.FirstOrDefault()?.Key ?? default });
+    }
+
     private void AskLeader(TimeSpan now)
     {
-        if (now < _nextWantAt || raft.Leader.IsNone || raft.Membership.Level < FeatureLevel.Third) return;
+        if (now < _nextWantAt || raft.Leader.IsNone) return;
         _nextWantAt = now + options.ElectionTimeoutMin;
         sender.Send(raft.Leader, new StateWanted(raft.Term));
     }
@@ -124,7 +142,7 @@ internal static class PageAdvice
     public const string ForLoneNode =
         "No other voter has the data. Put a sound copy of the file back, or restore the newest backup with 'dengine snapshot restore': see docs/recovery.md.";
 
-    public const string ForPeers = "The node takes the state from a leader whose pages are sound. If no voter's are, put or delete the key, and compact.";
+    public const string ForPeers = "The node takes the value from another member. If none has it, put or delete the key, and compact.";
 
     public const string ForRunningLoneNode =
         "No other voter has the data. Put a sound copy of the file back; or put or delete the key, and compact; or restore the newest backup with 'dengine snapshot restore'.";

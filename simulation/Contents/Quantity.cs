@@ -146,6 +146,9 @@ internal enum Quantity : byte
     /// <summary>States with damaged pages that a peer's has replaced.</summary>
     MendedStates,
 
+    /// <summary>Values that a node has read for a peer that had lost them.</summary>
+    DonatedValues,
+
     /// <summary>Entries that have raised the oldest revision that can be read.</summary>
     Compactions,
 

@@ -58,6 +58,7 @@ internal sealed class RunContents
     public void OnStoreJob(StoreJob job)
     {
         if (job is ValueFetch) Add(Quantity.ValueFetches);
+        if (job is VersionRead { Found: not null }) Add(Quantity.DonatedValues);
         if (job is BacklogRead { Entries: not null }) Add(Quantity.BacklogReads);
         if (job is StateOffer { Id.IsNone: false }) Add(Quantity.OfferedStates);
     }

@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Disks;
@@ -42,7 +43,7 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
     private bool HasNoSoundState =>
         Nodes.Where(node => node is { Node.Raft.IsRecovering: false, LacksData: false } && world.TakesPart(node) && world.Members.IsVoter(node.Id)
             && !IsTooFarBehind(node)).ToArray() is [_, ..] whole
-        && Array.TrueForAll(whole, node => node.HasLostValue);
+        && Array.TrueForAll(whole, node => node.HasLostValue && LacksWhatNoPeerHas(node));
 
     private SimulatedNode[] Nodes => world.Nodes.ToArray();
 
@@ -54,8 +55,17 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
         : world.Excuses.WrongStates.ExcusesUndecided() ? "a wrong state has spread, and the others are no quorum"
         : world.Excuses.Take(Excuse.OnlyWitnessLeft, makesNoProgress && IsOnlyWitnessLeft) ? "the servers that have what a witness has seen are gone"
         : world.Excuses.Take(Excuse.VotersWiped, AreTooManyVotersWiped) ? "voters have lost their directories, and the others can elect no leader"
-        : world.Excuses.Take(Excuse.NoSoundState, HasNoSoundState) ? "every node that could lead has lost a value in its pages"
+        : world.Excuses.Take(Excuse.NoSoundState, HasNoSoundState) ? "every node that could lead has lost a value that no other has"
         : null;
+
+    /// <summary>A value that the node knows it has lost is in the state of no other member that runs, or lost there too.</summary>
+    private bool LacksWhatNoPeerHas(SimulatedNode node) => node.Pages!.Store.Lost.Any(
+        lost => !Nodes.Any(peer => peer != node && world.TakesPart(peer) && node.Node!.Raft.Membership.IsMember(peer.Id) && HasSoundCopy(peer, lost)));
+
+    private static bool HasSoundCopy(SimulatedNode node, KeyValueRecord version) => node.Node?.Store?.Keys is { } keys
+        && Enumerable.Range(0, keys.Changes.Count).SelectMany(at => new[] { keys.Changes[at].Record, keys.Changes[at].Replaced }).Append(keys.Live.Find(version.KeyBytes))
+            .Any(record => SameVersion.Instance.Equals(record, version) && record!.Digest() == version.Digest())
+        && node.Pages?.Store.Lost.Any(lost => SameVersion.Instance.Equals(lost, version)) != true;
 
     private bool CanBeElected(SimulatedNode node) => node.Node is { Raft.Membership: Membership members }
         && !(members.IsInitial && (node.WasWiped || !node.HasOwnDirectory)) && !node.LacksData && members.IsVoter(node.Id)

@@ -36,6 +36,6 @@ internal enum Excuse : byte
     /// <summary>A node keeps older snapshots that an earlier process was to remove.</summary>
     SnapshotsLeftOver = 12,
 
-    /// <summary>Every voter with data that could lead has lost a value, so none can give its state to a node that needs one.</summary>
+    /// <summary>Every voter with data that could lead has lost a value that no other member has, so none can give its state to a node that needs one.</summary>
     NoSoundState = 13,
 }

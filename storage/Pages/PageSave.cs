@@ -27,6 +27,9 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     /// <summary>Pages below an eighth of the size are put together when more than so many of them follow another.</summary>
     private const int SmallPagesMax = 16, SmallShare = 8;
 
+    /// <summary>A node that has lost more values than this is better off with the whole state.</summary>
+    private const int ListedLostMax = 1 << 14;
+
     private readonly long _movedBytesMax = (MovedShareMax * (notes.KeptBytes + snapshotBytes)) + (MovedPagesMin * volume.PageBytes);
     private VersionNotes? _notes = notes;
     private long _movedBytes;
@@ -49,7 +52,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         return false;
     }
 
-    public IEnumerable<byte[]> Manifest() => Pages.Manifest.Write(state.Changes.FirstRevision, volume.Pages, volume.HasLostIn);
+    public IEnumerable<byte[]> Manifest() => Pages.Manifest.Write(state.Changes.FirstRevision, volume.Pages, volume.Lost.LacksOnDisk);
 
     public void Dispose() => volume.Close();
 
@@ -86,11 +89,22 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         catch (StorageDamagedException)
         {
             // The volume knows of the damage now, and that page is left alone.
+            foreach (Page page in victims.Where(volume.HasLostIn)) FindAllLostIn(page);
             return true;
         }
         catch (DiskFullException)
         {
             return false;
+        }
+    }
+
+    /// <summary>So that the peers are asked for them at once, and not for one with each save.</summary>
+    private void FindAllLostIn(Page page)
+    {
+        int listed = volume.Lost.Count;
+        foreach (KeyValueRecord record in PageContents.Of(files.Reads, page, () => state).TakeWhile(_ => listed < ListedLostMax))
+        {
+            if (record.HasLongValue && !volume.TryVerify(page, record, files.Reads)) listed++;
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
@@ -15,8 +14,6 @@ internal sealed class PageVolume : IValueStore
     private readonly PageFiles _files;
     private readonly PageList _pages;
     private readonly UnwrittenVersions _unwritten = new();
-    private readonly ConcurrentDictionary<long, (KeyValueRecord Record, Page Page)> _lost = new();
-    private volatile bool _mayHaveLost;
     private volatile bool _wantsSave;
     private long _nextAddress = 1;
     private long _diskBytes;
@@ -29,6 +26,8 @@ internal sealed class PageVolume : IValueStore
     }
 
     public ValueCache Cache { get; }
+
+    public LostValues Lost { get; } = new();
 
     /// <summary>The writer's, since the last capture.</summary>
     public VersionNotes Notes { get; private set; } = new();
@@ -53,12 +52,6 @@ internal sealed class PageVolume : IValueStore
         set => _wantsSave = value;
     }
 
-    /// <summary>Any thread.</summary>
-    public string? Damage => _mayHaveLost ? _lost.Select(static lost => lost.Value.Page.Damage).FirstOrDefault() : null;
-
-    /// <summary>Any thread.</summary>
-    public IEnumerable<KeyValueRecord> Lost => _lost.Select(static lost => lost.Value.Record);
-
     /// <summary>What a new page holds.</summary>
     public long PageBytes => Math.Clamp(DiskBytes / 512, _files.Options.PageBytes, 8L * _files.Options.PageBytes);
 
@@ -76,7 +69,7 @@ internal sealed class PageVolume : IValueStore
     public ulong Release(KeyValueRecord record)
     {
         OnDropped(record);
-        OnFound(record);
+        Lost.Remove(record);
         return record.Digest();
     }
 
@@ -84,7 +77,7 @@ internal sealed class PageVolume : IValueStore
 
     public int LengthOf(KeyValueRecord record) => record.ValueLength;
 
-    public KeyValueRecord? FindCached(KeyValueRecord record) => Cache.Find(record.Address);
+    public KeyValueRecord? FindCached(KeyValueRecord record) => Cache.Find(record.Address) ?? Lost.FindMended(record.Address);
 
     public KeyValueRecord Load(KeyValueRecord record)
     {
@@ -104,7 +97,7 @@ internal sealed class PageVolume : IValueStore
         // Readers may still have a file open that has lost its name.
         if (IsIn(reads) || IsIn(_files.Reads))
         {
-            OnFound(record);
+            Lost.Remove(record);
             return true;
         }
 
@@ -115,7 +108,7 @@ internal sealed class PageVolume : IValueStore
         bool IsIn(IPageReads source) => PageReader.ReadValue(source, page, page.OffsetOf(page.SlotOf(record.Address)), record, record.Digest()) is not null;
     }
 
-    public bool HasLostIn(Page page) => _mayHaveLost && _lost.Any(lost => lost.Value.Page == page);
+    public bool HasLostIn(Page page) => Lost.HasLostIn(page);
 
     /// <summary>The writer's thread, at a capture.</summary>
     public VersionNotes TakeNotes()
@@ -134,12 +127,7 @@ internal sealed class PageVolume : IValueStore
             if (!_unwritten.TryDrop(address, bytes)) PageOf(address, out int slot).Remove(slot, bytes);
         }
 
-        // A reader of an older state may have met the damage after the version's release or move.
-        foreach ((long address, (_, Page page)) in _lost)
-        {
-            if (!page.HasAlive(address) || !Pages.Contains(page)) _lost.TryRemove(address, out _);
-        }
-
+        Lost.KeepOnly(Pages);
         _pages.RetireEmpty();
         CountDisk();
     }
@@ -174,6 +162,7 @@ internal sealed class PageVolume : IValueStore
         }));
         for (int slot = 0; slot < merged.Slots; slot++) merged.SetCached(slot, Cache.Find(merged.AddressOf(slot)));
         _pages.Replace(neighbours, merged);
+        Lost.KeepOnly(Pages);
         CountDisk();
     }
 
@@ -227,13 +216,8 @@ internal sealed class PageVolume : IValueStore
         Page page = PageOf(record.Address, out int slot);
         byte[] bytes = PageReader.ReadValue(_files.Reads, page, page.OffsetOf(slot), record, digest) ?? throw new StorageDamagedException(Lose(record, page));
         if (page.IsFlawed && !HasLostIn(page)) WantsSave = true;
-        OnFound(record);
+        Lost.Remove(record);
         return bytes;
-    }
-
-    private void OnFound(KeyValueRecord record)
-    {
-        if (_mayHaveLost) _lost.TryRemove(record.Address, out _);
     }
 
     private string Lose(KeyValueRecord record, Page page)
@@ -243,8 +227,7 @@ internal sealed class PageVolume : IValueStore
         _files.Reads.Close(page.Number);
         string damage = page.Damage =
             $"{PageName.Of(page.Number)} is missing, or damaged at offset {page.OffsetOf(page.SlotOf(record.Address))}, where a value of revision {record.ModifyRevision} lies";
-        _lost[record.Address] = (record, page);
-        _mayHaveLost = true;
+        Lost.Add(record, page);
         return damage;
     }
 }

@@ -21,6 +21,9 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     /// <summary>A reader's pin keeps every page that is given up after it.</summary>
     private const int PinnedPagesMax = 128;
 
+    /// <summary>A mended value waits in memory for the rest of its page, which may be eight times the least size.</summary>
+    private const int MendedPagesMax = 9;
+
     /// <summary>About what a change takes in memory.</summary>
     private const int ChangeBytes = 256;
 
@@ -57,9 +60,11 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public long UnwrittenBytes => _volume.Notes.KeptBytes + _volume.UnwrittenBytes;
 
-    public IEnumerable<KeyValueRecord> Lost => _volume.Lost;
+    public IEnumerable<KeyValueRecord> Lost => _volume.Lost.Records;
 
-    public string? Damage => _volume.Damage;
+    public bool HasRoomToMend => _volume.Lost.MendedBytes < (long)MendedPagesMax * _files.Options.PageBytes;
+
+    public string? Damage => _volume.Lost.Damage;
 
     public long DiskBytes => _volume.DiskBytes;
 
@@ -168,6 +173,13 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     {
         IDisposable pin = _files.Eras.Pin();
         return new ValueFetch(_published.Hold(), entries, pin);
+    }
+
+    public bool TryMend(KeyValueRecord record, ReadOnlySpan<byte> value)
+    {
+        if (!_volume.Lost.TryMend(record, value)) return false;
+        _volume.WantsSave = true;
+        return true;
     }
 
     public void PackAtRest()

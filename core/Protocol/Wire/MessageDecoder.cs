@@ -68,6 +68,8 @@ public sealed partial class MessageDecoder
             MessageKind.JoinProbe => Read<JoinProbe, THandler>(ref body, ref handler),
             MessageKind.StateRequest => Read<StateRequest, THandler>(ref body, ref handler),
             MessageKind.StateChunk => Read<StateChunk, THandler>(ref body, ref handler),
+            MessageKind.ValueRequest => Read<ValueRequest, THandler>(ref body, ref handler),
+            MessageKind.ValueAnswer => Read<ValueAnswer, THandler>(ref body, ref handler),
             MessageKind.LoginNotice => Read<LoginNotice, THandler>(ref body, ref handler),
             _ => Refuse(kind),
         };

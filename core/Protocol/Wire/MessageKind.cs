@@ -99,6 +99,12 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.LoginNotice"/> with its proofs, between peers.</summary>
     LoginNotice = 43,
 
+    /// <summary><see cref="Messages.ValueRequest"/> with the key, between peers.</summary>
+    ValueRequest = 44,
+
+    /// <summary><see cref="Messages.ValueAnswer"/> with the value, between peers.</summary>
+    ValueAnswer = 45,
+
     /// <summary><see cref="Messages.ClientCommand"/> with its payload, client to node.</summary>
     ClientCommand = 64,
 
@@ -166,5 +172,5 @@ internal static class MessageKinds
     /// </summary>
     public static bool IsAnswer(this MessageKind kind) => kind is MessageKind.PreVoteResponse or MessageKind.VoteResponse or MessageKind.StaleTerm
         or MessageKind.AppendAccepted or MessageKind.AppendRejected or MessageKind.HeartbeatResponse or MessageKind.SnapshotProgress
-        or MessageKind.DigestReport or MessageKind.MemoryNotice or MessageKind.StateWanted or MessageKind.ReadIndexRequest;
+        or MessageKind.DigestReport or MessageKind.MemoryNotice or MessageKind.StateWanted or MessageKind.ReadIndexRequest or MessageKind.ValueRequest;
 }

@@ -59,6 +59,8 @@ public sealed class GoldenFramesTests
         Sample.Of(new StateRequest("till", 30, 40, 2, 512)),
         Sample.Of(new StateChunk("till", new LogPosition(3, 40), 0xFEDCBA9876543210, 7, 5, 2, 512, EndsPiece: true), [1, 2, 3]),
         Sample.Of(new LoginProof(40, new UInt128(0xFEDCBA9876543210, 7), 1_800_000_000_000)),
+        Sample.Of(new ValueRequest(40, 0xFEDCBA9876543210, 512), [1, 2, 3]),
+        Sample.Of(new ValueAnswer(0xFEDCBA9876543210), [4, 5]),
         Sample.Of(new ReadIndexRequest(0xFEDCBA9876543210, ReadConsistency.Lease)),
         Sample.Of(new ReadIndexResponse(0xFEDCBA9876543210, -1)),
         Sample.Of(new ForwardedCommand(77, EntryKind.Command, 5), [1, 2, 3]),

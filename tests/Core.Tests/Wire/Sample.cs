@@ -206,6 +206,13 @@ internal static class SampleGenerators
             from id in Id
             from piece in Gen.Choose(0, int.MaxValue - 1)
             select Sample.Of(new StateChunk("till", new LogPosition(3, 40), id, ~id, piece + 1, piece, piece / 2, id % 2 == 0), [1, 2, 3]),
+        [MessageKind.ValueRequest] =
+            from id in Id
+            from length in Gen.Choose(0, int.MaxValue - 1)
+            select Sample.Of(new ValueRequest(1L + length, id, length), [1, 2, 3]),
+        [MessageKind.ValueAnswer] =
+            from id in Id
+            select Sample.Of(new ValueAnswer(id), [1, 2, 3]),
         [MessageKind.LoginNotice] =
             from id in Id
             from index in Number

@@ -66,7 +66,29 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task A_node_that_has_lost_a_page_serves_none_of_it_and_gets_the_state_from_a_peer()
+    public async Task Nodes_that_have_each_lost_other_values_mend_each_other()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(2, options => (options.Memory.MaxBytes, options.Storage.ScrubIntervalSecs) = (16 << 20, 1));
+        EmbeddedEngine leader = await cluster.LeaderAsync();
+        await FillAsync(leader.Client, round: 0);
+        string first = PagesOf(cluster, 1)[0], second = PagesOf(cluster, 2)[0];
+
+        // Every value of the first ten, and the eleventh.
+        Garble(first, position: 0, bytes: 10 * ValueBytes);
+        Garble(second, position: (10 * ValueBytes) + 1000, bytes: 7);
+
+        // A node keeps the pages of its older checkpoint too.
+        await EngineCluster.UntilAsync(async () =>
+        {
+            await FillAsync((await cluster.LeaderAsync()).Client, round: 0, key => key >= Keys - 20);
+            return !File.Exists(first) && !File.Exists(second);
+        });
+        foreach (EmbeddedEngine node in cluster.Running) await VerifyAsync(node.Client, round: 0);
+        Assert.Empty(cluster.Fatal);
+    }
+
+    [Fact]
+    public async Task A_node_that_has_lost_a_page_serves_none_of_it_and_gets_it_back_from_a_peer()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, Small);
         EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -201,10 +223,10 @@ public sealed class PagedStoreTests
         for (int key = 0; key < Keys; key++) Assert.Equal(ValueOf(key, round), (await store.GetAsync($"k{key}", ReadConsistency.Linearizable))?.ValueText);
     }
 
-    private static void Garble(string page)
+    private static void Garble(string page, int position = 100, int bytes = 7)
     {
         using FileStream file = new(page, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
-        file.Position = 100;
-        file.Write("garbage"u8);
+        file.Position = position;
+        file.Write(new byte[bytes]);
     }
 }

@@ -78,9 +78,12 @@ public sealed partial class LanguageTests
         Assert.Empty(kinds.Except(needed.Select(step => step.GetType())));
         Assert.Empty(FrameText.Fields.Keys.Except(needed.OfType<SendStep>().Select(send => send.Kind)));
 
-        // A budget, proofs of logins and the transfer of a state machine's state cannot be made by hand.
+        // A budget, proofs of logins, and the transfer of a value or of a state machine's state cannot be made by hand.
         Assert.Equal(
-            [MessageKind.MemoryNotice, MessageKind.StateWanted, MessageKind.StateRequest, MessageKind.StateChunk, MessageKind.LoginNotice],
+            [
+                MessageKind.MemoryNotice, MessageKind.StateWanted, MessageKind.StateRequest, MessageKind.StateChunk, MessageKind.LoginNotice, MessageKind.ValueRequest,
+                MessageKind.ValueAnswer,
+            ],
             Enum.GetValues<MessageKind>().Where(kind => kind < MessageKind.ClientCommand).Except(FrameText.Fields.Keys));
         Assert.Empty(Enum.GetValues<DirectoryPart>().Except(needed.OfType<PartLossStep>().Select(loss => loss.Part)));
     }

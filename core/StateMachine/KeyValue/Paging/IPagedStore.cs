@@ -16,6 +16,9 @@ internal interface IPagedStore : IStore
     /// <summary>Names a value of the state that cannot be read any more; null: none is known.</summary>
     string? Damage { get; }
 
+    /// <summary>False while the values that <see cref="TryMend"/> has taken fill their share of memory.</summary>
+    bool HasRoomToMend { get; }
+
     long DiskBytes { get; }
 
     /// <summary>Of values that are in pages and also in memory.</summary>
@@ -40,6 +43,10 @@ internal interface IPagedStore : IStore
 
     /// <summary>Reads the values that the first of these entries needs in the published state, and as a guess those of the others.</summary>
     ValueFetch BeginFetch(Entry[] entries);
+
+    /// <summary>Takes back a value that comes to the digest of its version. Its page is written again when it lacks no other.</summary>
+    /// <returns>False: that version is not lost.</returns>
+    bool TryMend(KeyValueRecord record, ReadOnlySpan<byte> value);
 
     /// <summary>Goes on with packing the index while no entries come.</summary>
     void PackAtRest();

@@ -1,0 +1,64 @@
+using DEngine.Core.Output;
+using DEngine.Core.Persistence;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+
+namespace DEngine.Core.Nodes;
+
+/// <summary>Answers a peer's <see cref="ValueRepair"/> from any kind of store. The values are read off the loop (K6).</summary>
+internal sealed class ValueDonor(IStore store, ISnapshotPort jobs, MessageSender sender)
+{
+    /// <summary>Beyond two windows a request is dropped, and its sender repeats it.</summary>
+    private const int PendingMax = 2 * ValueRepair.WindowValuesMax, PendingBytesMax = 2 * ValueRepair.WindowBytes;
+
+    private int _pending;
+    private long _pendingBytes;
+
+    public void OnRequest(NodeId from, in ValueRequest request, ReadOnlySpan<byte> key)
+    {
+        if (_pending >= PendingMax || _pendingBytes >= PendingBytesMax) return;
+        var read = new VersionRead(store, from, request, key.ToArray());
+        (_pending, _pendingBytes) = (_pending + 1, _pendingBytes + read.Bytes);
+        jobs.Submit(new SnapshotRequest.ForStore(read));
+    }
+
+    public void OnRead(VersionRead read)
+    {
+        (_pending, _pendingBytes) = (_pending - 1, _pendingBytes - read.Bytes);
+        if (read.Found is { } found) sender.Send(read.Peer, read.Answer, new Attachment(found.Value.Span));
+    }
+}
+
+/// <summary>Looks for the version that a peer has lost, in the newest state and its history.</summary>
+internal sealed class VersionRead(IStore store, NodeId peer, ValueRequest request, byte[] key) : StoreJob
+{
+    public NodeId Peer => peer;
+
+    public ValueAnswer Answer => new(request.Digest);
+
+    public long Bytes => (long)key.Length + request.Length;
+
+    /// <summary>With its value; null: this node has not got it yet, has compacted it, or has lost it too.</summary>
+    public KeyValueRecord? Found { get; private set; }
+
+    public override bool Step()
+    {
+        try
+        {
+            Found = store.Read(this, static (root, read) => read.FindIn(root));
+        }
+        catch (StorageDamagedException)
+        {
+            // The store knows of it now.
+        }
+
+        return false;
+    }
+
+    private KeyValueRecord? FindIn(PublishedRoot root) => new PastRange(root, KeyRange.Key(key), request.Revision, RangeQuery.WholeRevision).Records(descending: false)
+        .Where(record => record.ModifyRevision == request.Revision && root.Values.LengthOf(record) == request.Length).Select(root.Values.LoadOnce).FirstOrDefault();
+}
