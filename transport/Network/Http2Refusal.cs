@@ -8,20 +8,19 @@ internal static class Http2Refusal
 {
     private const int PrefaceBytes = 24;
     private const int FrameHeadBytes = 9;
-    private const byte Data = 0, Headers = 1, Settings = 4, GoAwayFrame = 7;
+    private const byte Data = 0, Headers = 1, ResetStream = 3, Settings = 4, GoAwayFrame = 7;
     private const byte EndStream = 1, Acknowledge = 1, EndHeaders = 4;
     private const byte NoError = 0, RefusedStream = 7;
 
     /// <summary>For a client of gRPC, which then asks another node: empty SETTINGS, then GOAWAY with the reason (section 6.8).</summary>
     public static byte[] GoAway(string reason) => [.. Frame(Settings, 0, 0, []), .. GoAwayAfter(0, RefusedStream, Encoding.UTF8.GetBytes(reason))];
 
-    /// <summary>For curl or a browser, which do not show the reason of a GOAWAY: waits for the first request, and makes a 401 for it.</summary>
+    /// <summary>For curl or a browser, which do not show the reason of a GOAWAY: waits for the first request, and answers it with 401.</summary>
     /// <param name="stream">Has the rest of what the client sends.</param>
     /// <param name="received">What has been read of it, from the preface on.</param>
     /// <param name="json">The answer's body, which fits into one frame.</param>
-    /// <param name="deadline">Bounds the frames before the request too.</param>
-    /// <returns>What is left to send.</returns>
-    public static async Task<byte[]> UnauthorizedAsync(Stream stream, ReadOnlyMemory<byte> received, byte[] json, CancellationToken deadline)
+    /// <param name="deadline">Bounds the frames before and after the request too.</param>
+    public static async Task AnswerUnauthorizedAsync(Stream stream, ReadOnlyMemory<byte> received, byte[] json, CancellationToken deadline)
     {
         await stream.WriteAsync(Frame(Settings, 0, 0, []), deadline).ConfigureAwait(false);
         byte[] buffer = new byte[1024];
@@ -35,11 +34,17 @@ internal static class Http2Refusal
         // Literal values for the names 8 (:status) and 31 (content-type) of the static table (RFC 7541, section 6.2.2).
         byte[] fields = [8, 3, .. "401"u8, 15, 31 - 15, 16, .. "application/json"u8];
         int request = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(5)) & int.MaxValue;
-        return
+
+        // GOAWAY comes first, or the client may begin its next request here. One that is still sending a body is told to stop (RFC 9113, section 8.1).
+        byte[] answer =
         [
-            .. Frame(Settings, Acknowledge, 0, []), .. Frame(Headers, EndHeaders, request, fields), .. Frame(Data, EndStream, request, json),
-            .. GoAwayAfter(request, NoError, []),
+            .. Frame(Settings, Acknowledge, 0, []), .. GoAwayAfter(request, NoError, []), .. Frame(Headers, EndHeaders, request, fields), .. Frame(Data, EndStream, request, json),
+            .. (buffer[4] & EndStream) == 0 ? Frame(ResetStream, 0, request, [0, 0, 0, NoError]) : [],
         ];
+        await stream.WriteAsync(answer, deadline).ConfigureAwait(false);
+
+        // The client closes, for .NET's drops an answer that it has not read when the connection ends.
+        while (await stream.ReadAsync(buffer, deadline).ConfigureAwait(false) > 0) await Task.Yield();
 
         ValueTask ReadAsync(int count)
         {

@@ -42,11 +42,15 @@ public sealed partial class TcpPort
                 _ = Handshake.Parse(tls.Received.Span, out ClientHello? hello, out _);
                 bool isPeer = hello is { Role: not ConnectionRole.Client };
                 RefuseTls(source, isPeer ? TlsFault.NoMember : TlsFault.Certificate, isPeer ? $"{Sender(hello)}: {refusal}" : refusal);
-                byte[] answer = isNative ? TlsRefusal.Write(refusal)
-                    : !tls.IsHttp2 ? PlainHttp.BadCertificate(refusal)
-                    : !tls.OffersHttp1 ? Http2Refusal.GoAway(refusal)
-                    : await Http2Refusal.UnauthorizedAsync(tls.Stream, tls.Received, PlainHttp.BadCertificateBody(refusal), deadline.Token).ConfigureAwait(false);
-                await AnswerAsync(tls, answer, buffer, deadline.Token).ConfigureAwait(false);
+                if (tls is { IsHttp2: true, OffersHttp1: true })
+                {
+                    await Http2Refusal.AnswerUnauthorizedAsync(tls.Stream, tls.Received, PlainHttp.BadCertificateBody(refusal), deadline.Token).ConfigureAwait(false);
+                }
+                else
+                {
+                    byte[] answer = isNative ? TlsRefusal.Write(refusal) : tls.IsHttp2 ? Http2Refusal.GoAway(refusal) : PlainHttp.BadCertificate(refusal);
+                    await AnswerAsync(tls, answer, buffer, deadline.Token).ConfigureAwait(false);
+                }
             }
             else if (isNative)
             {

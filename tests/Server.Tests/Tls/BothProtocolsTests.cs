@@ -57,7 +57,7 @@ public sealed class BothProtocolsTests
         await using TlsCluster cluster = new() { ServesEtcdApi = true };
         await cluster.StartAsync(1);
         using HttpClient http = OfferingBoth(cluster, showsCertificate: false);
-        foreach (string? body in new[] { null, new string(' ', 1000) })
+        foreach (string? body in Enumerable.Range(0, 90).Select(round => round % 3 == 0 ? null : new string(' ', round % 3 == 1 ? 1000 : 200_000)))
         {
             (HttpStatusCode status, _, string said) = await SendAsync(http, "/put", body);
             Assert.Equal(HttpStatusCode.Unauthorized, status);
