@@ -75,6 +75,8 @@ public sealed class FailoverTests(ITestOutputHelper output)
         int leader = await cluster.LeaderAsync();
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.Patience };
         using CancellationTokenSource stop = new();
+        foreach (string address in cluster.Addresses)
+            Assert.Equal(0, (await Session.Run("put", "ready", "1", "-e", address, "--wait", "--timeout", "60")).ExitCode);
         Task<TimeSpan>[] writers = [.. cluster.Addresses.Where((_, i) => i != leader - 1).Select(address => PutUntilStoppedAsync(http, address, stop.Token))];
         await Task.Delay(500);
         Assert.Equal(0, await cluster[leader].TerminateAsync());

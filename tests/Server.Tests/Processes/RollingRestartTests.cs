@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using DEngine.Etcd.Rpc;
@@ -58,6 +59,32 @@ public sealed class RollingRestartTests
                     failures.Enqueue($"{error.GetType().Name}: {error.Message} {error.InnerException?.Message}");
                 }
             }
+        }
+    }
+
+    [Fact]
+    public async Task A_stopping_node_leaves_its_client_a_second_to_read_the_last_GOAWAY()
+    {
+        const byte Settings = 4, GoAway = 7;
+        using RealCluster cluster = await RealCluster.StartAsync(1);
+        await cluster.PutAsync("ready", "1");
+        using TcpClient client = new() { NoDelay = true };
+        await client.ConnectAsync(IPEndPoint.Parse(cluster.Addresses[0]));
+        NetworkStream stream = client.GetStream();
+        await stream.WriteAsync((byte[])[.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, Settings, 0, 0, 0, 0, 0]);
+        await ReadUntilAsync(Settings);
+
+        var since = Stopwatch.StartNew();
+        Task<int> stopped = cluster[1].TerminateAsync();
+        await ReadUntilAsync(GoAway);
+        await stream.CopyToAsync(Stream.Null);
+
+        Assert.InRange(since.ElapsedMilliseconds, 950, long.MaxValue);
+        Assert.Equal(0, await stopped);
+
+        async Task ReadUntilAsync(byte type)
+        {
+            for (byte[] head = new byte[9]; head[3] != type; await stream.ReadExactlyAsync(new byte[(head[1] << 8) | head[2]])) await stream.ReadExactlyAsync(head);
         }
     }
 
