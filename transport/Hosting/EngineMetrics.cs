@@ -167,6 +167,10 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>Whether this node has no room for its log: while it leads, writes are refused.</summary>
     public bool IsStorageFull => Volatile.Read(ref _isStorageFull);
 
+    /// <summary>Data has 99% of the memory beyond which it is refused. It never has all, for the write that would cross the limit is refused.</summary>
+    internal bool IsMemoryFull => _loop?.Counters is { } counters && counters[NodeNumber.MemoryDataLimitBytes] is > 0 and var limit
+        && counters[NodeNumber.MemoryDataBytes] >= limit - (limit / 100);
+
     /// <summary>Whether this node lacks what it has acknowledged, and does not vote, lead or count.</summary>
     public bool IsRecovering => Volatile.Read(ref _recovery) != 0;
 

@@ -107,7 +107,7 @@ internal sealed class MaintenanceService(EtcdNode node) : Maintenance.Maintenanc
 
     private static IEnumerable<AlarmMember> AlarmsOf(EmbeddedEngine engine)
     {
-        if (engine.Metrics.IsStorageFull) yield return new AlarmMember { MemberID = engine.NodeId, Alarm = AlarmType.Nospace };
+        if (engine.Metrics.IsStorageFull || engine.Metrics.IsMemoryFull) yield return new AlarmMember { MemberID = engine.NodeId, Alarm = AlarmType.Nospace };
         if (engine.Metrics.DoubtIndex > 0) yield return new AlarmMember { MemberID = engine.NodeId, Alarm = AlarmType.Corrupt };
     }
 

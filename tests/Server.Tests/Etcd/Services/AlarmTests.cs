@@ -1,0 +1,38 @@
+using DEngine.Etcd.Rpc;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace DEngine.Server.Tests.Etcd.Services;
+
+public sealed class AlarmTests : IAsyncLifetime
+{
+    private readonly GrpcNode _node = new() { Configure = static options => options.Memory.MaxBytes = 16 << 20 };
+
+    public Task InitializeAsync() => _node.InitializeAsync();
+
+    public Task DisposeAsync() => _node.DisposeAsync();
+
+    [Fact]
+    public async Task A_full_memory_budget_raises_NOSPACE_until_keys_are_deleted()
+    {
+        Assert.Empty(await AlarmsAsync());
+
+        for (int key = 0; ; key++)
+        {
+            try
+            {
+                await _node.Keys.PutAsync(new() { Key = GrpcNode.Utf8($"k{key}".PadRight(4000)), Value = ByteString.Empty });
+            }
+            catch (RpcException refusal) when (refusal.StatusCode == StatusCode.ResourceExhausted)
+            {
+                if (refusal.Status.Detail.EndsWith("database space exceeded", StringComparison.Ordinal)) break;
+            }
+        }
+
+        await Processes.RealCluster.UntilAsync(async () => await AlarmsAsync() is [AlarmType.Nospace]);
+        await _node.Engine.Client.DeleteAllAsync(KeyRange.Prefix("k"));
+        await Processes.RealCluster.UntilAsync(async () => await AlarmsAsync() is []);
+    }
+
+    private async Task<AlarmType[]> AlarmsAsync() => [.. (await new Maintenance.MaintenanceClient(_node.Channel).AlarmAsync(new())).Alarms.Select(static alarm => alarm.Alarm)];
+}
