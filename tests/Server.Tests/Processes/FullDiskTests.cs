@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using DEngine.Server.Tests.Situations;
 
 namespace DEngine.Server.Tests.Processes;
 
@@ -124,7 +125,7 @@ public sealed class FullDiskTests : IDisposable
         await cluster.LeaderAsync(other: 3);
         List<int> acknowledged = [];
         for (int i = 0; i < 300; i++) Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, i, acknowledged)).Status);
-        await UntilAsync(async () => await NumberAsync(cluster, 1, "first_index") > 1 && await NumberAsync(cluster, 2, "first_index") > 1);
+        await cluster.UntilDroppedAsync([1, 2], index: 1);
         long dropped = Math.Min(await NumberAsync(cluster, 1, "first_index"), await NumberAsync(cluster, 2, "first_index")) - 1;
         disk.Fill(cluster[3], leftBytes: ReserveBytes + (1 << 20));
         await cluster[3].SignalChildAsync("KILL");

@@ -21,10 +21,14 @@ internal static class StoreCluster
     public static Task MakeLeaderAsync(this RealCluster cluster, int node) =>
         RealCluster.UntilAsync(async () => (await cluster.Run("transfer", $"{node}")).ExitCode == 0 && await cluster.LeaderAsync() == node);
 
-    /// <summary>Completes when these nodes have dropped an entry from their logs, so that they can only send it in a snapshot.</summary>
+    /// <summary>Completes when two of three nodes have dropped an entry, so that they can only send it in a snapshot.</summary>
     public static async Task UntilDroppedAsync(this RealCluster cluster, int[] nodes, long index)
     {
         foreach (int node in nodes) await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(node)).GetProperty("first_index").GetInt64() > index);
+
+        // A leader keeps on disk what a follower has missed. Its successor has none of that.
+        int leader = await cluster.LeaderAsync(other: 6 - nodes.Sum()), successor = nodes.Sum() - leader;
+        await RealCluster.UntilAsync(async () => (await CommandLine.Session.Run("transfer", $"{successor}", "-e", cluster.Addresses[successor - 1])).ExitCode == 0);
     }
 
     /// <summary>Waits for the first snapshot that a node receives; the index of its last entry.</summary>
