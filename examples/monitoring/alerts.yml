@@ -77,7 +77,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} cannot read a value, and no peer has given it the state."
+          summary: "{{ $labels.instance }} cannot read a value, and no peer has given it back."
           description: "Its log names the file. Check the disk; on a lone node restore the backup."
 
       - alert: DEngineConnectionsNearlyUsed

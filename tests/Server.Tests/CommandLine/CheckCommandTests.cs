@@ -40,7 +40,7 @@ public sealed class CheckCommandTests : IDisposable
         Session check = await CheckAsync(wrong);
 
         Assert.Equal((2, 4), (check.ExitCode, check.Error.Trim().Split('\n').Length));
-        Assert.Contains($"{PathOf("node.pem")} has no private key", check.Error, StringComparison.Ordinal);
+        Assert.Contains($"tls.server_certificate_path: found that {PathOf("node.pem")} has no private key", check.Error, StringComparison.Ordinal);
         Assert.Equal(await Session.Run(["start", "--config", PathOf("n1.toml"), .. wrong]), check);
     }
 

@@ -46,8 +46,8 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
         string caller = user is null ? "this caller" : $"the user \"{CertificateChecks.Show(user)}\"";
         if (verdict == AccessVerdict.Denied) return new PermissionDeniedException($"Nothing was done: the roles of {caller} do not allow {this}. {Remedy}");
         return new UnauthenticatedException($"Nothing was done: the cluster requires a login for {this}, and " + (user is null
-            ? "this request has none that is valid."
-            : $"{caller} does not exist, or its login has ended.")
+            ? "this request has none that is valid; a token may have expired."
+            : $"{caller} does not exist, or its login has ended, as it does when its password is changed or its token expires.")
             + " Log in with --user on the command line, user= and password= in a connection string, or over HTTP with a token from POST /login.");
     }
 

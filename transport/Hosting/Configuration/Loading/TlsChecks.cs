@@ -7,18 +7,12 @@ namespace DEngine.Configuration.Loading;
 /// <summary>What <c>[tls]</c> needs. A node never starts with less protection than it is asked for.</summary>
 internal static class TlsChecks
 {
-    public const string UsableFiles = "a certificate with its key (PEM or PFX) and its authority (PEM); `dengine certs init DIRECTORY HOST…` makes them";
+    public const string UsableFiles = "a certificate with its key (PEM or PFX) and its authority (PEM); see docs/security.md";
 
     /// <returns>What the files hold; null if none are used, or they cannot be.</returns>
     public static CertificateSet? Run(TlsOptions tls, ConfigurationLedger ledger)
     {
-        (string Field, string? Path)[] files =
-        [
-            (FieldPaths.Certificate, tls.ServerCertificatePath),
-            (FieldPaths.PrivateKey, tls.ServerPrivateKeyPath),
-            (FieldPaths.KeyPassword, tls.ServerPrivateKeyPasswordPath),
-            (FieldPaths.Authority, tls.CertificateAuthorityRootPath),
-        ];
+        (string Field, string? Path)[] files = FilesOf(tls);
         if (!ledger.AreUsable(FieldPaths.EnableTls)) return null;
         if (!tls.EnableTls)
         {
@@ -60,6 +54,19 @@ internal static class TlsChecks
         }
     }
 
+    /// <summary>The setting of the file that an error of loading names first.</summary>
+    public static string FieldOf(IOException error, TlsOptions tls) => FilesOf(tls).Where(file => !string.IsNullOrEmpty(file.Path))
+        .Select(file => (file.Field, At: error.Message.IndexOf(Path.GetFullPath(file.Path!), StringComparison.Ordinal)))
+        .Where(file => file.At >= 0).OrderBy(file => file.At).Select(file => file.Field).FirstOrDefault(FieldPaths.EnableTls);
+
+    private static (string Field, string? Path)[] FilesOf(TlsOptions tls) =>
+    [
+        (FieldPaths.Certificate, tls.ServerCertificatePath),
+        (FieldPaths.PrivateKey, tls.ServerPrivateKeyPath),
+        (FieldPaths.KeyPassword, tls.ServerPrivateKeyPasswordPath),
+        (FieldPaths.Authority, tls.CertificateAuthorityRootPath),
+    ];
+
     private static CertificateSet? LoadFiles(TlsOptions tls, ConfigurationLedger ledger)
     {
         try
@@ -68,7 +75,7 @@ internal static class TlsChecks
         }
         catch (IOException error)
         {
-            ledger.ReportAcross(FieldPaths.EnableTls, $"true, but {error.Message}", UsableFiles);
+            ledger.ReportAcross(FieldOf(error, tls), $"that {error.Message}", UsableFiles);
             return null;
         }
     }

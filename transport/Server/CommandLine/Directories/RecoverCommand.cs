@@ -80,7 +80,7 @@ internal sealed class RecoverCommand(Terminal terminal)
 
     private static SnapshotVerifier Save(string directory, string backup, string? rootPassword, out string missing)
     {
-        using BackupFile file = new(backup, false);
+        using BackupFile file = new(backup, replaces: null);
         SnapshotVerifier verifier = new();
         missing = StoppedDirectory.Read(directory, backup, bytes =>
         {

@@ -12,14 +12,14 @@ internal sealed class BackupFile : IDisposable
     private const string PartialSuffix = ".partial";
 
     private readonly string _path;
-    private readonly bool _replaces;
+    private readonly bool? _replaces;
     private FileStream? _file;
 
     /// <param name="path">Its name in the end.</param>
-    /// <param name="replaces">Whether a file of that name may be replaced.</param>
+    /// <param name="replaces">Whether a file of that name may be replaced; null: no, and the command has no option for it.</param>
     /// <exception cref="IOException">There is a file of that name already, or it cannot be written there.</exception>
     /// <exception cref="UnauthorizedAccessException">It may not be written there.</exception>
-    public BackupFile(string path, bool replaces)
+    public BackupFile(string path, bool? replaces)
     {
         if (path == "-") throw new IOException("The name - stands for standard output, which cannot take this: it is checked before it is kept. Name a file; ./- is one.");
         _path = Path.GetFullPath(path);
@@ -54,7 +54,7 @@ internal sealed class BackupFile : IDisposable
         _file = null;
         try
         {
-            File.Move(PartialPath, _path, _replaces);
+            File.Move(PartialPath, _path, _replaces == true);
         }
         catch (IOException)
         {
@@ -83,6 +83,6 @@ internal sealed class BackupFile : IDisposable
 
     private void ThrowIfTaken()
     {
-        if (!_replaces && Path.Exists(_path)) throw new IOException($"There is a file {_path} already. Name another one, or give --force where the command has it.");
+        if (_replaces != true && Path.Exists(_path)) throw new IOException($"There is a file {_path} already. Name another one{(_replaces is null ? "" : ", or give --force")}.");
     }
 }
