@@ -11,6 +11,8 @@ public sealed class TreeTests(ITestOutputHelper output)
 {
     private const int PreemptionsMax = 3;
 
+    private bool _hasHints;
+
     /// <summary>Records in a leaf; leaves in their parent; both in one run; a split and a merge.</summary>
     public static TheoryData<string> Scripts => ["c|c|c", "cc|-c|c", "c cc c|c", "ca cb cc|-c -ca -cb -cc"];
 
@@ -21,6 +23,16 @@ public sealed class TreeTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Scripts))]
     public void A_get_that_holds_nothing_has_a_value_that_was_the_newest_during_the_call(string script) => TryGetting(script, cell => cell.Find("c"u8));
+
+    [Theory]
+    [MemberData(nameof(Scripts))]
+    [InlineData("g h i c|-c|c")]
+    public void Hints_change_neither(string script)
+    {
+        _hasHints = true;
+        TryHolding(script, cell => cell.Hold());
+        TryGetting(script, cell => cell.Find("c"u8));
+    }
 
     [Fact]
     public void A_view_that_is_kept_without_a_hold_is_found() => AssertFound(() => TryHolding("c|c", cell => cell.Peek()));
@@ -57,7 +69,7 @@ public sealed class TreeTests(ITestOutputHelper output)
         string script, Func<PublishedRootCell<ExploredThreads>, PublishedRoot> hold, Action<KeyValueTree<ExploredThreads>, TreeView, KeyValueRecord>? put = null) =>
         Interleavings.TryAll(output, $"a holder beside {script}", () =>
         {
-            var writer = new Writer(put);
+            var writer = new Writer(put, _hasHints);
             PublishedRoot root = null!;
             void Reader()
             {
@@ -82,7 +94,7 @@ public sealed class TreeTests(ITestOutputHelper output)
     private void TryGetting(string script, Func<PublishedRootCell<ExploredThreads>, KeyValueRecord?> get) =>
         Interleavings.TryAll(output, $"a get beside {script}", () =>
         {
-            var writer = new Writer(put: null);
+            var writer = new Writer(put: null, _hasHints);
             void Reader()
             {
                 ThreadSet.Step("call");
@@ -99,14 +111,15 @@ public sealed class TreeTests(ITestOutputHelper output)
     /// <summary>A tree of two levels, and beside it the revisions that its keys should have.</summary>
     private sealed class Writer
     {
-        private readonly KeyValueTree<ExploredThreads> _live = new(new NodeFill(4)), _deleted = new(new NodeFill(4));
+        private readonly KeyValueTree<ExploredThreads> _live, _deleted = new(new NodeFill(4));
         private readonly SortedDictionary<string, long> _model = new(StringComparer.Ordinal);
         private readonly Action<KeyValueTree<ExploredThreads>, TreeView, KeyValueRecord>? _put;
         private TreeView _view = TreeView.Empty;
         private long _index;
 
-        public Writer(Action<KeyValueTree<ExploredThreads>, TreeView, KeyValueRecord>? put)
+        public Writer(Action<KeyValueTree<ExploredThreads>, TreeView, KeyValueRecord>? put, bool hasHints)
         {
+            _live = new(new NodeFill(4)) { HasHints = hasHints };
             Run("a b c d e f");
             _put = put;
         }

@@ -18,7 +18,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
 
     public IValueStore Values => values;
 
-    public KeyValueTree Live { get; } = new(fill);
+    public KeyValueTree Live { get; } = new(fill) { HasHints = true };
 
     public KeyValueTree Deleted { get; } = new(fill);
 

@@ -25,6 +25,10 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
 
     /// <summary>Null: no published node is written.</summary>
     private TreeView? _published;
+    private KeyHints? _hints;
+
+    /// <summary>Its views find single keys through <see cref="KeyHints"/>.</summary>
+    internal bool HasHints { get; init; }
 
     internal TreeNode Root { get; private set; } = KeyValueTree.Empty;
 
@@ -44,7 +48,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
     internal TreeView Freeze(long revision)
     {
         long stamp = _stamp;
-        return new TreeView(Freeze(), revision, stamp);
+        return new TreeView(Freeze(), revision, stamp) { Hints = _hints };
     }
 
     /// <summary>Allows pointers in published nodes to be replaced.</summary>
@@ -72,6 +76,9 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
     /// <summary>Puts a record into the slot that was sought for its key.</summary>
     internal void Set(in TreeSlot slot, KeyValueRecord record)
     {
+        if (HasHints && slot.Found < 0) _hints = KeyHints.For(Count + 1, _hints);
+        if (_hints is not null) TSteps.Step();
+        _hints?.Set(record);
         if (slot.Found >= 0)
         {
             if (slot.Leaf.Stamp != _stamp) _published!.Note<TSteps>(record, slot.Record!);
@@ -151,6 +158,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
         int found = leaf.Find(key);
         if (found < 0) return null;
         KeyValueRecord removed = leaf[found];
+        _hints?.Remove(key);
         leaf = (leaf.Count > fill.CountMin ? OwnAlone(leaf, parent, key) : null) ?? OwnLeafToShrink(key);
         leaf.RemoveAt(leaf.Find(key));
         Count--;

@@ -24,6 +24,14 @@ internal static class TreeReader
     internal static bool TryFind<TSteps>(TreeView view, ReadOnlySpan<byte> key, out KeyValueRecord? record)
         where TSteps : struct, ISteps
     {
+        TSteps.Step();
+        record = view.Hints?.Find(key);
+        return (record is not null && !view.IsLater(record)) || TryDescend<TSteps>(view, key, out record);
+    }
+
+    private static bool TryDescend<TSteps>(TreeView view, ReadOnlySpan<byte> key, out KeyValueRecord? record)
+        where TSteps : struct, ISteps
+    {
         record = null;
         TSteps.Step();
         LeafNode leaf = LeafFor(view.Root, key, out _);

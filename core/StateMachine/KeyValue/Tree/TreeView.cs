@@ -25,6 +25,9 @@ internal sealed class TreeView(TreeNode root, long revision = long.MaxValue, lon
 
     public long Stamp => stamp;
 
+    /// <summary>They go on with the writer, so they may have later records.</summary>
+    public KeyHints? Hints { get; init; }
+
     /// <summary>The writer's thread.</summary>
     public bool TakesOverwrites => _count < OverwritesMax;
 
