@@ -164,6 +164,9 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         if (isBursting) return CommandStatus.Overloaded;
         CountInherited(engine, applied);
         if (FirstWithoutRoom(engine, _admitted).IsNone) return null;
+
+        // Those entries may delete a key that this one seems only to replace, and fill its room (seed 619). The client asks again.
+        if (_inherited.Growth != default) return CommandStatus.NoLeader;
         if (FirstWithoutRoom(engine, StoreGrowth.Net(command, engine)) is not { IsNone: false } full) return null;
         (Refusals, FullNode) = (Refusals + 1, full);
         return CommandStatus.StorageFull;

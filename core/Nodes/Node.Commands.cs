@@ -134,7 +134,7 @@ public sealed partial class Node
         if (kind != EntryKind.Command) return null;
         if (_pages?.NeedsLostValue(payload) == true) return CommandStatus.NoLeader;
         if (IsOutgrown && _timer.CostOf(payload) is not null) return new Refusal(CommandStatus.Overloaded, IsOfMemory: true);
-        return Memory.RefusalOf(payload, IsOutgrown || IsHistoryInTheWay, _applier.Applied) is { } byMemory ? new Refusal(byMemory, IsOfMemory: true) : null;
+        return Memory.RefusalOf(payload, IsOutgrown || IsHistoryInTheWay, _applier.Applied) is { } byMemory ? new Refusal(byMemory, IsOfMemory: byMemory != CommandStatus.NoLeader) : null;
     }
 
     private bool IsFull(ReadOnlySpan<byte> payload) => RenewalReserve.IsFull(
