@@ -117,7 +117,8 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     /// <summary>Before the messages of a pass leave, and with them the lease.</summary>
     public void HandOverIfDamaged(TimeSpan now)
     {
-        if (raft.IsStateDamaged && raft.IsLeader && now >= _nextHandOverAt && raft.TryHandOver(LeaderTrouble.StateDamaged, now)) _nextHandOverAt = now + (options.ElectionTimeoutMax * HandOverInterval);
+        if (!raft.IsStateDamaged || !raft.IsLeader || now < _nextHandOverAt || store.Damage is null) return;
+        if (raft.TryHandOver(LeaderTrouble.StateDamaged, now)) _nextHandOverAt = now + (options.ElectionTimeoutMax * HandOverInterval);
     }
 
     private void OnDamageChanged(string? damage, TimeSpan now)
