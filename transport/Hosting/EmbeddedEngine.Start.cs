@@ -150,7 +150,7 @@ public sealed partial class EmbeddedEngine
         using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
         IHttpApi? http = services.HttpApi is { } startHttp ? await startHttp(options, services.LoggerFactory ?? NullLoggerFactory.Instance).ConfigureAwait(false) : null;
         if (http is not null)
-            services = services with { HttpConnections = http.Offer, HttpsConnections = http.Offer, ServesHttp2 = http.ServesHttp2, Progress = http.Progress };
+            services = services with { HttpConnections = http.Offer, HttpsConnections = http.Offer, ServesHttp2 = http.ServesHttp2, Progress = http.Progress, OnOpened = http.Attach };
         if (services is { HttpConnections: null, LoggerFactory: { } loggers }) services = services with { LoggerFactory = CommandAdvice.AddTo(loggers) };
         EmbeddedEngine engine;
         try
@@ -167,7 +167,7 @@ public sealed partial class EmbeddedEngine
             PortReservation.ResolveMemberAddress(options.Cluster);
         }
 
-        http?.Attach(engine);
+        services.OnOpened?.Invoke(engine);
         engine.Start(configuration.Notices);
         return engine;
     }

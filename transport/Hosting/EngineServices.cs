@@ -50,6 +50,9 @@ public sealed record EngineServices
     /// <summary>Set with the node's own HTTP API, whose health checks show it; these are then answered on the node's port during the start too.</summary>
     internal StartProgress? Progress { get; init; }
 
+    /// <summary>Gets the node before its port takes the connections that have waited for the start.</summary>
+    internal Action<EmbeddedEngine>? OnOpened { get; init; }
+
     /// <summary>Set by the server: no application shares the heap.</summary>
     internal bool OwnsProcess { get; init; }
 

@@ -63,6 +63,35 @@ public sealed class RollingRestartTests
     }
 
     [Fact]
+    public async Task A_write_that_arrives_during_the_start_waits_for_it()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(1);
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
+        for (int round = 0; round < 5; round++)
+        {
+            await cluster[1].KillAsync();
+            cluster.Start(1);
+            await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(PutAsync))).WaitAsync(RealCluster.Patience);
+        }
+
+        async Task PutAsync()
+        {
+            using HttpRequestMessage put = new(HttpMethod.Post, $"http://{cluster.Addresses[0]}/put") { Content = new StringContent("""{"key":"k","value":""}""") };
+            put.Headers.ConnectionClose = true;
+            try
+            {
+                using HttpResponseMessage answer = await http.SendAsync(put);
+                Assert.DoesNotContain("still starting", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            }
+            catch (HttpRequestException refused) when (WasNotTaken(refused))
+            {
+                await Task.Delay(1);
+                await PutAsync();
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_stopping_node_leaves_its_client_a_second_to_read_the_last_GOAWAY()
     {
         const byte Settings = 4, GoAway = 7;

@@ -68,11 +68,11 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
             HttpsConnections = http.Offer,
             ServesHttp2 = http.ServesHttp2,
             Progress = http.Progress,
+            OnOpened = http.Attach,
             OnFatal = OnFatal,
         };
 
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(configuration with { Notices = [] }, services).ConfigureAwait(false);
-        http.Attach(engine);
         string scheme = options.Tls.EnableTls ? "https" : "http";
         LogStart(log, options.Cluster.NodeId, options.Cluster.ListenAddress, scheme, EngineStorage.DirectoryOf(options), options.Persistence.Strategy);
         foreach (string notice in Gather(configuration.Notices))
