@@ -2,7 +2,8 @@
 
 CONFIGURATION := Release
 EXAMPLE := examples/three-nodes-standalone
-STAMP := dist/.built
+NATIVE ?= auto
+STAMP := dist/.built$(if $(filter no,$(NATIVE)),-managed)
 SEEDS ?= 1-1000
 PROPERTY_SEEDS ?= 360
 FLIPS ?= 1-5000
@@ -33,30 +34,17 @@ export DOTNET_NOLOGO := 1
 export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/tools/conda/bin
 
 .DEFAULT_GOAL := build
-.PHONY: build packages test release-check test-long test-store test-etcd test-kubernetes test-update coverage tidy api format bench bench-etcd bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
+.PHONY: build dist packages test release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
-build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim
+build: $(STAMP) ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
 
-PROGRAMS := transport/Server/DEngine.Server.csproj simulation/CommandLine/dengine-sim.csproj
-
-# The analyzers are left to `dotnet build` and CI: here they would only make the first start slower.
-ANALYZERS ?= false
-PUBLISH := dotnet publish -c $(CONFIGURATION) -o dist --nologo -v quiet -p:RunAnalyzers=$(ANALYZERS) \
-	-p:PublishDocumentationFiles=false -p:PublishReferencesDocumentationFiles=false
-
-# Compiled to code of this machine, so that a program does not begin by compiling itself. The compiler for that is a package.
-NATIVE := -p:ForThisMachine=true
-
-$(STAMP): $(SOURCES)
-	@echo "Building the server and the simulator into dist/; the first time takes a minute or two ..."
-	@native="$(NATIVE)"; \
-	for program in $(PROGRAMS); do \
-		dotnet restore $$program $$native -v quiet >/dev/null 2>&1 || { native=; break; }; \
-	done; \
-	[ -n "$$native" ] || echo "The package that compiles ahead of time cannot be restored: the programs will start more slowly."; \
-	for program in $(PROGRAMS); do $(PUBLISH) $$native $$program || exit 1; done
+$(STAMP): $(SOURCES) .ci/build.sh
+	@NATIVE=$(NATIVE) ANALYZERS=$(ANALYZERS) .ci/build.sh
 	@touch $@
+
+dist: ## an archive of dengine that needs no .NET, and its checksum: artifacts/dist; PLATFORMS="linux-arm64 win-x64"
+	@.ci/dist.sh $(PLATFORMS)
 
 # Built apart, so that no path of this machine is in them. Of the analyzers, the one that guards the released API stays on.
 packages: ## the NuGet packages, with their symbols: artifacts/packages
@@ -94,6 +82,9 @@ test-kubernetes: ## a real kube-apiserver and controller manager on three nodes 
 
 test-update: ## updates real clusters of 0.1.0 and 0.2.0, which it builds from the history, and runs programs compiled for them
 	@.ci/release-check update
+
+test-platforms: ## storage and a cluster through kills and TLS: the build for Windows under Wine, and that for arm64 under qemu; installs them
+	@.ci/release-check platforms
 
 coverage: ## the tests under coverlet, as one report: artifacts/coverage/index.html
 	@rm -rf artifacts/coverage
@@ -165,9 +156,11 @@ bench-join: build ## writers while a fourth node joins and fetches 1 GiB; JOIN="
 bench-restart: build ## how long nodes take to serve again with 1,000,000 entries behind their snapshot; a minute or two
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- restart dist/dengine
 
-perf-cluster: build ## records three nodes under load: artifacts/profiles/*.speedscope.json; PROFILE_SECONDS=10
+# dotnet-trace samples only a server on the runtime.
+perf-cluster: ## records three nodes under load: artifacts/profiles/*.speedscope.json; PROFILE_SECONDS=10
 	@dotnet tool restore >/dev/null
-	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- profile dist/dengine artifacts/profiles $(PROFILE_SECONDS)
+	@dotnet build transport/Server -c $(CONFIGURATION) --nologo -v quiet -p:RunAnalyzers=false >/dev/null
+	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- profile transport/Server/bin/$(CONFIGURATION)/net10.0/dengine artifacts/profiles $(PROFILE_SECONDS)
 
 console-cluster: build ## loop lag, queues, thread pool and GC of the three nodes; starts them unless they run
 tokio-console-cluster: console-cluster

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Packs the solution and uses the packages as others do: from outside of this tree, the programs of the packages' READMEs are built against them and run.
 #     .ci/test-packages.sh [VERSION ...]     versions of Microsoft.Extensions.Hosting to be had beside DEngine
+#     NATIVE=no .ci/test-packages.sh         leaves out the application that is published with Native AOT, which needs a C toolchain
 #     TRIMMED=1 .ci/test-packages.sh         also publishes and runs a trimmed application, which is too slow for CI
 #     PACK_BUILT=1 .ci/test-packages.sh      packs what is compiled already, paths of this machine included
 set -euo pipefail
@@ -118,15 +119,16 @@ for library in "${libraries[@]}"; do
   done
 done
 
-trimmed() {
-  local directory=$work/trimmed
+# Publishes an application that embeds a node, and runs it on both kinds of storage: published NAME PROPERTY
+published() {
+  local name=$1 directory=$work/$1 storage
   mkdir "$directory"
   cp "$root/.ci/trimmed-program.cs" "$directory/Program.cs"
-  cat >"$directory/trimmed.csproj" <<XML
+  cat >"$directory/$name.csproj" <<XML
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings>
-    <NuGetAudit>false</NuGetAudit><PublishTrimmed>true</PublishTrimmed><TrimmerSingleWarn>false</TrimmerSingleWarn>
+    <NuGetAudit>false</NuGetAudit><$2>true</$2><TrimmerSingleWarn>false</TrimmerSingleWarn>
   </PropertyGroup>
   <ItemGroup>
     <PackageReference Include="DEngine" Version="$version" />
@@ -141,14 +143,17 @@ XML
 }
 JSON
   dotnet publish "$directory" --use-current-runtime --nologo -v quiet -o "$directory/out" >"$directory/built" 2>&1 \
-    || { cat "$directory/built"; fail "the trimmed application cannot be published"; }
-  # FASTER has warnings of its own.
-  ! grep 'warning IL' "$directory/built" | grep -Ev 'IL[0-9]+: FASTER\.' || fail "trimming warns of more than FASTER"
-  (cd "$directory" && DENGINE__CLUSTER__NODE_ID=1 timeout 60 out/trimmed) >"$directory/said" 2>&1 && grep -qx 'ada: 2' "$directory/said" \
-    || { cat "$directory/said"; fail "the trimmed application did not count to 2"; }
-  echo "packages: trimmed: ok"
+    || { cat "$directory/built"; fail "the $name application cannot be published"; }
+  # FASTER and its XML serializer have warnings of their own.
+  ! grep 'warning IL' "$directory/built" | grep -Ev 'IL[0-9]+: (FASTER|System\.Runtime\.Serialization)\.' || fail "the $name application has warnings beyond FASTER's"
+  for storage in "" "DENGINE__STORAGE__LOG=faster DENGINE__STORAGE__STATE_MACHINE=faster"; do
+    (cd "$directory" && rm -rf db && env DENGINE__CLUSTER__NODE_ID=1 $storage timeout 60 "out/$name") >"$directory/said" 2>&1 && grep -qx 'ada: 2' "$directory/said" \
+      || { cat "$directory/said"; fail "the $name application did not count to 2${storage:+ on FASTER}"; }
+  done
+  echo "packages: $name: ok"
 }
-[ -z "${TRIMMED:-}" ] || trimmed
+[ "${NATIVE:-}" = no ] || published native PublishAot
+[ -z "${TRIMMED:-}" ] || published trimmed PublishTrimmed
 
 cat >"$work/n1.toml" <<TOML
 [cluster]

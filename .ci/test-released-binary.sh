@@ -6,6 +6,7 @@ cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 releases=$(.ci/build-released.sh)
 make --no-print-directory build
+dotnet build transport/Server -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}" >/dev/null
 today=$(sed -n 's|.*<Version>\(.*\)</Version>|\1|p' Directory.Build.props)
 work=$(mktemp -d)
 trap '{ kill $(jobs -p) || true; wait; } 2>/dev/null; rm -rf "$work"' EXIT
@@ -41,7 +42,7 @@ for program in .ci/released-programs/*.cs; do
 XML
   dotnet build "$work/$release" -o "$work/$release/out" --nologo -v quiet -p:RunAnalyzers=false >"$work/built" || fail "$(cat "$work/built")"
   runs_on "$release" "$release"
-  cp dist/*.dll "$work/$release/out"
+  cp transport/Server/bin/Release/net10.0/*.dll "$work/$release/out"
   runs_on "$release" "$today"
   echo "released binary: $release: ok"
 done

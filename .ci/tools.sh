@@ -49,6 +49,10 @@ need_kubernetes() {
   conda_install kubernetes-server=1.34 || lacks Kubernetes "put kube-apiserver and kube-controller-manager on PATH, or install micromamba"
 }
 
+need_toolchain() { command -v clang >/dev/null || install_packages gcc libc6-dev; }
+
+need_actionlint() { command -v actionlint >/dev/null || conda_install actionlint || lacks actionlint "put it on PATH, or install micromamba"; }
+
 need_promtool() { unpack_program promtool prometheus prometheus; }
 
 need_browser() {
@@ -61,4 +65,15 @@ need_browser() {
 need_etcd_clients() {
   install_packages python3-etcd3 python3-etcd3gw patroni postgresql && install_program npm npm || return 1
   [ -d "$NODE_PATH/etcd3" ] || npm install --prefix artifacts/npm --ignore-scripts --silent etcd3@1.1.2 || lacks etcd3 "npm has failed"
+}
+
+# Unpacks Debian's C, C++ and TLS libraries for arm64 into a directory, with package lists of its own: need_arm64_libraries DIRECTORY
+need_arm64_libraries() {
+  [ -d "$1/usr" ] && return 0
+  local package own=(-o APT::Architecture=arm64 -o APT::Architectures=arm64 -o Dir::State::Lists="$1/lists" -o Dir::State::Status="$1/status" -o Dir::Cache="$1/cache")
+  mkdir -p "$1/lists/partial" "$1/cache"
+  touch "$1/status"
+  (cd "$1" && apt-get "${own[@]}" update && apt-get "${own[@]}" download libc6 libgcc-s1 libstdc++6 libssl3) >/dev/null 2>&1 \
+    || lacks "libssl3 for arm64" "it needs the sources of Debian 12" || return 1
+  for package in "$1"/*.deb; do dpkg-deb -x "$package" "$1"; done
 }

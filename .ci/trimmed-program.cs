@@ -1,4 +1,4 @@
-// What an application with PublishTrimmed may use: a configuration section, a JSON state machine, a leader's service and a client. See test-packages.sh.
+// What an application with PublishTrimmed or PublishAot may use: a configuration section, a JSON state machine, a leader's service and a client. See test-packages.sh.
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using DEngine;

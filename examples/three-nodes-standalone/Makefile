@@ -26,7 +26,7 @@ endif
 .PHONY: perf-cluster console-cluster tokio-console-cluster
 
 build: ## builds what is missing
-	@test -x $(DENGINE) || echo "building dist/dengine; the first time takes a minute or two"
+	@test -x $(DENGINE) || echo "building dist/dengine; the first time takes two or three minutes"
 	@$(ROOT) -s build
 	@$(MAKE_CERTIFICATES)
 

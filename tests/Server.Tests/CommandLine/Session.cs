@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using DEngine.Server.CommandLine;
+using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.CommandLine;
 
@@ -10,6 +12,7 @@ internal sealed record Session(int ExitCode, string Out, string Error)
     /// <summary>Runs with DENGINE_ENDPOINTS set, and perhaps as at a terminal.</summary>
     public static async Task<Session> RunWith(string[] arguments, string? endpoints, bool isScreen = false, byte[]? input = null)
     {
+        if (RealNode.IsNative && !isScreen) return await RunProgramAsync(arguments, endpoints, input ?? []);
         using StringWriter output = new();
         using StringWriter error = new();
         Terminal terminal = Terminal.Of(output, isScreen, error, isScreen) with
@@ -19,5 +22,36 @@ internal sealed record Session(int ExitCode, string Out, string Error)
         };
         int exitCode = await DEngineCommandLine.RunAsync(arguments, terminal).WaitAsync(TimeSpan.FromMinutes(2));
         return new Session(exitCode, output.ToString(), error.ToString());
+    }
+
+    /// <summary>Only the native file itself shows what its compiler has left out. It starts fast enough for that.</summary>
+    private static async Task<Session> RunProgramAsync(string[] arguments, string? endpoints, byte[] input)
+    {
+        ProcessStartInfo start = new(RealNode.Executable, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+        foreach (string name in start.Environment.Keys.Where(static name => name.StartsWith("DENGINE_", StringComparison.Ordinal)).ToArray()) start.Environment.Remove(name);
+        if (endpoints is not null) start.Environment["DENGINE_ENDPOINTS"] = endpoints;
+        using Process program = Process.Start(start)!;
+        try
+        {
+            Task<string> output = program.StandardOutput.ReadToEndAsync(), error = program.StandardError.ReadToEndAsync();
+            await Task.WhenAll(FeedAsync(program.StandardInput.BaseStream, input), program.WaitForExitAsync()).WaitAsync(TimeSpan.FromMinutes(2));
+            return new Session(program.ExitCode, await output, await error);
+        }
+        finally
+        {
+            program.Kill();
+        }
+    }
+
+    private static async Task FeedAsync(Stream pipe, byte[] input)
+    {
+        try
+        {
+            await using (pipe) await pipe.WriteAsync(input);
+        }
+        catch (IOException)
+        {
+            // The command has ended without reading all of it.
+        }
     }
 }

@@ -124,7 +124,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     {
         DateTime deadline = DateTime.UtcNow + Patience;
         Session put;
-        do put = await Run("put", key, value);
+        do put = await Session.RunWith(["put", key, "-", "-e", Endpoints], endpoints: null, input: System.Text.Encoding.UTF8.GetBytes(value));
         while (put.ExitCode == ExitCode.Unreachable && DateTime.UtcNow < deadline);
         Assert.Equal((0, ""), (put.ExitCode, put.Error));
     }

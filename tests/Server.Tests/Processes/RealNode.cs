@@ -11,6 +11,9 @@ internal sealed class RealNode : IDisposable
     public static readonly string Executable =
         Environment.GetEnvironmentVariable("DENGINE_PROGRAM") is { Length: > 0 } published ? published : Path.Combine(AppContext.BaseDirectory, "dengine");
 
+    /// <summary>It was compiled with Native AOT, and so has no assembly beside it.</summary>
+    public static readonly bool IsNative = !File.Exists($"{Executable}.dll");
+
     private readonly Process _process;
     private readonly StringBuilder _said = new();
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
 using DEngine.Storage.Disk;
@@ -15,10 +16,10 @@ internal static class ElectionRehearsal
     private static readonly TimeSpan StepTime = TimeSpan.FromMilliseconds(50);
     private static int _hasBegun;
 
-    /// <summary>Any thread. Does not wait.</summary>
+    /// <summary>Any thread. Does not wait. A native program has nothing to compile.</summary>
     public static void BeginOnce()
     {
-        if (Interlocked.Exchange(ref _hasBegun, 1) == 0) _ = Task.Run(Run);
+        if (RuntimeFeature.IsDynamicCodeCompiled && Interlocked.Exchange(ref _hasBegun, 1) == 0) _ = Task.Run(Run);
     }
 
     /// <returns>Both nodes have written and read.</returns>
