@@ -87,6 +87,7 @@ internal static class DEngineCommandLine
             new LockCommand(terminal).Build(),
             new CompactCommand(terminal).Build(),
             new ShowClusterCommand(terminal).Build(),
+            new ReadyCommand(terminal).Build(),
             new JoinCommand(terminal).Build(),
             new PromoteCommand(terminal).Build(),
             new RemoveCommand(terminal).Build(),

@@ -1,0 +1,25 @@
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.CommandLine;
+
+public sealed class ReadyCommandTests
+{
+    [Fact]
+    public async Task The_exit_code_tells_a_ready_node_from_one_without_a_majority_and_from_none()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(2);
+        string first = cluster.Addresses[0];
+        await RealCluster.UntilAsync(async () => (await Session.Run("ready", first)).ExitCode == 0);
+
+        await cluster[2].KillAsync();
+
+        await RealCluster.UntilAsync(async () => await Session.Run("ready", first) is { ExitCode: 1 } said && said.Error.Contains("is not ready: ", StringComparison.Ordinal));
+        Assert.Equal(3, (await Session.Run("ready", cluster.Addresses[1])).ExitCode);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1:1,2")]
+    [InlineData("https://127.0.0.1:1")]
+    [InlineData("no address")]
+    public async Task Anything_but_one_address_in_clear_text_is_wrong_use(string address) => Assert.Equal(2, (await Session.Run("ready", address)).ExitCode);
+}

@@ -1,0 +1,43 @@
+using System.CommandLine;
+using System.Net;
+using DEngine.Connection;
+
+namespace DEngine.Server.CommandLine;
+
+/// <summary>A container's health check, where there is no curl. It asks the port of the metrics, so it needs neither a certificate nor a login.</summary>
+internal sealed class ReadyCommand(Terminal terminal)
+{
+    private const int AnswerBytesMax = 64 << 10;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    private readonly Argument<string> _address = new("HOST:PORT") { Description = "The node's port for metrics and health, or its own port if that has no TLS" };
+
+    public Command Build()
+    {
+        Command command = new("ready", "Ask one node whether it is ready, in clear text; exits with 0, with 1 and the reason, or with 3 if it does not answer") { _address };
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        string text = parsed.GetValue(_address)!;
+        if (!ConnectionString.TryParseEndpoints(text, out IReadOnlyList<NodeAddress>? addresses, out string? mistake)) return terminal.Fail(ExitCode.WrongUse, mistake);
+        if (addresses is not [var address] || text.StartsWith("https:", StringComparison.OrdinalIgnoreCase))
+            return terminal.Fail(ExitCode.WrongUse, "ready asks one node, without TLS; for a cluster there is `dengine cluster`");
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = Patience, MaxResponseContentBufferSize = AnswerBytesMax };
+        try
+        {
+            using HttpResponseMessage answer = await http.GetAsync(new Uri($"http://{address}/readyz"), cancellationToken).ConfigureAwait(false);
+            ClusterReply reply = new(answer.StatusCode, await answer.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false));
+            if (reply.Status != HttpStatusCode.OK) return terminal.Fail(ExitCode.No, $"{address} is not ready: {ClusterClient.ReadError(reply).Message}");
+            terminal.Out.WriteLine("ready");
+            return ExitCode.Done;
+        }
+        catch (Exception error) when (error is HttpRequestException or OperationCanceledException or UriFormatException)
+        {
+            return terminal.Fail(ExitCode.Unreachable, $"{address} does not answer{(error is OperationCanceledException ? $" within {Patience.TotalSeconds} s" : $": {error.Message}")}");
+        }
+    }
+}
