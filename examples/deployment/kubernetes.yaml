@@ -113,12 +113,8 @@ spec:
             failureThreshold: 6
           lifecycle:
             preStop:
-              exec:
-                # A follower would forward the order and depose a healthy leader. The pause lets the Service drop this pod.
-                command:
-                  - sh
-                  - -c
-                  - curl -sf -m 2 http://127.0.0.1:8081/primary && dengine transfer --endpoints 127.0.0.1:9081 --timeout 5; sleep 3
+              # The pause lets the Service drop this pod. On SIGTERM the node hands leadership over by itself.
+              sleep: { seconds: 3 }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

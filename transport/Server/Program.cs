@@ -1,3 +1,6 @@
 using DEngine.Server.CommandLine;
 
+// .NET looks for the user's certificates whenever it builds a chain, and fails in a root that names no home directory at all.
+if (OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable("HOME") is null or "" && !File.Exists("/etc/passwd")) Environment.SetEnvironmentVariable("HOME", "/");
+
 return await DEngineCommandLine.RunAsync(args, Terminal.Standard);
