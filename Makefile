@@ -83,7 +83,7 @@ test-kubernetes: ## a real kube-apiserver and controller manager on three nodes 
 test-update: ## updates real clusters of 0.1.0 and 0.2.0, which it builds from the history, and runs programs compiled for them
 	@.ci/release-check update
 
-test-platforms: ## storage and a cluster through kills and TLS: the build for Windows under Wine, and that for arm64 under qemu; installs them
+test-platforms: ## storage and a cluster through kills: the build for Windows under Wine, and that for arm64 under qemu; installs them
 	@.ci/release-check platforms
 
 coverage: ## the tests under coverlet, as one report: artifacts/coverage/index.html

@@ -7,6 +7,8 @@ cd "$(dirname "$0")/.."
 exec </dev/null
 . .ci/tools.sh
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+# The runtime maps compiled code twice. Wine 8 crashes when that is freed, and qemu runs stale code.
+export DOTNET_EnableWriteXorExecute=0
 version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props)
 work=$PWD/artifacts/platforms
 failed=()
@@ -39,14 +41,14 @@ platform_here() {
 
 platform_windows() {
   install_packages wine wine64
-  export WINEPREFIX=$work/wine WINEDEBUG=-all DOTNET_EnableWriteXorExecute=0
+  export WINEPREFIX=$work/wine WINEDEBUG=-all
   unpack win-x64
   publish_check win-x64 -r win-x64 --self-contained
   wine wineboot --init >/dev/null 2>&1
   check "windows, storage" wine "$work/check-win-x64/DEngine.PlatformCheck.exe" storage
   cluster windows wal clear wine "$server.exe"
   cluster windows faster clear wine "$server.exe"
-  cluster windows wal tls wine "$server.exe"
+  # No TLS: Wine 8 can neither make nor import a private key (NTE_NOT_SUPPORTED).
 }
 
 platform_arm64() {

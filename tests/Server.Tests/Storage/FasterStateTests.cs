@@ -23,7 +23,7 @@ public sealed class FasterStateTests
         // The history of the last second is as large as the writer was fast.
         await RealCluster.UntilAsync(async () =>
             await client.PutAsync("hot"u8.ToArray(), Value) > 0 && FilesOfValues($"/proc/{cluster[1].Id}/root{cluster.DataOf(1)}").Length <= 3);
-        Assert.False(cluster.HasLogged(1, "The disk is full"));
+        Assert.False(cluster.HasLogged(1, "The disk is full"), cluster.LogOf(1));
     }
 
     [Fact]
