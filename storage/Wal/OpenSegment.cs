@@ -46,6 +46,7 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
         EraseRefused();
         long newEnd = End.Offset + records.Length;
         ZeroAhead(isNote ? newEnd : newEnd + NoteBytes);
+        if (header.IsRecycled) ZeroLastBlock(newEnd);
         try
         {
             file.Write(End.Offset, records);
@@ -122,6 +123,16 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
         {
             // Overwriting needs no room on most file systems. Where it does, the next append tries again, and refuses until it has succeeded.
         }
+    }
+
+    /// <summary>
+    /// A write that ends inside a block which is not cached waits until the system has read that block. In a recycled file that is nearly every new block, so
+    /// it is first written whole.
+    /// </summary>
+    private void ZeroLastBlock(long newEnd)
+    {
+        long start = newEnd - (newEnd % options.BlockBytes);
+        if (start >= End.Offset && start < newEnd) WriteZeros(file, start, Math.Min(start + options.BlockBytes, _zeroedThrough));
     }
 
     private void ZeroAhead(long through)

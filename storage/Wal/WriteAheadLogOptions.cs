@@ -81,6 +81,9 @@ public sealed record WriteAheadLogOptions
     /// <summary>The most that is read of a segment at a time, unless a record is longer.</summary>
     internal int ReadAheadBytes { get; init; } = 256 << 10;
 
+    /// <summary>Of the file system.</summary>
+    internal int BlockBytes { get; init; } = 4 << 10;
+
     internal void Check()
     {
         ArgumentOutOfRangeException.ThrowIfEqual(AcknowledgesUnsynced && BootId == 0, true, nameof(BootId));

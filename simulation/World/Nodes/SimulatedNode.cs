@@ -394,6 +394,7 @@ internal sealed partial class SimulatedNode
     {
         SegmentBytes = _plan.Disk.SegmentBytes,
         ZeroAheadBytes = 4096,
+        BlockBytes = 1024,
         RecycledSegmentsMax = _plan.Disk.RecycledSegmentsMax,
         ReadAheadBytes = _plan.Disk.ReadAheadBytes,
         KeptBytesMax = _plan.Disk.KeptBytesMax,

@@ -45,6 +45,18 @@ public sealed class OpenSegmentTests : IDisposable
     }
 
     [Fact]
+    public void In_a_recycled_file_no_append_ends_in_a_block_that_has_old_bytes()
+    {
+        var file = _disk.Create("old");
+        file.Write(0, [.. Enumerable.Repeat((byte)0xFF, 15_000)]);
+        using var recycled = new OpenSegment(file, _segment.Header with { IsRecycled = true }, end: 4000, zeroedThrough: 15_000, LogHarness.Tiny with { SegmentBytes = 16384 });
+
+        foreach (int bytes in (int[])[200, 1000, 2992, 4200]) recycled.Append(Bytes(bytes));
+
+        Assert.Equal([.. Enumerable.Repeat((byte)0xFF, 4000), .. Bytes(8392), .. new byte[15_000 - 12_392]], _disk.Peek("old"));
+    }
+
+    [Fact]
     public void A_refused_sync_is_final_also_where_it_was_to_erase_a_refused_write()
     {
         int count = 0;
