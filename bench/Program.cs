@@ -3,6 +3,7 @@ using DEngine.Bench.Budget;
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Commands;
 using DEngine.Bench.Etcd;
+using DEngine.Bench.Etcd.Systems;
 using DEngine.Bench.Large;
 using DEngine.Bench.Micro;
 using DEngine.Bench.Snapshots;
@@ -27,6 +28,8 @@ switch (args)
         return await ClusterCommand.UntilInterruptedAsync(stop => LargeCommand.RunAsync(executable, directory, options, stop));
     case [Worker.Command, .. string[] configPath] when configPath.Length <= 1:
         return Worker.Serve(configPath.FirstOrDefault());
+    case [DotNextNode.Command, string place, string own, .. string[] members]:
+        return Worker.Guarded(() => DotNextNode.Serve(place, own, members));
     case ["flat", string executable, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration >= 3:
         return await ClusterCommand.UntilInterruptedAsync(stop => FlatCommand.RunAsync(executable, TimeSpan.FromSeconds(duration), stop));
     case ["snapshot", string executable, .. string[] options] when SnapshotPlan.Parse(executable, options) is { } plan:

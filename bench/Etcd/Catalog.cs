@@ -39,6 +39,7 @@ internal static class Catalog
         .. Puts(Api.DiskFirst), .. Reads(Api.DiskFirst),
         .. Enum.GetValues<Operation>().Select(operation => new LoadCase(Api.DiskFirst, operation, 1)).Where(load => load.IsLocal),
         .. Puts(Api.MemFirst),
+        new(Api.DotNext, Operation.Put, 1), new(Api.DotNext, Operation.Put, 100),
     ];
 
     /// <summary>These get clusters of their own, so that what they leave behind does not slow a plain put. etcd would take minutes for the expiry.</summary>
@@ -48,7 +49,7 @@ internal static class Catalog
     public static IReadOnlyList<LoadCase> Loads { get; } = [.. PlainLoads, .. StoreLoads];
 
     /// <summary>The cases without load. Each exists for etcd and for DEngine.</summary>
-    public static IReadOnlyList<string> Lifecycles { get; } = ["failover", "start-1", "start-3", "rest"];
+    public static IReadOnlyList<string> Lifecycles { get; } = ["failover", "start-1", "start-3", "rest", "cold", "command"];
 
     public static IReadOnlyList<string> Names { get; } =
     [
@@ -64,6 +65,8 @@ internal static class Catalog
         new("embedded_diskfirst_100_vs_etcd", "puts, embedded DiskFirst, 100 callers", "diskfirst-put-100", "etcd-put-100"),
         new("embedded_diskfirst_1000_vs_etcd", "puts, embedded DiskFirst, 1,000 callers", "diskfirst-put-1000", "etcd-put-1000"),
         new(null, "puts, embedded DiskFirst, 1 caller", "diskfirst-put-1", "etcd-put-1"),
+        new("embedded_diskfirst_100_vs_dotnext", "puts, embedded DiskFirst over dotNext, 100 callers", "diskfirst-put-100", "dotnext-put-100"),
+        new("embedded_diskfirst_1_vs_dotnext", "puts, embedded DiskFirst over dotNext, 1 caller", "diskfirst-put-1", "dotnext-put-1"),
         new("native_diskfirst_100_vs_etcd", "puts, native client, 100 callers", "native-put-100", "etcd-put-100"),
         new("native_diskfirst_1000_vs_etcd", "puts, native client, 1,000 callers", "native-put-1000", "etcd-put-1000"),
         new("single_writer_vs_etcd", "puts, native client, 1 caller", "native-put-1", "etcd-put-1"),
@@ -78,6 +81,7 @@ internal static class Catalog
         new(null, "linearizable reads, HTTP, 100 callers", "http-read-100", "etcd-read-100"),
         new("grpc_read_100_vs_etcd", "linearizable reads, gRPC, 100 callers", "grpc-read-100", "etcd-read-100"),
         new("cpu_per_write_etcd_vs_native", "CPU of a put, etcd's over ours", "native-put-100", "etcd-put-100", Figure.NodesCpuUs) { IsInverted = true },
+        new("cpu_half_load_etcd_vs_native", "CPU at half of etcd's rate, etcd's over ours", "native-paced", "etcd-paced", Figure.NodesCpuUs) { IsInverted = true },
         new("p99_half_load_etcd_vs_native", "p99 at half of etcd's rate, etcd's over ours", "native-paced", "etcd-paced", Figure.P99Ms) { IsInverted = true },
         new("txn_100_vs_etcd", "transactions, native client, 100 callers", "native-txn-100", "etcd-txn-100"),
         new("event_p50_etcd_vs_native", "put to event, median, etcd's over ours", "native-event", "etcd-event", Figure.P50Ms) { IsInverted = true },
@@ -91,6 +95,8 @@ internal static class Catalog
         new(null, "start to first write, three nodes", "dengine-start-3", "etcd-start-3", Figure.FirstWriteMs),
         new("memory_at_rest_vs_etcd", "memory at rest", "dengine-rest", "etcd-rest", Figure.ResidentMb),
         new("cpu_at_rest_vs_etcd", "CPU at rest", "dengine-rest", "etcd-rest", Figure.CorePercent),
+        new("cold_cpu_vs_etcd", "CPU of a new cluster for its first requests", "dengine-cold", "etcd-cold", Figure.NodesCpuUs),
+        new("command_time_vs_etcdctl", "one run of dengine get over etcdctl get", "dengine-command", "etcd-command", Figure.P50Ms),
         new("single_writer_latency_vs_limit", "one embedded put over a sync and a round trip", "diskfirst-put-1", Machine, Figure.MeanMs)
         {
             TheirFigure = Figure.LimitMs,

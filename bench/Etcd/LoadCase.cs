@@ -1,14 +1,14 @@
 namespace DEngine.Bench.Etcd;
 
-/// <summary>How callers reach a store. Etcd and Grpc are one client, at etcd and at DEngine. With the last two they run in the leader's process.</summary>
-internal enum Api { Etcd, Native, Http, Grpc, EtcdTls, NativeTls, DiskFirst, MemFirst }
+/// <summary>How callers reach a store. Etcd and Grpc are one client, at etcd and at DEngine. With the last three they run in the leader's process.</summary>
+internal enum Api { Etcd, Native, Http, Grpc, EtcdTls, NativeTls, DiskFirst, MemFirst, DotNext }
 
 internal enum Operation { Put, Read, Paced, Txn, Event, Watches, Expiry, Page, LocalEventual, LocalLease, LocalHot, LocalDictionary }
 
 /// <summary>One kind of load.</summary>
 internal sealed record LoadCase(Api Api, Operation Operation, int Callers)
 {
-    public bool IsEmbedded => Api is Api.DiskFirst or Api.MemFirst;
+    public bool IsEmbedded => Api is Api.DiskFirst or Api.MemFirst or Api.DotNext;
 
     public bool IsLocal => Operation >= Operation.LocalEventual;
 

@@ -24,16 +24,18 @@ internal static class Worker
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     /// <summary>Without a configuration it has no engine.</summary>
-    public static ServerProcess Start(Build build, string? configPath, string endpoint)
+    public static ServerProcess Start(Build build, string? configPath, string endpoint) =>
+        Start(build, configPath is null ? [Command] : [Command, configPath], isNode: configPath is not null, endpoint);
+
+    public static ServerProcess Start(Build build, string[] arguments, bool isNode, string endpoint)
     {
         var start = new ProcessStartInfo(build.Bench ?? Environment.ProcessPath!);
         if (Path.GetFileName(start.FileName) == "dotnet") start.ArgumentList.Add(typeof(Worker).Assembly.Location);
-        start.ArgumentList.Add(Command);
-        if (configPath is not null) start.ArgumentList.Add(configPath);
+        foreach (string argument in arguments) start.ArgumentList.Add(argument);
 
         // The runtime settings of the server's project: no spinning in the pool, and 4 MiB for the youngest generation. The generator keeps 16 MiB.
         start.Environment.TryAdd("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0");
-        start.Environment.TryAdd("DOTNET_GCGen0MaxBudget", configPath is null ? "1000000" : "400000");
+        start.Environment.TryAdd("DOTNET_GCGen0MaxBudget", isNode ? "400000" : "1000000");
 
         // A killed runtime would leave its diagnostic socket and pipes in the temporary directory.
         start.Environment.TryAdd("DOTNET_EnableDiagnostics", "0");
@@ -55,21 +57,29 @@ internal static class Worker
         }
     }
 
+    public static int Serve(string? configPath) => Guarded(() =>
+    {
+        using EmbeddedEngine? engine = configPath is null ? null : EmbeddedEngine.StartAsync(configPath).GetAwaiter().GetResult();
+        return Serve(order =>
+        {
+            if (order.TransferTo is { } node) TransferAsync(engine!, node).GetAwaiter().GetResult();
+            Sample? sample = order.Load?.RunAsync(engine?.Client).GetAwaiter().GetResult();
+            return new Reply(engine?.IsLeader ?? false, sample);
+        });
+    });
+
     /// <summary>Blocks the main thread: waiting for input on the thread pool would take a thread from the load.</summary>
-    public static int Serve(string? configPath)
+    public static int Serve(Func<Order, Reply> answer)
+    {
+        while (Console.ReadLine() is { } line) Console.WriteLine(JsonSerializer.Serialize(answer(JsonSerializer.Deserialize<Order>(line)!)));
+        return 0;
+    }
+
+    public static int Guarded(Func<int> serve)
     {
         try
         {
-            using EmbeddedEngine? engine = configPath is null ? null : EmbeddedEngine.StartAsync(configPath).GetAwaiter().GetResult();
-            while (Console.ReadLine() is { } line)
-            {
-                Order order = JsonSerializer.Deserialize<Order>(line)!;
-                if (order.TransferTo is { } node) TransferAsync(engine!, node).GetAwaiter().GetResult();
-                Sample? sample = order.Load?.RunAsync(engine?.Client).GetAwaiter().GetResult();
-                Console.WriteLine(JsonSerializer.Serialize(new Reply(engine?.IsLeader ?? false, sample)));
-            }
-
-            return 0;
+            return serve();
         }
         catch (Exception error)
         {

@@ -5,7 +5,7 @@ using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>The cases without load, each on new clusters: rest, start and failover.</summary>
+/// <summary>The cases without load, each on new clusters: rest, start, failover, and the first requests and commands.</summary>
 internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, Results results)
 {
     /// <summary>In each round. Random election timeouts decide much of these times, so one of each would say little.</summary>
@@ -33,6 +33,15 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
             foreach (Product product in Selected("start-3")) samples.Add(await StartAsync(product, 3, cancellationToken));
             foreach (IGrouping<string, Sample> starts in samples.GroupBy(sample => sample.Case))
                 results.Add([.. starts.Select(sample => sample with { Round = round })]);
+            foreach (Product product in Selected("cold").Union(Selected("command")))
+            {
+                using var cluster = new NodeGroup(product, data, 3);
+                await cluster.StartAsync(cancellationToken);
+                Sample cold = await FreshCluster.MeasureColdAsync(cluster, cancellationToken);
+                if (Selected("cold").Contains(product)) results.Add(cold with { Round = round });
+                if (Selected("command").Contains(product)) results.Add(await FreshCluster.MeasureCommandAsync(cluster, cancellationToken) with { Round = round });
+            }
+
             foreach (Product product in Selected("failover"))
                 results.Add([.. (await FailOverAsync(product, cancellationToken)).Select(sample => sample with { Round = round })]);
         }

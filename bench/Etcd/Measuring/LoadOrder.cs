@@ -31,6 +31,11 @@ internal sealed record LoadOrder(LoadCase Case, string Endpoint, int[] NodeProce
     {
         if (Case.IsLocal) return LocalReads.Measure(this, embedded!);
         await using Callers callers = Case.IsEmbedded ? Callers.Embedded(embedded!) : Callers.Connect(Case.Api, Endpoint, Case.Callers, Tls);
+        return await RunAsync(callers);
+    }
+
+    public async Task<Sample> RunAsync(Callers callers)
+    {
         string[] errors = [.. (await Task.WhenAll(Enumerable.Range(0, Case.Callers).Select(caller => PrepareAsync(callers, caller)))).OfType<string>()];
         Sample sample;
         try

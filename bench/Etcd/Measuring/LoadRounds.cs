@@ -64,6 +64,8 @@ internal sealed class LoadRounds(EtcdOptions options, DirectoryInfo data, Result
         {
             foreach (Build build in options.Builds) yield return new EmbeddedProduct(build, api);
         }
+
+        yield return new DotNextProduct(options.Builds[0]);
     }
 
     private LoadCase[] CasesOf(Product product) =>

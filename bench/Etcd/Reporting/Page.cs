@@ -9,7 +9,7 @@ internal static class Page
     private static readonly (string Word, string Label)[] Rows =
     [
         ("etcd", "etcd"), ("dengine", "DEngine"), ("http", "HTTP"), ("grpc", "gRPC"), ("native", "native client"),
-        ("diskfirst", "embedded DiskFirst"), ("memfirst", "embedded MemFirst"),
+        ("diskfirst", "embedded DiskFirst"), ("memfirst", "embedded MemFirst"), ("dotnext", "embedded dotNext"),
     ];
 
     private static readonly (string Name, string Label)[] LocalRows =
@@ -98,6 +98,8 @@ internal static class Page
             Compare("Start to first write, three nodes", "ms", "start-3", Figure.FirstWriteMs),
             Compare("Memory of a node at rest", "resident MB", "rest", Figure.ResidentMb),
             Compare("CPU of a node at rest", "% of a core", "rest", Figure.CorePercent),
+            Compare("CPU of a new cluster for a request", "µs", "cold", Figure.NodesCpuUs),
+            Compare("One run of a command", "ms", "command", Figure.P50Ms),
             Plot("This machine", "ms", [("write and sync", Catalog.Machine, Figure.SyncMs), ("round trip", Catalog.Machine, Figure.RoundTripMs)]));
 
         string Compare(string title, string unit, string what, string figure) =>
@@ -109,7 +111,7 @@ internal static class Page
     }
 
     private static string ColourOf(string name) =>
-        name.StartsWith("etcd", StringComparison.Ordinal) ? "etcd" : name is Catalog.Machine or "local-dictionary" ? "other" : "ours";
+        name.StartsWith("etcd", StringComparison.Ordinal) ? "etcd" : name is Catalog.Machine or "local-dictionary" or "dotnext-put-1" or "dotnext-put-100" ? "other" : "ours";
 
     private static string Section(string title, string note, params string[] plots) => plots.All(plot => plot.Length == 0)
         ? ""

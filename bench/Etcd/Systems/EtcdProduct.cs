@@ -57,6 +57,10 @@ internal sealed class EtcdProduct(string executable) : Product
         return new ServerProcess(new ProcessStartInfo(executable, arguments), layout.Endpoints[node]);
     }
 
+    /// <summary>etcdctl lies beside etcd.</summary>
+    public override ProcessStartInfo GetCommand(string directory, string endpoint, string key) =>
+        new(Path.Combine(Path.GetDirectoryName(executable) ?? "", "etcdctl"), ["get", key, "--endpoints", endpoint]);
+
     public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken) =>
         await StatusAsync(node, cancellationToken) is { } status && status.Leader == status.Header.MemberId;
 

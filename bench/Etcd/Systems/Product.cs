@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using DEngine.Bench.Cluster;
 
 namespace DEngine.Bench.Etcd.Systems;
@@ -31,6 +32,9 @@ internal abstract class Product
 
     /// <summary>Also starts a node again, with its data.</summary>
     public abstract ServerProcess Start(ClusterLayout layout, int node);
+
+    /// <summary>Its command line's get of one key.</summary>
+    public virtual ProcessStartInfo GetCommand(string directory, string endpoint, string key) => throw new NotSupportedException($"{Name} has no command line.");
 
     /// <summary>False also if the node does not answer.</summary>
     public abstract Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken);

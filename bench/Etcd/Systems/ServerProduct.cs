@@ -50,6 +50,8 @@ internal sealed class ServerProduct(Build build) : Product
         return start;
     }
 
+    public override ProcessStartInfo GetCommand(string directory, string endpoint, string key) => Command(directory, ["get", key, "--endpoints", endpoint]);
+
     public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken)
     {
         using HttpClient http = OpenHttp();

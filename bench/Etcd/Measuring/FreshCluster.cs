@@ -1,0 +1,46 @@
+using System.Diagnostics;
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Systems;
+
+namespace DEngine.Bench.Etcd.Measuring;
+
+/// <summary>What a cluster costs that has had no warm-up, and a command that never has one.</summary>
+internal static class FreshCluster
+{
+    private const int Writers = 4, Transactions = 1000, Commands = 10;
+
+    /// <summary>The nodes' CPU from their start on, for each of their first requests by gRPC: transactions and reads, as Kubernetes sends them.</summary>
+    public static async Task<Sample> MeasureColdAsync(NodeGroup cluster, CancellationToken cancellationToken)
+    {
+        var others = new OthersMeter(() => cluster.Nodes.Aggregate(Linux.ProcessorTime(Environment.ProcessId), (sum, node) => sum + Linux.ProcessorTime(node.Id)));
+        await using Callers callers = Callers.Connect(Api.Grpc, cluster.Endpoints[await cluster.FindLeaderAsync(cancellationToken)], Writers);
+        await Task.WhenAll(Enumerable.Range(0, Writers).Select(async writer =>
+        {
+            await callers.Put(writer)(writer);
+            for (int i = 0; i < Transactions / Writers; i++)
+            {
+                await callers.Transact(writer)(writer);
+                await callers.Get(writer)(writer);
+            }
+        }));
+        double microseconds = cluster.Nodes.Sum(node => Linux.ProcessorTime(node.Id).TotalMicroseconds) / (2 * Transactions);
+        return new Sample(cluster.Product.Label($"{cluster.Product.Name}-cold"), new Dictionary<string, double> { [Figure.NodesCpuUs] = microseconds }, others.Read());
+    }
+
+    /// <summary>The median time of a whole process that gets one key.</summary>
+    public static async Task<Sample> MeasureCommandAsync(NodeGroup cluster, CancellationToken cancellationToken)
+    {
+        string leader = cluster.Endpoints[await cluster.FindLeaderAsync(cancellationToken)];
+        var others = new OthersMeter(() => Linux.FamilyTime);
+        double[] times = new double[Commands];
+        for (int i = 0; i < times.Length; i++)
+        {
+            long begun = Stopwatch.GetTimestamp();
+            using (var get = new ServerProcess(cluster.Product.GetCommand(cluster.Root, leader, Callers.Keys.Texts[0]), "a get")) await get.WaitForSuccessAsync(cancellationToken);
+            times[i] = Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
+        }
+
+        Array.Sort(times);
+        return new Sample(cluster.Product.Label($"{cluster.Product.Name}-command"), new Dictionary<string, double> { [Figure.P50Ms] = times[Commands / 2] }, others.Read());
+    }
+}

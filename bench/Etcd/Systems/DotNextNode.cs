@@ -1,0 +1,70 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text;
+using DotNext.IO;
+using DotNext.Net.Cluster.Consensus.Raft;
+using DotNext.Net.Cluster.Consensus.Raft.Membership;
+using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
+
+namespace DEngine.Bench.Etcd.Systems;
+
+/// <summary>A <see cref="Worker"/> with the least that makes a store of dotNext's Raft: its TCP transport, its log, flushed for each commit, and a dictionary.</summary>
+internal static class DotNextNode
+{
+    public const string Command = "dotnext-worker";
+
+    private const int KeyBytes = 8, CallersMax = 100;
+
+    /// <param name="directory">For log and snapshots.</param>
+    /// <param name="own">Its address.</param>
+    /// <param name="members">The addresses of all.</param>
+    public static int Serve(string directory, string own, string[] members)
+    {
+        var configuration = new RaftCluster.TcpConfiguration(IPEndPoint.Parse(own)) { ColdStart = false, LowerElectionTimeout = 500, UpperElectionTimeout = 1000, ConfigurationStorage = null };
+        InMemoryClusterConfigurationStorage<EndPoint>.Builder initial = ((InMemoryClusterConfigurationStorage<EndPoint>)configuration.ConfigurationStorage!).CreateInitialConfigurationBuilder();
+        foreach (string member in members) initial.Add(IPEndPoint.Parse(member));
+        initial.Build();
+
+        var options = new WriteAheadLog.Options { Location = Path.Combine(directory, "log"), ConcurrencyLevel = CallersMax };
+        var store = new Store(Directory.CreateDirectory(Path.Combine(directory, "snapshots")));
+        store.RestoreAsync().AsTask().GetAwaiter().GetResult();
+        using var log = new WriteAheadLog(options, store);
+        using var cluster = new RaftCluster(configuration) { AuditTrail = log };
+        cluster.StartAsync().GetAwaiter().GetResult();
+        return Worker.Serve(order =>
+        {
+            if (order.TransferTo is not null) _ = ((IRaftCluster)cluster).ResignAsync(CancellationToken.None).GetAwaiter().GetResult();
+            Sample? sample = order.Load?.RunAsync(new Callers(_ => PutAsync, _ => throw new NotSupportedException(), transact: null, () => Task.CompletedTask)).GetAwaiter().GetResult();
+            return new Reply(!cluster.LeadershipToken.IsCancellationRequested, sample);
+        });
+
+        async Task PutAsync(int key) => await cluster.ReplicateAsync((ReadOnlyMemory<byte>)(byte[])[.. Callers.Keys.Bytes[key], .. Callers.Keys.Value]);
+    }
+
+    private sealed class Store(DirectoryInfo snapshots) : SimpleStateMachine(snapshots)
+    {
+        private const int EntriesOfSnapshot = 100_000;
+
+        private readonly ConcurrentDictionary<string, byte[]> _entries = new();
+
+        protected override ValueTask<bool> ApplyAsync(LogEntry entry, CancellationToken token)
+        {
+            if (!entry.IsConfiguration && entry.TryGetPayload(out ReadOnlySequence<byte> payload) && payload.Length > KeyBytes) Put(payload.ToArray());
+            return new(entry.Index % EntriesOfSnapshot == 0);
+        }
+
+        protected override async ValueTask PersistAsync(IAsyncBinaryWriter writer, CancellationToken token)
+        {
+            foreach (byte[] entry in _entries.Values) await writer.WriteAsync(entry, lengthFormat: null, token);
+        }
+
+        protected override async ValueTask RestoreAsync(FileInfo snapshotFile, CancellationToken token)
+        {
+            _entries.Clear();
+            foreach (byte[] entry in (await File.ReadAllBytesAsync(snapshotFile.FullName, token)).Chunk(KeyBytes + Callers.Keys.Value.Length)) Put(entry);
+        }
+
+        private void Put(byte[] entry) => _entries[Encoding.ASCII.GetString(entry, 0, KeyBytes)] = entry;
+    }
+}
