@@ -38,6 +38,8 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     /// <summary>The state in which the next entry needs a damaged value; null: there is none.</summary>
     private IValueStore? _stuckIn;
     private bool _isDamageTold;
+    private bool _hasMendedDuringFetch;
+    private TimeSpan _damageEndedAt = TimeSpan.MinValue;
     private TimeSpan _nextWantAt;
     private TimeSpan _nextHandOverAt;
     private TimeSpan _nextSweepAt;
@@ -67,6 +69,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
         var entries = new Entry[Math.Min(FetchedEntriesMax, raft.Log.LastIndex + 1 - index)];
         for (int i = 0; i < entries.Length; i++) entries[i] = raft.Log[index + i];
         ValueFetch fetch = _fetch = store.BeginFetch(entries);
+        _hasMendedDuringFetch = false;
         raft.OnReadBegun(now);
         if (!mayBlock) ports.Snapshots.Submit(new SnapshotRequest.ForStore(fetch));
         else if (!fetch.Step()) OnFetched(fetch, now);
@@ -79,13 +82,13 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
         _fetch = null;
         if (fetch.Source != store.Engine.Keys.Values) return;
         if (fetch.Damage is null) store.Engine.Held.Take(fetch.Values);
-        else if (HasPeers) _stuckIn = fetch.Source;
+        else if (HasPeers) _stuckIn = _hasMendedDuringFetch ? null : fetch.Source;
         else throw new StorageDamagedException($"{fetch.Damage}, and a committed entry needs it. {PageAdvice.ForLoneNode}");
     }
 
     public void OnValueAnswer(in ValueAnswer answer, ReadOnlySpan<byte> value)
     {
-        if (_repair.OnAnswer(answer, value)) _stuckIn = null;
+        if (_repair.OnAnswer(answer, value)) (_stuckIn, _hasMendedDuringFetch) = (null, true);
     }
 
     /// <summary>At the end of a pass.</summary>
@@ -124,7 +127,10 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     private void OnDamageChanged(string? damage, TimeSpan now)
     {
         _isDamageTold = damage is not null;
-        _nextWantAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
+
+        // Damage that returns at once has not been mended.
+        if (damage is not null && now >= _damageEndedAt + (options.ElectionTimeoutMax * RepairTimeouts)) _nextWantAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
+        if (damage is null) _damageEndedAt = now;
         _repair.End();
         ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = store.Lost.FirstOrDefault()?.Key ?? default });
     }

@@ -6,63 +6,83 @@ namespace DEngine.Storage.Pages;
 /// <summary>The values of one state that its pages no longer have, and those of them that a peer has given back, until their page is written again. Any thread.</summary>
 internal sealed class LostValues
 {
-    private readonly ConcurrentDictionary<long, (KeyValueRecord Record, Page Page)> _lost = new(), _mended = new();
+    private readonly Table _lost = new(), _mended = new();
 
-    /// <summary>Spares a sound state the look into the tables.</summary>
-    private volatile bool _wasUsed;
-
-    public string? Damage => _wasUsed ? _lost.Select(static lost => lost.Value.Page.Damage).FirstOrDefault() : null;
+    public string? Damage => _lost.Count == 0 ? null : _lost.Places.Select(static lost => lost.Page.Damage).FirstOrDefault();
 
     /// <summary>Those that are not mended.</summary>
-    public IEnumerable<KeyValueRecord> Records => _lost.Select(static lost => lost.Value.Record);
+    public IEnumerable<KeyValueRecord> Records => _lost.Places.Select(static lost => lost.Record);
 
     public int Count => _lost.Count;
 
-    public long MendedBytes => _mended.Sum(static mended => Page.BytesOf(mended.Value.Record));
+    public long MendedBytes => _mended.Places.Sum(static mended => Page.BytesOf(mended.Record));
 
-    public void Add(KeyValueRecord record, Page page)
-    {
-        _lost[record.Address] = (record, page);
-        _wasUsed = true;
-    }
+    public void Add(KeyValueRecord record, Page page) => _lost.Add(record.Address, new Place(record, page));
 
     /// <summary>The version could be read after all, or has died.</summary>
-    public void Remove(KeyValueRecord record)
-    {
-        if (_wasUsed) _lost.TryRemove(record.Address, out _);
-    }
+    public void Remove(KeyValueRecord record) => _lost.Remove(record.Address);
 
     /// <param name="record">One of <see cref="Records"/>, of this state or of one that it has replaced.</param>
     /// <param name="value">Comes to the record's digest.</param>
     /// <returns>False: it is not lost.</returns>
     public bool TryMend(KeyValueRecord record, ReadOnlySpan<byte> value)
     {
-        if (!_lost.TryGetValue(record.Address, out (KeyValueRecord Record, Page Page) lost) || !SameVersion.Instance.Equals(lost.Record, record)) return false;
-        _mended[record.Address] = (lost.Record.CopyWith([.. record.KeyBytes, .. value]), lost.Page);
+        if (_lost.Find(record.Address) is not { } lost || !SameVersion.Instance.Equals(lost.Record, record)) return false;
+        KeyValueRecord whole = lost.Record.CopyWith([.. record.KeyBytes, .. value]);
+        whole.Address = record.Address;
+        _mended.Add(record.Address, lost with { Record = whole });
         Remove(record);
         return true;
     }
 
     /// <returns>The version with its value; null: it is not among the mended ones.</returns>
-    public KeyValueRecord? FindMended(long address) => _wasUsed && _mended.TryGetValue(address, out (KeyValueRecord Record, Page Page) mended) ? mended.Record : null;
+    public KeyValueRecord? FindMended(long address) => _mended.Find(address)?.Record;
 
     /// <summary>Whether a page cannot be written again.</summary>
-    public bool HasLostIn(Page page) => _wasUsed && _lost.Any(lost => lost.Value.Page == page);
+    public bool HasLostIn(Page page) => _lost.HasIn(page);
 
     /// <summary>Whether a start would find a value of a page lost.</summary>
-    public bool LacksOnDisk(Page page) => HasLostIn(page) || (_wasUsed && _mended.Any(mended => mended.Value.Page == page));
+    public bool LacksOnDisk(Page page) => _lost.HasIn(page) || _mended.HasIn(page);
 
     /// <summary>Forgets the versions that have died or moved. A reader of an older state may have met the damage after that. The snapshots' thread.</summary>
     public void KeepOnly(IReadOnlyList<Page> pages)
     {
-        if (!_wasUsed) return;
+        if (_lost.Count + _mended.Count == 0) return;
         HashSet<Page> present = [.. pages];
-        foreach (ConcurrentDictionary<long, (KeyValueRecord, Page)> table in new[] { _lost, _mended })
+        foreach (Table table in new[] { _lost, _mended })
         {
-            foreach ((long address, (_, Page page)) in table)
-            {
-                if (!page.HasAlive(address) || !present.Contains(page)) table.TryRemove(address, out _);
-            }
+            foreach (Place place in table.Places.Where(place => !place.Page.HasAlive(place.Record.Address) || !present.Contains(place.Page))) table.Remove(place.Record.Address);
         }
+    }
+
+    private sealed record Place(KeyValueRecord Record, Page Page);
+
+    /// <summary>By address. It has a count of its own, so that an empty table costs one load, however large it has been.</summary>
+    private sealed class Table
+    {
+        private readonly ConcurrentDictionary<long, Place> _places = new();
+        private int _count;
+
+        public int Count => Volatile.Read(ref _count);
+
+        public IEnumerable<Place> Places => Count == 0 ? [] : _places.Select(static pair => pair.Value);
+
+        public Place? Find(long address) => Count == 0 ? null : _places.GetValueOrDefault(address);
+
+        public bool HasIn(Page page) => Count > 0 && Places.Any(place => place.Page == page);
+
+#pragma warning disable RS0030 // Readers find damage too.
+        public void Add(long address, Place place)
+        {
+            // Counted first, so that the count is never below the entries.
+            Interlocked.Increment(ref _count);
+            if (!_places.TryAdd(address, place)) Interlocked.Decrement(ref _count);
+        }
+
+        public void Remove(long address)
+        {
+            if (Count > 0 && _places.TryRemove(address, out _)) Interlocked.Decrement(ref _count);
+        }
+#pragma warning restore RS0030
     }
 }

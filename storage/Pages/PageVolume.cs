@@ -77,7 +77,8 @@ internal sealed class PageVolume : IValueStore
 
     public int LengthOf(KeyValueRecord record) => record.ValueLength;
 
-    public KeyValueRecord? FindCached(KeyValueRecord record) => Cache.Find(record.Address) ?? Lost.FindMended(record.Address);
+    /// <summary>A mended value comes first, for the cache may name a record that has been evicted.</summary>
+    public KeyValueRecord? FindCached(KeyValueRecord record) => Lost.FindMended(record.Address) ?? Cache.Find(record.Address);
 
     public KeyValueRecord Load(KeyValueRecord record)
     {
