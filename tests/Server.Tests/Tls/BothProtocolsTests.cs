@@ -70,6 +70,22 @@ public sealed class BothProtocolsTests
     }
 
     [Fact]
+    public async Task A_client_of_HTTP_2_that_hangs_up_leaves_no_error_in_the_log()
+    {
+        await using TlsCluster cluster = new() { ServesEtcdApi = true };
+        await cluster.StartAsync(1);
+        for (int client = 0; client < 5; client++)
+        {
+            using HttpClient http = OfferingBoth(cluster);
+            await SendAsync(http, "/healthz");
+        }
+
+        await cluster.Nodes[1].StopAsync();
+
+        Assert.DoesNotContain(cluster.Lines, line => line.Contains("exception", StringComparison.OrdinalIgnoreCase));
+    }
+
+    [Fact]
     public async Task A_node_without_etcds_API_chooses_HTTP_1()
     {
         await using TlsCluster cluster = new();

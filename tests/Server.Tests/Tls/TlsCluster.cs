@@ -31,6 +31,8 @@ internal sealed class TlsCluster : IAsyncDisposable
 
     public EmbeddedTestCluster Nodes => _nodes!;
 
+    public IEnumerable<string> Lines => _lines;
+
     public static CertificateAuthority NewAuthority() => new(Now.AddDays(-400), Now.AddDays(400));
 
     /// <summary>A member's certificate, or without hosts a client's.</summary>

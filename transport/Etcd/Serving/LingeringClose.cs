@@ -32,6 +32,10 @@ internal static class LingeringClose
         {
             // The connection is closed now.
         }
+        catch (InvalidOperationException)
+        {
+            // Kestrel leaves the read unfinished with which it has seen the client close.
+        }
     }
 
     private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
