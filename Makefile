@@ -3,7 +3,7 @@
 CONFIGURATION := Release
 EXAMPLE := examples/three-nodes-standalone
 NATIVE ?= auto
-STAMP := dist/.built$(if $(filter no,$(NATIVE)),-managed)
+STAMP := dist/.built-$(NATIVE)
 SEEDS ?= 1-1000
 PROPERTY_SEEDS ?= 360
 FLIPS ?= 1-5000

@@ -45,7 +45,10 @@ fi
 
 [ "$native" = no ] || publish "$server" -o artifacts/native -p:Native=true
 
-# Neither kind leaves files to the other, and a server that runs keeps its own.
+# Neither kind leaves files to the other. A file that is running cannot be overwritten.
 rm -f dist/dengine dist/dengine.{dbg,deps.json,runtimeconfig.json,staticwebassets.endpoints.json} dist/*.{dll,pdb} dist/.built*
 publish_managed simulation/CommandLine/dengine-sim.csproj
 if [ "$native" = no ]; then publish_managed "$server"; else cp -R artifacts/native/dengine* dist/; fi
+
+# For make: this also is what NATIVE=auto gives.
+if [ "$native" != no ]; then touch dist/.built-{auto,yes}; elif [ "${NATIVE:-auto}" = auto ]; then touch dist/.built-{auto,no}; fi

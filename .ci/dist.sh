@@ -30,8 +30,9 @@ for platform in ${*:-$own}; do
   cp examples/deployment/dengine.toml "artifacts/dist/$name/dengine.example.toml"
   tar -czf "artifacts/dist/$name.tar.gz" -C artifacts/dist "$name"
   rm -r "artifacts/dist/$name"
+  [ ! -f "$published/dengine.dbg" ] || gzip -1 -c "$published/dengine.dbg" >"artifacts/dist/$name.dbg.gz"
 done
 
 cd artifacts/dist
-if command -v sha256sum >/dev/null; then sha256sum -- *.tar.gz; else shasum -a 256 -- *.tar.gz; fi | tee SHA256SUMS
+if command -v sha256sum >/dev/null; then sha256sum -- *.gz; else shasum -a 256 -- *.gz; fi | tee SHA256SUMS
 echo "The archives are in artifacts/dist"
