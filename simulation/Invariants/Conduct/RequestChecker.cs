@@ -37,6 +37,9 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         // The write may compare a value that is lost.
         if (!request.IsRead && _raft.IsStateDamaged) return;
 
+        // Room within a budget cannot be judged before the entries of earlier terms are applied.
+        if (!request.IsRead && options.Memory is not null && node.AppliedIndex < _raft.Log.LastIndex && _raft.Log[node.AppliedIndex + 1].Term < _raft.Term) return;
+
         // The own state machine may be waiting for an announcement, or for the end of a halt.
         if (!request.IsRead && node.Machines?.RefusalOf(MachineName.ToPrefix(OwnMachine.Name), now) is { MayPass: true }) return;
         throw new ViolationException($"WAIT {node.Id} fails a {(request.IsRead ? "read" : "write")}, although it serves and {_raft.Leader} leads");

@@ -23,6 +23,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
 
     private VoteCopyChecker? _copy = copy;
     private int _refusals;
+    private byte[] _beforeRefused = [];
     private DiskOperation _lastWrite;
     private DiskOperation _refused;
 
@@ -42,6 +43,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
         {
             _mayHaveLeftovers |= ++_refusals > 1 || operation.Kind != DiskOperationKind.Write;
             (_refused, _hasRefused) = (operation, true);
+            if (IsNamed(operation.File, ".log")) disk.Peek(operation.File, operation.Offset, _beforeRefused = new byte[operation.Length]);
             if (isCopy) _copy = null;
         }
 
@@ -82,7 +84,10 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
         if (write.DropBefore is null) OnGivenBack();
         if (_refusals == 0 || !IsNamed(_refused.File, ".log")) return;
         byte[] left = new byte[_refused.Length];
-        if (disk.Peek(_refused.File, _refused.Offset, left) > 0 && left.AsSpan().ContainsAnyExcept((byte)0) && disk.FlipsOf(_refused.File).Count == 0)
+        disk.Peek(_refused.File, _refused.Offset, left);
+
+        // A recycled file has bytes of its former life there.
+        if (left.Where((value, at) => value != 0 && value != _beforeRefused[at]).Any() && disk.FlipsOf(_refused.File).Count == 0)
             throw new ViolationException($"DUR {node} leaves a part of a refused write at {_refused.Offset} of {_refused.File} (D7)");
     }
 
