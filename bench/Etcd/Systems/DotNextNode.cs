@@ -34,7 +34,7 @@ internal static class DotNextNode
         cluster.StartAsync().GetAwaiter().GetResult();
         return Worker.Serve(order =>
         {
-            if (order.TransferTo is not null) _ = ((IRaftCluster)cluster).ResignAsync(CancellationToken.None).GetAwaiter().GetResult();
+            if (order.TransferTo is not null) _ = ((IRaftCluster)cluster).ResignAsync(CancellationToken.None).AsTask().GetAwaiter().GetResult();
             Sample? sample = order.Load?.RunAsync(new Callers(_ => PutAsync, _ => throw new NotSupportedException(), transact: null, () => Task.CompletedTask)).GetAwaiter().GetResult();
             return new Reply(!cluster.LeadershipToken.IsCancellationRequested, sample);
         });

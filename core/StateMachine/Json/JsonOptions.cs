@@ -9,9 +9,10 @@ namespace DEngine.Core.StateMachine.Json;
 /// <summary>What the engine makes of an application's options.</summary>
 internal static class JsonOptions
 {
-    private const string CheckedAtStart = "A trimmed application passes the options of a generated context. What is trimmed away fails the read-back.";
+    private const string CheckedAtStart = "A trimmed or native application passes the options of a generated context. What is trimmed away fails the read-back.";
 
     /// <summary>For an application that gives none.</summary>
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
     public static JsonSerializerOptions ByReflection() => new() { IncludeFields = true, Converters = { new JsonStringEnumConverter(allowIntegerValues: false) } };
 
     public static JsonTypeInfo<T> InfoOf<T>(this JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
@@ -39,6 +40,7 @@ internal static class JsonOptions
     /// another value on a node that has the log.
     /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
     public static JsonSerializerOptions Whole(JsonSerializerOptions given) => given.DefaultIgnoreCondition != JsonIgnoreCondition.Never ? given : new(given)
     {
         TypeInfoResolver = (given.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(static type =>
@@ -76,6 +78,7 @@ internal static class JsonOptions
     public static Type Unwrap(Type type) => Nullable.GetUnderlyingType(type) ?? type;
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
     private static JsonSerializerOptions Derive(JsonSerializerOptions given, bool isExact, JsonConverter[] converters)
     {
         var options = new JsonSerializerOptions(given) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow, MaxDepth = RoundTrip.DepthMax };

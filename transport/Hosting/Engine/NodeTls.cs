@@ -2,7 +2,6 @@ using System.Diagnostics.Metrics;
 using System.Security.Cryptography.X509Certificates;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
-using DEngine.Configuration.Schema;
 using DEngine.Network.Tls;
 using DEngine.Protocol.Primitives;
 using DEngine.Threads;

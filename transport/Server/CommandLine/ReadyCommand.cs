@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Net;
-using DEngine.Connection;
 
 namespace DEngine.Server.CommandLine;
 
