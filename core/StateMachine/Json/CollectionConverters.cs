@@ -15,6 +15,7 @@ internal static class CollectionConverters
 
     /// <summary>Null: the serializer's own converter stays, so the collection is not streamed and has the default comparer.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = "The converters ask nothing of their type arguments.")]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Missing code is caught.")]
     public static JsonConverter? For(JsonTypeInfo collection)
     {
         if (collection.Kind == JsonTypeInfoKind.None || DefinitionFor(collection.Type) is not { } definition) return null;
