@@ -5,7 +5,7 @@ using DEngine.Bench.Snapshots;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>Puts at full speed over 20,000 keys, on three servers with default settings: history and log must not make a node grow.</summary>
+/// <summary>Puts at full speed over 20,000 keys, on three servers whose history is bounded by 64 MiB: history and log must not make a node grow.</summary>
 internal static class FlatCommand
 {
     private const int Writers = 1000, IntervalsMax = 30;
@@ -20,7 +20,7 @@ internal static class FlatCommand
     public static async Task<int> RunAsync(string executable, TimeSpan duration, CancellationToken cancellationToken)
     {
         int third = Math.Min(IntervalsMax, (int)duration.TotalSeconds) / 3;
-        using ServerCluster cluster = await ServerCluster.StartAsync(executable, cancellationToken);
+        using ServerCluster cluster = await ServerCluster.StartAsync(executable, $"[store]\nkeep_bytes = {64 << 20}", cancellationToken);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(30) };
         await using Callers callers = Callers.Connect(Api.Native, cluster.Endpoints[0], Writers);
         var scenario = new Scenario("put", Writers, callers.Put, Callers.Keys.Bytes.Length);

@@ -15,7 +15,9 @@ internal sealed class Soak : IDisposable
     private const int KeysEach = 50;
 
     private static readonly TimeSpan Pace = TimeSpan.FromSeconds(Callers / 1000.0);
-    private readonly RealCluster _cluster = new();
+
+    /// <summary>By default history would grow for an hour.</summary>
+    private readonly RealCluster _cluster = new("[store]\nkeep_minutes = 2");
     private long _done;
     private long _notDone;
 
