@@ -1,6 +1,8 @@
 using DEngine.Server.CommandLine;
+using DEngine.Server.Running;
 
 // .NET looks for the user's certificates whenever it builds a chain, and fails in a root that names no home directory at all.
 if (OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable("HOME") is null or "" && !File.Exists("/etc/passwd")) Environment.SetEnvironmentVariable("HOME", "/");
 
+if (HeapLimit.Apply() is { } mistake) return Terminal.Standard.Fail(ExitCode.WrongUse, mistake);
 return await DEngineCommandLine.RunAsync(args, Terminal.Standard);
