@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using DEngine.Server.CommandLine;
 using DEngine.Server.Tests.CommandLine;
@@ -116,15 +117,17 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
             Assert.True(DateTime.UtcNow < deadline, $"node {node} does not log \"{text}\": {this[node].Said}");
     }
 
-    public Task<Session> Run(params string[] arguments) =>
-        Session.Run([.. arguments, "--endpoints", Endpoints, "--wait", "--timeout", $"{Patience.TotalSeconds}"]);
+    public Task<Session> Run(params string[] arguments) => RunWith(input: null, arguments);
+
+    public Task<Session> RunWith(byte[]? input, params string[] arguments) =>
+        Session.RunWith([.. arguments, "--endpoints", Endpoints, "--wait", "--timeout", $"{Patience.TotalSeconds}"], endpoints: null, input: input);
 
     /// <summary>Writes, and writes again while the outcome is unknown: a busy machine may take longer than a node waits.</summary>
     public async Task PutAsync(string key, string value)
     {
         DateTime deadline = DateTime.UtcNow + Patience;
         Session put;
-        do put = await Session.RunWith(["put", key, "-", "-e", Endpoints], endpoints: null, input: System.Text.Encoding.UTF8.GetBytes(value));
+        do put = await RunWith(Encoding.UTF8.GetBytes(value), "put", key, "-");
         while (put.ExitCode == ExitCode.Unreachable && DateTime.UtcNow < deadline);
         Assert.Equal((0, ""), (put.ExitCode, put.Error));
     }
