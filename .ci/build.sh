@@ -30,7 +30,7 @@ obstacle() {
   probe=$(mktemp)
   if ! { echo 'int main(void) { return 0; }' | "$(command -v clang || command -v gcc)" -x c -o "$probe" -; } >/dev/null 2>&1; then
     echo "there is no C toolchain (clang or gcc)"
-  elif ! dotnet restore "$server" -p:Native=true -v quiet >/dev/null 2>&1; then
+  elif ! dotnet restore "$server" -p:NativeFile=true -v quiet >/dev/null 2>&1; then
     echo "the package of the native compiler cannot be restored"
   fi
   rm -f "$probe"
@@ -43,7 +43,7 @@ if [ "$native" != no ] && why=$(obstacle) && [ -n "$why" ]; then
   native=no
 fi
 
-[ "$native" = no ] || publish "$server" -o artifacts/native -p:Native=true
+[ "$native" = no ] || publish "$server" -o artifacts/native -p:NativeFile=true
 
 # Neither kind leaves files to the other. A file that is running cannot be overwritten.
 rm -f dist/dengine dist/dengine.{dbg,deps.json,runtimeconfig.json,staticwebassets.endpoints.json} dist/*.{dll,pdb} dist/.built*

@@ -11,7 +11,7 @@ own=$(dotnet msbuild transport/Server -getProperty:NETCoreSdkPortableRuntimeIden
 mkdir -p artifacts/dist
 
 for platform in ${*:-$own}; do
-  name=dengine-$version-$platform published=artifacts/publish/$platform kind=(-p:Native=true)
+  name=dengine-$version-$platform published=artifacts/publish/$platform kind=(-p:NativeFile=true)
   if [ "$own $platform" = "linux-x64 linux-arm64" ] && command -v clang >/dev/null && command -v aarch64-linux-gnu-gcc >/dev/null; then
     kind+=(-p:ObjCopyName=aarch64-linux-gnu-objcopy)
   elif [ "$platform" != "$own" ]; then

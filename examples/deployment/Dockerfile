@@ -4,7 +4,7 @@ FROM mcr.microsoft.com/dotnet/sdk:10.0-noble AS build
 RUN apt-get update && apt-get install -y --no-install-recommends clang
 WORKDIR /source
 COPY . .
-RUN dotnet publish transport/Server -c Release -o /published -p:Native=true -p:RunAnalyzers=false && mkdir -p /state/dengine && chmod 700 /state/dengine
+RUN dotnet publish transport/Server -c Release -o /published -p:NativeFile=true -p:RunAnalyzers=false && mkdir -p /state/dengine && chmod 700 /state/dengine
 
 # The C and TLS libraries, and no shell.
 FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
