@@ -40,7 +40,6 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     private bool _isDamageTold;
     private bool _hasMendedDuringFetch;
     private TimeSpan _damageEndedAt = TimeSpan.MinValue;
-    private TimeSpan _triesBothFrom;
     private TimeSpan _nextWantAt;
     private TimeSpan _nextHandOverAt;
     private TimeSpan _nextSweepAt;
@@ -114,9 +113,8 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
         if (damage is null) return;
         if (!hasCheckpoints) throw new StorageDamagedException($"{damage}. {PageAdvice.BelowThirdLevel}");
         if (raft.Membership.Level < FeatureLevel.Third) return;
-        bool triesBoth = now >= _triesBothFrom;
-        if (triesBoth || !options.AsksStateFirst) _repair.Ask(now);
-        if ((triesBoth || options.AsksStateFirst) && !raft.IsLeader) AskLeader(now);
+        _repair.Ask(now);
+        if (!raft.IsLeader) AskLeader(now);
     }
 
     /// <summary>Before the messages of a pass leave, and with them the lease.</summary>
@@ -131,7 +129,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
         _isDamageTold = damage is not null;
 
         // Damage that returns at once has not been mended.
-        if (damage is not null && now >= _damageEndedAt + (options.ElectionTimeoutMax * RepairTimeouts)) _triesBothFrom = now + (options.ElectionTimeoutMax * RepairTimeouts);
+        if (damage is not null && now >= _damageEndedAt + (options.ElectionTimeoutMax * RepairTimeouts)) _nextWantAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
         if (damage is null) _damageEndedAt = now;
         _repair.End();
         ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = store.Lost.FirstOrDefault()?.Key ?? default });

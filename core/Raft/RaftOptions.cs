@@ -52,9 +52,6 @@ public sealed record RaftOptions
     /// <summary>How long a new commit index may wait for the next append while writes follow each other closely; zero: it never waits.</summary>
     internal TimeSpan CommitNoticeDelay { get; init; }
 
-    /// <summary>A node with damaged pages asks for the whole state before it asks for single values. The simulator sets it, where a transfer would else be rare.</summary>
-    internal bool AsksStateFirst { get; init; }
-
     /// <summary>Of so many confirmation rounds a leader knows when they began; a power of two.</summary>
     internal int RoundsRemembered { get; init; } = 256;
 

@@ -23,7 +23,6 @@ internal static class PagesDraw
             Pages = new PagePlan(pageBytes, CacheBytes: random.Chance(0.5) ? 0 : 256 << (int)random.Next(6), InMemory: random.Chance(0.25) ? 0.3 : 0),
             OldLevel = random.Chance(0.6) ? FeatureLevel.Second : FeatureLevel.First,
             Faults = plan is { IsForming: false, Faults.Updates: Updates.None } ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults,
-            Node = plan.Node with { Raft = plan.Node.Raft with { AsksStateFirst = random.Chance(0.5) } },
         };
     }
 

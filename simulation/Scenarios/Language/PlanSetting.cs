@@ -97,7 +97,6 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("pending-reads", p => p.Node.PendingReadsMax, (p, n) => WithNode(p, p.Node with { PendingReadsMax = n })),
         Period("forward", p => p.Node.ForwardTimeout, (p, t) => WithNode(p, p.Node with { ForwardTimeout = t })),
         Count("apply", p => p.Node.ApplyEntriesMax, (p, n) => WithNode(p, p.Node with { ApplyEntriesMax = n })),
-        new("state-first", p => p.Node.Raft.AsksStateFirst ? "yes" : "no", (p, w) => WithRaft(p, p.Node.Raft with { AsksStateFirst = YesNo(w) })),
         new("snapshots", p => p.Node.Snapshots.IsEnabled ? "yes" : "no", (p, w) => WithSnapshots(p, p.Node.Snapshots with { IsEnabled = YesNo(w) })),
         Count("snapshot-entries", p => (int)p.Node.Snapshots.EntriesMax, (p, n) => WithSnapshots(p, p.Node.Snapshots with { EntriesMax = n })),
         new("snapshot-scaling", p => p.Node.Snapshots.ScalesWithState ? "yes" : "no", (p, w) => WithSnapshots(p, p.Node.Snapshots with { ScalesWithState = YesNo(w) })),
