@@ -51,7 +51,9 @@ public sealed class ContentsTests
         Assert.InRange(contents.Percentile(Quantity.Entries, 100), 2048, long.MaxValue);
         Assert.InRange(contents.Percentile(Quantity.EntryBytes, 100), 256 << 10, long.MaxValue);
         Assert.InRange(contents.Percentile(Quantity.TreeLevels, 95), 3, long.MaxValue);
-        Assert.All(Enum.GetValues<Quantity>(), quantity => Assert.NotEqual(0, contents.Percentile(quantity, 100)));
+
+        // Lost values come back singly long before a whole state does. The scenario lost-value-does-not-come-back has that transfer.
+        Assert.All(Enum.GetValues<Quantity>().Except([Quantity.MendedStates]), quantity => Assert.NotEqual(0, contents.Percentile(quantity, 100)));
     }
 
     private static (ulong Seed, RunScript Recording, RunResult Result) Run(int seed)
