@@ -9,6 +9,8 @@ internal sealed record MemoryBudget(long Bytes)
     /// <summary>The system caches the files too, and gives that memory back when it is needed.</summary>
     private const long CacheBytesMax = 32 << 20;
 
+    private const long CheckpointBurstBytesMax = 48 << 20;
+
     /// <summary>For keys, values and leases. With history it is under half of the budget, because a snapshot from the leader is built beside the old state.</summary>
     public long DataBytes { get; init; } = Bytes / Sixteenths * 6;
 
@@ -33,6 +35,13 @@ internal sealed record MemoryBudget(long Bytes)
 
     /// <summary>What may gather while a snapshot is written, or while history is too young to be compacted.</summary>
     public long BurstBytes => Bytes / Sixteenths * 2;
+
+    /// <summary>
+    /// What may gather during one save. A checkpoint writes what has gathered during the one before it. So under writers that outrun the disk each would be longer
+    /// than the last, and more room only delays the moment at which they wait.
+    /// </summary>
+    /// <param name="checkpointBytes">What the last checkpoint wrote beside its pages.</param>
+    public long BurstBytesOfSave(long checkpointBytes) => HasPages ? Math.Min(BurstBytes, Math.Max(CheckpointBurstBytesMax, 2 * checkpointBytes)) : BurstBytes;
 
     public long BytesOf(StoreSize size) => size.IndexBytes + (CountsValues ? size.ValueBytes : 0);
 }

@@ -43,10 +43,10 @@ public sealed partial class Node
     /// The snapshot that is being written holds on to the log and to all that was overwritten since, and that has used up the room for a burst. Until it is
     /// written a leader holds puts back.
     /// </summary>
-    internal bool IsOutgrown => _isSaving && _appliedBytes - _bytesInCapture > Memory.Budget?.BurstBytes;
+    internal bool IsOutgrown => _isSaving && _appliedBytes - _bytesInCapture > Memory.Budget?.BurstBytesOfSave(CheckpointBytes);
 
     /// <summary>A follower that the leader can do without goes on getting entries. It takes no more when they have used that room twice, or pile up behind a page.</summary>
-    internal bool PausesAppends => (_isSaving && (_appliedBytes - _bytesInCapture) / 2 > Memory.Budget?.BurstBytes)
+    internal bool PausesAppends => (_isSaving && (_appliedBytes - _bytesInCapture) / 2 > Memory.Budget?.BurstBytesOfSave(CheckpointBytes))
         || (WaitsForValues && _raft.Log.Bytes - _raft.LogBytesMax > Memory.Budget?.BurstBytes);
 
     /// <summary>Begins an empty state to build a snapshot's in. Any thread.</summary>
