@@ -25,6 +25,9 @@ public sealed class SnapshotWork(
     /// <summary>Whole snapshots that are kept where nothing else is said: the newest, and one to fall back on if that is damaged.</summary>
     public const int RetainCount = 2;
 
+    /// <summary>Short jobs may come without end, as from a peer that has lost many values. A leader whose other work waited for that would never lead again.</summary>
+    private const int ShortJobsInARowMax = 4;
+
     private readonly ScrubSchedule _scrub = new(scrub, now);
     private readonly Queue<SnapshotRequest> _requests = new();
     private readonly Queue<SnapshotRequest.Save> _captures = new();
@@ -45,6 +48,7 @@ public sealed class SnapshotWork(
     private SnapshotRestore? _finishing;
     private SnapshotId _lastReceived;
     private long _received;
+    private int _shortJobsInARow;
     private bool _isSavesTurn;
     private bool _isJobsTurn;
     private bool _isLongJobsTurn;
@@ -56,7 +60,9 @@ public sealed class SnapshotWork(
     internal bool IsHurried { get; private set; }
 
     /// <summary>There is a step to do.</summary>
-    public bool HasWork => HasSnapshotWork || _jobs.Count + _shortJobs.Count + _longJobs.Count > 0;
+    public bool HasWork => _shortJobs.Count > 0 || HasLongWork;
+
+    private bool HasLongWork => HasSnapshotWork || _jobs.Count + _longJobs.Count > 0;
 
     private bool HasSnapshotWork => IsSaving || _finishing is not null || _requests.Count > 0;
 
@@ -73,7 +79,8 @@ public sealed class SnapshotWork(
     /// <exception cref="IOException">The device failed: nothing that depends on it may go on.</exception>
     public SnapshotResult? Step()
     {
-        if (_shortJobs.Count > 0) return Step(_shortJobs);
+        if (_shortJobs.Count > 0 && (!HasLongWork || ++_shortJobsInARow <= ShortJobsInARowMax)) return Step(_shortJobs);
+        _shortJobsInARow = 0;
         _isLongJobsTurn = _longJobs.Count > 0 && (!_isLongJobsTurn || (!HasSnapshotWork && _jobs.Count == 0));
         if (_isLongJobsTurn) return Step(_longJobs);
         _isJobsTurn = _jobs.Count > 0 && (!_isJobsTurn || !HasSnapshotWork);

@@ -3,7 +3,7 @@ namespace DEngine.Core.Snapshots;
 /// <summary>Disk work for a paged store, which the loop hands over and gets back when it is done.</summary>
 internal abstract class StoreJob
 {
-    /// <summary>A job of one step goes before all other work, in the order in which it came. A long one takes turns with it.</summary>
+    /// <summary>Jobs of one step go before other work, a few at a time, in the order in which they came. A long one takes turns with it.</summary>
     public virtual bool IsLong => false;
 
     /// <returns>False: it is done.</returns>

@@ -52,6 +52,23 @@ public sealed partial class SnapshotStepTests : IDisposable
         Assert.Equal((false, 0), (_work.IsSaving, _machine.Held));
     }
 
+    /// <summary>A peer that has lost many values asks for them without end.</summary>
+    [Fact]
+    public void Short_jobs_that_never_run_out_hold_up_neither_a_save_nor_a_transfer()
+    {
+        _work.Add(Save());
+        _work.Add(new SnapshotRequest.Read(new NodeId(2), 1, Sent, 0, 0));
+        List<SnapshotResult?> results = [];
+        for (int step = 0; step < 100; step++)
+        {
+            _work.Add(new SnapshotRequest.ForStore(StoreJob.Of(static () => { })));
+            results.Add(_work.Step());
+        }
+
+        Assert.Single(results.OfType<SnapshotResult.Saved>());
+        Assert.Single(results.OfType<SnapshotResult.BytesRead>());
+    }
+
     [Fact]
     public void Each_step_of_a_save_says_whether_it_may_use_the_reserve()
     {
