@@ -105,7 +105,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     public StorePin Pin()
     {
         int retired = _files.RetiredCount;
-        return new StorePin(_files.Eras.Pin(), () => _files.RetiredCount - retired > PinnedPagesMax);
+        return new StorePin(_files.Eras.Pin().Dispose, () => _files.RetiredCount - retired > PinnedPagesMax);
     }
 
     public TResult ReadChanges<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read)

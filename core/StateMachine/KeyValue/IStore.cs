@@ -31,7 +31,7 @@ internal interface IStore
     TResult Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read);
 
     /// <summary>Until it is disposed of, once, the values of every state that is read from now on can be loaded after the read. Any thread.</summary>
-    /// <returns>Null: this store cannot promise that, or its records hold their values.</returns>
+    /// <returns>Null: its records hold their values.</returns>
     StorePin? Pin() => null;
 
     /// <summary><see cref="Read"/> for a caller that never looks at the trees, which spares the writer its copies.</summary>
@@ -39,14 +39,14 @@ internal interface IStore
 }
 
 /// <summary>See <see cref="IStore.Pin"/>.</summary>
-/// <param name="hold">Ends it.</param>
+/// <param name="release">Ends it.</param>
 /// <param name="isCostly">Any thread.</param>
-internal sealed class StorePin(IDisposable hold, Func<bool> isCostly) : IDisposable
+internal sealed class StorePin(Action release, Func<bool> isCostly) : IDisposable
 {
     /// <summary>It keeps so much that is dead on the disk that its holder should do without it.</summary>
     public bool IsCostly => isCostly();
 
-    public void Dispose() => hold.Dispose();
+    public void Dispose() => release();
 }
 
 /// <summary>A state machine that is a key-value store, or wraps one.</summary>

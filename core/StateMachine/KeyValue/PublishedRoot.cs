@@ -21,6 +21,9 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
 
     internal ChangeList Changes { get; init; }
 
+    /// <summary>The same object in all states up to the next restore. Null: nothing has been published yet.</summary>
+    internal DropWatchers? DropWatchers { get; init; }
+
     internal LeaseSet Leases { get; init; }
 
     internal StoreHeader Header { get; init; }

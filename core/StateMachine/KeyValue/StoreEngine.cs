@@ -107,6 +107,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         {
             Deleted = Keys.Deleted.Freeze(appliedIndex),
             Changes = Keys.Changes,
+            DropWatchers = Keys.DropWatchers,
             Leases = Leases.Freeze(),
             Header = _header,
             Digest = Digest,

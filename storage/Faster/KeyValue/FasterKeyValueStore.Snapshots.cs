@@ -29,7 +29,7 @@ public sealed partial class FasterKeyValueStore
 
         public override void Dispose()
         {
-            if (!_hasLeft) generations.Leave(generation);
+            if (!_hasLeft) generations.Leave(generation.Values);
             _hasLeft = true;
             base.Dispose();
         }

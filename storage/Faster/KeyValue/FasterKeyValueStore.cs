@@ -91,7 +91,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
         Generation generation = _generations.EnterCall();
         try
         {
-            record = TreeReader.Find(generation.Root.Tree, key) is { } found ? generation.Volume.Load(found) : null;
+            record = TreeReader.Find(generation.Root.Tree, key) is { } found ? generation.Values.Volume.Load(found) : null;
             return record is not null;
         }
         finally
@@ -126,6 +126,8 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
             _generations.LeaveCall(generation);
         }
     }
+
+    StorePin IStore.Pin() => _generations.Pin();
 
     /// <inheritdoc/>
     public ulong StateDigest => _engine.Digest;

@@ -2,13 +2,18 @@ using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Storage.Faster.KeyValue;
 
-/// <summary>
-/// One published state: the order of its keys, and where its values are. While it, or an older one, is being read, no value that it shows is removed.
-/// </summary>
-internal sealed class Generation(PublishedRoot root, ValueVolume volume)
+/// <summary>One published state: the order of its keys, and how long its values last.</summary>
+internal sealed record Generation(PublishedRoot Root, ValueLife Values)
 {
-    public PublishedRoot Root { get; } = root;
+    public Generation(PublishedRoot root, ValueVolume volume)
+        : this(root, new ValueLife(volume))
+    {
+    }
+}
 
+/// <summary>While one state, or an older one, is being read, no value that it shows is removed. It keeps no tree, so that a long read costs little memory.</summary>
+internal sealed class ValueLife(ValueVolume volume)
+{
     public ValueVolume Volume { get; } = volume;
 
     /// <summary>How many reads of it are under way; guarded by <see cref="Generations"/>.</summary>
@@ -26,9 +31,14 @@ internal sealed class Generations(Generation first)
 {
     private const int RemovalsAtOnceMax = 4096;
 
+    /// <summary>What a pin may keep: dead values in the files, and notes of values and states in memory.</summary>
+    private const long PinnedBytesMax = 512 << 20, PinnedNotesMax = 1 << 18;
+
     private readonly object _gate = new();
-    private readonly Queue<Generation> _live = new([first]);
+    private readonly Queue<ValueLife> _live = new([first.Values]);
     private Generation _newest = first;
+    private long _supersededBytes;
+    private long _notes;
     private int _calls;
     private bool _isClosed;
 
@@ -39,7 +49,7 @@ internal sealed class Generations(Generation first)
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(FasterKeyValueStore));
-            _newest.Readers++;
+            _newest.Values.Readers++;
             return _newest;
         }
     }
@@ -61,15 +71,25 @@ internal sealed class Generations(Generation first)
     {
         lock (_gate)
         {
-            generation.Readers--;
+            generation.Values.Readers--;
             if (--_calls == 0) Monitor.PulseAll(_gate);
         }
     }
 
     /// <summary>Any thread.</summary>
-    public void Leave(Generation generation)
+    public void Leave(ValueLife values)
     {
-        lock (_gate) generation.Readers--;
+        lock (_gate) values.Readers--;
+    }
+
+    /// <inheritdoc cref="IStore.Pin"/>
+    public StorePin Pin()
+    {
+        lock (_gate)
+        {
+            (ValueLife values, long bytes, long notes) = (Enter().Values, _supersededBytes, _notes);
+            return new StorePin(() => Leave(values), () => Volatile.Read(ref _supersededBytes) - bytes > PinnedBytesMax || Volatile.Read(ref _notes) - notes > PinnedNotesMax);
+        }
     }
 
     /// <summary>Makes a state the newest. The loop only.</summary>
@@ -77,11 +97,13 @@ internal sealed class Generations(Generation first)
     /// <param name="superseded">Values that the one before shows, and this one does not; taken over.</param>
     public void Publish(Generation next, List<StoredValue> superseded)
     {
+        long bytes = superseded.Sum(static value => (long)value.Length);
         lock (_gate)
         {
-            _newest.Superseded = superseded;
+            (_supersededBytes, _notes) = (_supersededBytes + bytes, _notes + 1 + superseded.Count);
+            _newest.Values.Superseded = superseded;
             _newest = next;
-            _live.Enqueue(next);
+            _live.Enqueue(next.Values);
         }
         Tidy();
     }
@@ -95,14 +117,14 @@ internal sealed class Generations(Generation first)
             _isClosed = true;
             while (_calls > 0) Monitor.Wait(_gate);
         }
-        foreach (ValueVolume volume in _live.Select(generation => generation.Volume).Distinct()) volume.Dispose();
+        foreach (ValueVolume volume in _live.Select(static values => values.Volume).Distinct()) volume.Dispose();
     }
 
     /// <summary>Removes values that no state with a reader shows; a few thousand at a time, so that the end of a long read does not hold up the loop.</summary>
     private void Tidy()
     {
         int removals = 0;
-        while (removals < RemovalsAtOnceMax && TryPeekUnread(out Generation? oldest, out bool isLastOfVolume))
+        while (removals < RemovalsAtOnceMax && TryPeekUnread(out ValueLife? oldest, out bool isLastOfVolume))
         {
             if (isLastOfVolume)
             {
@@ -121,13 +143,13 @@ internal sealed class Generations(Generation first)
         }
     }
 
-    private bool TryPeekUnread(out Generation oldest, out bool isLastOfVolume)
+    private bool TryPeekUnread(out ValueLife oldest, out bool isLastOfVolume)
     {
         lock (_gate)
         {
             oldest = _live.Peek();
             isLastOfVolume = _live.Count > 1 && _live.ElementAt(1).Volume != oldest.Volume;
-            return oldest != _newest && oldest.Readers == 0;
+            return oldest != _newest.Values && oldest.Readers == 0;
         }
     }
 }

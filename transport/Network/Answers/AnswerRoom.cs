@@ -67,13 +67,11 @@ internal sealed class AnswerRoom(long bytesMax)
         lock (_gate) _spare.SetTarget(part.Array);
     }
 
-    /// <summary>For <see cref="KeptItems"/>, which have as much again as the shares.</summary>
-    public bool TryKeep(long bytes)
-    {
-        if (Interlocked.Add(ref _keptBytes, bytes) <= bytesMax) return true;
-        Unkeep(bytes);
-        return false;
-    }
+    /// <summary>For <see cref="RescuedVersions"/>, which have as much again as the shares.</summary>
+    public bool TryRescue(long bytes) => TryKeep(bytes, bytesMax);
+
+    /// <summary>For <see cref="KeptItems"/>, out of the same room. Most of them are in the store anyway, so they leave a third to versions that are not.</summary>
+    public bool TryKeep(long bytes) => TryKeep(bytes, bytesMax / 3 * 2);
 
     public void Unkeep(long bytes) => Interlocked.Add(ref _keptBytes, -bytes);
 
@@ -112,6 +110,13 @@ internal sealed class AnswerRoom(long bytesMax)
         {
             _lineOfSlow.Release();
         }
+    }
+
+    private bool TryKeep(long bytes, long keptBytesMax)
+    {
+        if (Interlocked.Add(ref _keptBytes, bytes) <= keptBytesMax) return true;
+        Unkeep(bytes);
+        return false;
     }
 
     private Share? TryTake(long bytes, TimeSpan turn)

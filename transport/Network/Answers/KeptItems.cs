@@ -10,10 +10,10 @@ internal readonly record struct Item(KeyValueRecord Record, KeyValueRecord? Repl
 
 /// <summary>
 /// The versions of a part that is being sent, which no compaction takes while its client reads. They are given up when the client stops, or when they keep too many
-/// dead pages on the disk; the list then goes by history. Its list's thread, and a timer.
+/// dead pages on the disk; the list then goes by history and its <see cref="RescuedVersions"/>. Its list's thread, and a timer.
 /// </summary>
 /// <param name="room">Counts them.</param>
-/// <param name="pin">Taken before the state was; null: the store has none.</param>
+/// <param name="pin">Taken before the state was; null: the records hold their values.</param>
 internal sealed class KeptItems(AnswerRoom room, StorePin? pin) : IDisposable
 {
     /// <summary>An item with the objects of a version that was packed.</summary>
@@ -22,7 +22,9 @@ internal sealed class KeptItems(AnswerRoom room, StorePin? pin) : IDisposable
     /// <summary>Room is taken while the items are gathered, so much ahead.</summary>
     private const int StepBytes = 4 << 10;
 
-    private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30), TimeMax = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan TimeMax = TimeSpan.FromMinutes(10);
 
     private readonly Lock _gate = new();
     private readonly long _madeAt = TimeProvider.System.GetTimestamp();
@@ -36,15 +38,22 @@ internal sealed class KeptItems(AnswerRoom room, StorePin? pin) : IDisposable
     /// <summary>Before <see cref="Begin"/>. Null: they are too many.</summary>
     public List<Item>? Items => _items;
 
-    /// <summary>A value that lies on a disk costs no memory.</summary>
-    public void Add(IValueReader values, Item item)
+    /// <summary>A value that is pinned on a disk costs no memory.</summary>
+    public static long BytesOf(KeyValueRecord record, bool isPinned) => ItemBytes + record.KeyLength + (isPinned ? 0 : record.ValueLength);
+
+    /// <summary>A client that has gone may leave its list behind unfinished.</summary>
+    public static ITimer DisposeWhenIdle(IDisposable kept)
+    {
+        using AsyncFlowControl? flow = ExecutionContext.IsFlowSuppressed() ? null : ExecutionContext.SuppressFlow();
+        return TimeProvider.System.CreateTimer(static idle => ((IDisposable)idle!).Dispose(), kept, IdleTime, Timeout.InfiniteTimeSpan);
+    }
+
+    public void Add(Item item)
     {
         if (_items is null) return;
-        _bytes += BytesOf(item.Record) + (item.Replaced is { } replaced ? BytesOf(replaced) : 0);
-        if ((_pin is null && values is not MemoryValues) || !TryTakeRoom()) _items = null;
-        _items?.Add(item);
-
-        long BytesOf(KeyValueRecord record) => ItemBytes + record.KeyLength + (_pin is null ? record.ValueLength : 0);
+        _bytes += BytesOf(item.Record, _pin is not null) + (item.Replaced is { } replaced ? BytesOf(replaced, _pin is not null) : 0);
+        if (TryTakeRoom()) _items.Add(item);
+        else _items = null;
     }
 
     public void Clear() => (_items, _bytes) = ([], 0);
@@ -53,13 +62,7 @@ internal sealed class KeptItems(AnswerRoom room, StorePin? pin) : IDisposable
     public bool Begin(IValueReader values)
     {
         if (_items is not { Count: > 0 }) return false;
-        lock (_gate)
-        {
-            _values = values;
-            using AsyncFlowControl? flow = ExecutionContext.IsFlowSuppressed() ? null : ExecutionContext.SuppressFlow();
-            _timer = TimeProvider.System.CreateTimer(static kept => ((KeptItems)kept!).Dispose(), this, IdleTime, Timeout.InfiniteTimeSpan);
-        }
-
+        lock (_gate) (_values, _timer) = (values, DisposeWhenIdle(this));
         return true;
     }
 

@@ -1,6 +1,5 @@
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Service;
-using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Network.Answers;
 
@@ -14,9 +13,7 @@ internal sealed class KeyList(StoreService service, long revision, Func<int, IEn
     {
         foreach ((ReadOnlyMemory<byte> key, int next) in keysFrom(PassedPosition))
         {
-            PastRange range = new(root, KeyRange.Key(key), Revision, RangeQuery.WholeRevision);
-            if (range.Records(descending: false).FirstOrDefault() is { } record) yield return new Item(record, Position: next);
-            else if (range.IsCompacted) throw Overtaken(root);
+            if (Records(root, KeyRange.Key(key), descending: false).FirstOrDefault() is { } record) yield return new Item(record, Position: next);
         }
     }
 }

@@ -11,6 +11,8 @@ internal class RangeList(StoreService service, RangeQuery query) : StoredList(se
 {
     protected RangeQuery Query => query;
 
+    protected override int BeforeStep => query.BeforeStep;
+
     protected override bool HasValues => !query.Options.KeysOnly;
 
     protected override bool FillsCache => query.Keys.IsSingleKey;
@@ -23,15 +25,10 @@ internal class RangeList(StoreService service, RangeQuery query) : StoredList(se
         ? []
         : Passing(root, PassedKey is null ? query.Keys : query.Keys.Behind(PassedKey, query.Options.Descending)).Select(static record => new Item(record));
 
-    /// <summary>The records that pass the query's filters.</summary>
-    protected IEnumerable<KeyValueRecord> Passing(PublishedRoot root, KeyRange keys)
-    {
-        PastRange range = new(root, keys, Revision, query.BeforeStep);
-        foreach (KeyValueRecord record in range.Records(query.Options.Descending))
-        {
-            if (RangeReader.Passes(record, query.Options)) yield return record;
-        }
+    protected override bool IsAhead(KeyValueRecord record) =>
+        query.Keys.Contains(record.KeyBytes) && (PassedKey is not { } passed || record.KeyBytes.SequenceCompareTo(passed) < 0 == query.Options.Descending);
 
-        if (range.IsCompacted) throw Overtaken(root);
-    }
+    /// <summary>The records that pass the query's filters.</summary>
+    protected IEnumerable<KeyValueRecord> Passing(PublishedRoot root, KeyRange keys) =>
+        Records(root, keys, query.Options.Descending).Where(record => RangeReader.Passes(record, query.Options));
 }

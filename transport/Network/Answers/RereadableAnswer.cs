@@ -4,10 +4,10 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Network.Answers;
 
 /// <summary>An answer without its entries, and what it takes to read the same ones again. It keeps no buffer of its request.</summary>
-internal sealed class RereadableAnswer(StoreService service, AnswerRoom room, StoreAnswer answer, StoreQuery query)
+internal sealed class RereadableAnswer(StoreService service, AnswerRoom room, StoreAnswer answer, StoreQuery query) : IDisposable
 {
     private readonly StoreAnswer _outline = answer with { Pages = [.. answer.Pages.Select(static page => page with { Entries = [] })] };
-    private readonly Source[] _sources = [.. QueriesOf(query, answer).Zip(answer.Pages, SourceOf)];
+    private readonly Source[] _sources = [.. QueriesOf(query, answer).Zip(answer.Pages, (range, page) => SourceOf(service, room, range, page))];
 
     /// <summary>The entry of a get, as a page.</summary>
     public static RereadableAnswer Of(StoreService service, AnswerRoom room, KeyValueEntry entry) => new(
@@ -22,6 +22,8 @@ internal sealed class RereadableAnswer(StoreService service, AnswerRoom room, St
     /// <exception cref="IOException">A value cannot be read.</exception>
     public StoreAnswer Read() => _outline with { Pages = [.. _outline.Pages.Zip(_sources, (page, source) => page with { Entries = Read(source) })] };
 
+    public void Dispose() => Array.ForEach(_sources, static source => source.List.Release());
+
     private static IReadOnlyList<RangeQuery> QueriesOf(StoreQuery query, StoreAnswer answer) => query switch
     {
         StoreQuery.Ranges ranges => ranges.Queries,
@@ -29,24 +31,25 @@ internal sealed class RereadableAnswer(StoreService service, AnswerRoom room, St
         _ => [new RangeQuery(KeyRange.From(answer.Pages[0].Entries[0].Key), RangeOptions.Default)],
     };
 
-    private static Source SourceOf(RangeQuery query, RangeResult page)
+    private static Source SourceOf(StoreService service, AnswerRoom room, RangeQuery query, RangeResult page)
     {
         const int FactsBytesMax = 64;
+        byte[] lastKey = page.Entries.Count == 0 ? [] : page.Entries[^1].Key.ToArray();
         KeyRange keys = query.Keys.IsSingleKey ? KeyRange.Key(query.Keys.Start.ToArray()) : KeyRange.Between(query.Keys.Start.ToArray(), query.Keys.End.ToArray());
         RangeQuery own = new(keys, query.Options with { Revision = page.Revision }) { BeforeStep = query.Options.Revision == 0 ? RangeQuery.WholeRevision : query.BeforeStep };
-        return new Source(
-            own, page.Entries.Count, page.Entries.Count == 0 ? [] : page.Entries[^1].Key.ToArray(),
-            FactsBytesMax + page.Entries.Sum(static entry => (long)FactsBytesMax + entry.Key.Length + entry.Value.Length));
+        RangeList list = RangeList.Of(service, own, room, CancellationToken.None);
+        if (page.Entries.Count > 0) list.Rescue(room);
+        return new Source(list, page.Entries.Count, lastKey, FactsBytesMax + page.Entries.Sum(static entry => (long)FactsBytesMax + entry.Key.Length + entry.Value.Length));
     }
 
-    private List<KeyValueEntry> Read(Source source)
+    private static List<KeyValueEntry> Read(Source source)
     {
         if (source.Count == 0) return [];
-        RangeList list = RangeList.Of(service, source.Query, room, CancellationToken.None);
+        RangeList list = source.List;
         List<KeyEvent> items = new(source.Count);
         _ = list.Peek(static _ => 0, source.Count, long.MaxValue, items);
         return list.PeekedKey.SequenceEqual(source.LastKey) ? items.ConvertAll(static item => item.Entry) : throw list.Overtaken();
     }
 
-    private readonly record struct Source(RangeQuery Query, int Count, byte[] LastKey, long BytesMax);
+    private readonly record struct Source(RangeList List, int Count, byte[] LastKey, long BytesMax);
 }

@@ -19,6 +19,8 @@ internal sealed class SortedRangeList(StoreService service, RangeQuery query, An
     /// <summary>Of the item before the window.</summary>
     private int _windowPosition;
 
+    protected override bool IsAhead(KeyValueRecord record) => Query.Keys.Contains(record.KeyBytes);
+
     protected override IEnumerable<Item>? UnorderedItems(PublishedRoot root) =>
         PassedKey is null ? Passing(root, Query.Keys).Select(static record => new Item(record)) : null;
 

@@ -1,5 +1,6 @@
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Service;
+using DEngine.Protocol.KeyValue;
 using DEngine.Store;
 
 namespace DEngine.Network.Answers;
@@ -13,11 +14,11 @@ internal readonly record struct ListPart(long Count, long Bytes, bool More, byte
 
 /// <summary>
 /// The entries or events of a long answer, which stay in the store until they are sent. Between two calls it holds a position and, if there is room, its
-/// <see cref="KeptItems"/>. It checks no rights: its caller has been answered for the same keys and revision. One thread at a time, off the loop.
+/// <see cref="KeptItems"/> and <see cref="RescuedVersions"/>. It checks no rights: its caller has been answered for the same keys and revision. One thread at a time, off the loop.
 /// </summary>
 /// <remarks>
-/// <see cref="Measure"/> needs the revision. <see cref="Peek"/> goes on after its compaction, which can only hide items that are not kept, and whose keys have
-/// changed. So a part is complete if it has the count and the last key that were measured.
+/// <see cref="Measure"/> needs the revision. <see cref="Peek"/> goes on after its compaction, which can only hide items that are neither kept nor
+/// rescued. So a part is complete if it has the count and the last key that were measured.
 /// </remarks>
 internal abstract class StoredList(StoreService service, long revision)
 {
@@ -25,6 +26,11 @@ internal abstract class StoredList(StoreService service, long revision)
 
     /// <summary>With the number of items that were passed before them, and behind them.</summary>
     private (KeptItems Items, long First, long End)? _kept;
+
+    private RescuedVersions? _rescued;
+
+    /// <summary>The number of items behind which nothing needs a rescue.</summary>
+    private long? _rescuedEnd;
 
     /// <summary>Of the last item that was peeked at.</summary>
     public ReadOnlySpan<byte> PeekedKey => _peeked.Key;
@@ -41,6 +47,9 @@ internal abstract class StoredList(StoreService service, long revision)
     protected int PassedPosition { get; private set; }
 
     protected long PassedCount { get; private set; }
+
+    /// <inheritdoc cref="RangeQuery.BeforeStep"/>
+    protected virtual int BeforeStep => RangeQuery.WholeRevision;
 
     protected virtual bool HasValues => true;
 
@@ -59,24 +68,37 @@ internal abstract class StoredList(StoreService service, long revision)
     public ListPart Measure(Func<ItemOutline, long> bytesOf, AnswerRoom? keeper, long countMax = long.MaxValue, long bytesMax = long.MaxValue)
     {
         if (TryReadKept((values, items) => Sum(values, items, bytesOf, kept: null, countMax, bytesMax)) is { } ofKept) return ofKept;
+        if (keeper is not null) Rescue(keeper);
         KeptItems? kept = keeper is null ? null : new KeptItems(keeper, Guarded(static store => store.Pin()));
         try
         {
-            return Read(root =>
+            ListPart measured = Read(root =>
             {
                 if (!root.Header.HasHistory) throw StoreErrors.UpgradeRequired();
-                if (revision < root.Header.CompactRevision && !IsOneVersion) throw Overtaken(root);
+                if (revision < root.Header.CompactRevision && !IsOneVersion && _rescued?.Complete(root) != true) throw Overtaken(root);
                 ListPart part = SumUnordered(root, bytesOf, kept, countMax, bytesMax) ?? Sum(root.Values, Items(root), bytesOf, kept, countMax, bytesMax);
                 if (IsOneVersion && part.Count == 0) throw Overtaken(root);
                 if (kept?.Begin(root.Values) != true) return part;
                 (_kept, kept) = ((kept, PassedCount, PassedCount + part.Count), null);
                 return part;
             });
+            _rescuedEnd ??= _rescued is null || measured.Count == 0 ? null : PassedCount + measured.Count;
+            return measured;
         }
         finally
         {
             kept?.Dispose();
+            if (_rescuedEnd is null) EndRescue();
         }
+    }
+
+    /// <summary>From now on it saves what compactions take, up to the end of the first part that is measured, or until <see cref="Release"/>.</summary>
+    public void Rescue(AnswerRoom room)
+    {
+        if (_rescued is not null || !NeedsTrees) return;
+        _rescued = Guarded(store => store.ReadChanges(0, static (root, _) => root.DropWatchers) is { } watchers
+            ? new RescuedVersions(store, watchers, room, (revision, BeforeStep), IsAhead)
+            : null);
     }
 
     /// <summary>Reads as many of the next items as fit, of which there must be one or more. It stays where it is.</summary>
@@ -111,14 +133,15 @@ internal abstract class StoredList(StoreService service, long revision)
     public void Pass()
     {
         (PassedKey, PassedPosition, PassedCount) = _peeked;
-        if (PassedCount >= _kept?.End) Release();
+        if (PassedCount >= _kept?.End) Unkeep();
+        if (PassedCount >= _rescuedEnd) EndRescue();
     }
 
-    /// <summary>Gives up the items that are kept.</summary>
+    /// <summary>Gives up what is kept and rescued.</summary>
     public void Release()
     {
-        _kept?.Items.Dispose();
-        _kept = null;
+        Unkeep();
+        EndRescue();
     }
 
     /// <summary>For a caller that has found another item than it expected.</summary>
@@ -128,6 +151,24 @@ internal abstract class StoredList(StoreService service, long revision)
 
     /// <summary>The items that have not been passed, in their order.</summary>
     protected abstract IEnumerable<Item> Items(PublishedRoot root);
+
+    /// <summary>False: this key is none of the items that have not been passed. Any thread.</summary>
+    protected virtual bool IsAhead(KeyValueRecord record) => true;
+
+    /// <summary>The records of a range at the list's revision.</summary>
+    /// <exception cref="RevisionCompactedException">One of them is gone.</exception>
+    protected IEnumerable<KeyValueRecord> Records(PublishedRoot root, KeyRange keys, bool descending)
+    {
+        RescuedVersions? rescued = _rescued;
+        return rescued?.Merge(root, OfHistory(), keys, descending) ?? OfHistory();
+
+        IEnumerable<KeyValueRecord> OfHistory()
+        {
+            PastRange range = new(root, keys, revision, BeforeStep) { FindCompacted = rescued is null ? null : later => rescued.Find(root, later) };
+            foreach (KeyValueRecord record in range.Records(descending)) yield return record;
+            if (range.IsCompacted) throw Overtaken(root);
+        }
+    }
 
     /// <summary>The same items in an order that costs less; null: there is none.</summary>
     protected virtual IEnumerable<Item>? UnorderedItems(PublishedRoot root) => null;
@@ -165,10 +206,22 @@ internal abstract class StoredList(StoreService service, long revision)
             long next = bytesOf(OutlineOf(values, item));
             if (count == countMax || (count > 0 && bytes + next > bytesMax)) return new ListPart(count, bytes, More: true, last.Record.KeyBytes.ToArray());
             (count, bytes, last) = (count + 1, bytes + next, item);
-            kept?.Add(values, item);
+            kept?.Add(item);
         }
 
         return new ListPart(count, bytes, More: false, LastKey: null);
+    }
+
+    private void Unkeep()
+    {
+        _kept?.Items.Dispose();
+        _kept = null;
+    }
+
+    private void EndRescue()
+    {
+        _rescued?.Dispose();
+        (_rescued, _rescuedEnd) = (null, null);
     }
 
     private T? TryReadKept<T>(Func<IValueReader, IEnumerable<Item>, T> read)
@@ -181,7 +234,8 @@ internal abstract class StoredList(StoreService service, long revision)
     {
         try
         {
-            return use(service.Store ?? throw RequestErrors.NoStore());
+            IStore store = service.Store ?? throw RequestErrors.NoStore();
+            return _rescued is null ? use(store) : _rescued.Guard(() => use(store));
         }
         catch (ObjectDisposedException)
         {

@@ -7,7 +7,8 @@ namespace DEngine.Network.Clients;
 /// <summary>A frame for which the memory of native clients has no room. It is sent piece by piece, and made again from the store if its client is slow.</summary>
 /// <param name="payloadBytes">About.</param>
 /// <param name="write">Adds the frame, with the same bytes each time.</param>
-internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write)
+/// <param name="source">Is disposed of when the frame has been sent, or cannot be.</param>
+internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, IDisposable? source = null)
 {
     /// <summary>What the reply of a transaction and the frame's own fields may take.</summary>
     private const int FramingBytes = 8 << 10;
@@ -32,6 +33,10 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write)
         catch (DEngineException error)
         {
             throw new IOException("A long answer cannot be read again.", error);
+        }
+        finally
+        {
+            source?.Dispose();
         }
     }
 }

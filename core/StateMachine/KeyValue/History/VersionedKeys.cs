@@ -24,6 +24,8 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
 
     public ChangeList Changes => _changes;
 
+    public DropWatchers DropWatchers { get; } = new();
+
     /// <summary>False below feature level 0.2: a change lets go of what it replaces.</summary>
     public bool KeepsHistory { get; set; }
 
@@ -109,12 +111,14 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     /// <returns>How many it has dropped.</returns>
     public int DropBelow(long revision, int changesMax)
     {
-        int count = 0;
-        for (long last = 0; count < _changes.Count; count++)
+        int count = _changes.PositionOf(revision);
+        if (count > changesMax) count = _changes.PositionOf(_changes[changesMax - 1].Revision + 1);
+        if (count > 0) DropWatchers.Announce(_changes, count);
+        long last = 0;
+        for (int position = 0; position < count; position++)
         {
-            _changes.PrefetchAfter(count, static change => change.Replaced);
-            Change change = _changes[count];
-            if (change.Revision != last && (change.Revision >= revision || count >= changesMax)) break;
+            _changes.PrefetchAfter(position, static change => change.Replaced);
+            Change change = _changes[position];
             if (change.Revision != last) HistoryRevisions--;
             last = change.Revision;
             Drop(change);

@@ -11,6 +11,13 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
     /// <summary>A compaction has overtaken the read, so what it has found is incomplete.</summary>
     public bool IsCompacted { get; private set; }
 
+    /// <summary>Given a later record of a key whose past is compacted, it finds the version elsewhere. Null: there was none; <see cref="KeyValueRecord.Compacted"/>: unknown.</summary>
+    public Func<KeyValueRecord, KeyValueRecord?>? FindCompacted { get; init; }
+
+    /// <summary>Whether a record was written after the moment that a read shows.</summary>
+    public static bool IsLater(KeyValueRecord record, long revision, int beforeStep) =>
+        record.ModifyRevision > revision || (record.ModifyRevision == revision && record.Step >= beforeStep);
+
     public IEnumerable<KeyValueRecord> Records(bool descending)
     {
         using IEnumerator<KeyValueRecord> live = TreeReader.Range(root.Tree, keys, descending).GetEnumerator();
@@ -27,12 +34,11 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
 
     private static int Compare(KeyValueRecord left, KeyValueRecord right) => left.KeyBytes.SequenceCompareTo(right.KeyBytes);
 
-    private bool IsLater(KeyValueRecord record) => record.ModifyRevision > revision || (record.ModifyRevision == revision && record.Step >= beforeStep);
-
     private KeyValueRecord? VersionOf(KeyValueRecord newest)
     {
         KeyValueRecord? record = newest;
-        while (record is not null && IsLater(record)) record = record.Previous;
+        while (record is not null && IsLater(record, revision, beforeStep)) record = record.Previous;
+        if (record == KeyValueRecord.Compacted && FindCompacted is not null) record = FindCompacted(newest);
         IsCompacted |= record == KeyValueRecord.Compacted;
         return record is { IsTombstone: false } ? record : null;
     }

@@ -1,0 +1,102 @@
+using DEngine.Configuration;
+using DEngine.Etcd.Rpc;
+using DEngine.Server.Tests.Etcd.Services;
+using Grpc.Core;
+using static DEngine.Server.Tests.Etcd.Services.GrpcNode;
+using SortOrder = DEngine.Etcd.Rpc.RangeRequest.Types.SortOrder;
+using SortTarget = DEngine.Etcd.Rpc.RangeRequest.Types.SortTarget;
+
+namespace DEngine.Server.Tests.Etcd.Limits;
+
+/// <summary>Keys change and history is compacted while an answer is on its way, which has more entries than the node has room to keep.</summary>
+public sealed class OvertakenAnswerTests : IAsyncLifetime
+{
+    private const int Keys = 40_000;
+
+    private readonly Random _random = new(52);
+    private GrpcNode? _node;
+
+    private IKeyValueClient Client => _node!.Engine.Client;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _node?.DisposeAsync() ?? Task.CompletedTask;
+
+    [Theory]
+    [InlineData(StateMachineKind.Paged, SortOrder.None, SortTarget.Key)]
+    [InlineData(StateMachineKind.Paged, SortOrder.Descend, SortTarget.Key)]
+    [InlineData(StateMachineKind.Paged, SortOrder.Descend, SortTarget.Mod)]
+    [InlineData(StateMachineKind.Memory, SortOrder.None, SortTarget.Key)]
+    [InlineData(StateMachineKind.Faster, SortOrder.None, SortTarget.Key)]
+    internal async Task A_range_shows_the_revision_that_it_began_with(StateMachineKind store, SortOrder order, SortTarget target)
+    {
+        GrpcNode node = await StartAsync(store);
+        RangeRequest range = Prefix("many/");
+        (range.SortOrder, range.SortTarget, range.Limit) = (order, target, Keys - 10);
+        RangeResponse before = await node.Keys.RangeAsync(range, deadline: Deadline);
+        using AsyncServerStreamingCall<RangeResponse> reader = BeginRange(node.Channel, range);
+        await reader.ResponseHeadersAsync;
+
+        for (int round = 0; round < 5; round++) await ChangeAndCompactAsync();
+
+        Assert.Equal(before, await NextAsync(reader.ResponseStream));
+    }
+
+    [Theory]
+    [InlineData(StateMachineKind.Paged)]
+    [InlineData(StateMachineKind.Faster)]
+    public async Task So_does_a_stream_that_is_read_beside_the_writer(StateMachineKind store)
+    {
+        GrpcNode node = await StartAsync(store);
+        RangeResponse before = await node.Keys.RangeAsync(Prefix("many/"), deadline: Deadline);
+        using AsyncServerStreamingCall<RangeStreamResponse> call = node.Keys.RangeStream(Prefix("many/"), deadline: Deadline);
+
+        (RangeResponse merged, Task changes) = (new(), Task.CompletedTask);
+        await foreach (RangeStreamResponse chunk in call.ResponseStream.ReadAllAsync())
+        {
+            merged.MergeFrom(chunk.RangeResponse);
+            await changes;
+            changes = ChangeAndCompactAsync();
+        }
+
+        await changes;
+        Assert.Equal(before, merged);
+    }
+
+    [Fact]
+    public async Task An_answer_that_has_lost_more_than_there_is_room_for_fails_and_is_not_shortened()
+    {
+        GrpcNode node = await StartAsync(StateMachineKind.Memory);
+        using AsyncServerStreamingCall<RangeResponse> reader = BeginRange(node.Channel, Prefix("many/"));
+        await reader.ResponseHeadersAsync;
+
+        await Client.DeleteRangeAsync(KeyRange.Prefix("many/"));
+        await Client.CompactAsync(await node.PutAsync("last", "1"));
+        await node.PutAsync("last", "2");
+
+        await Assert.ThrowsAsync<RpcException>(() => reader.ResponseStream.MoveNext(CancellationToken.None));
+    }
+
+    private static string KeyOf(int number) => $"many/{number:D5}";
+
+    private async Task<GrpcNode> StartAsync(StateMachineKind store)
+    {
+        _node = new() { Configure = options => (options.Backpressure.MaxPendingWriteBytes, options.Storage.StateMachine) = (1 << 20, store) };
+        await _node.InitializeAsync();
+        foreach (int[] numbers in Enumerable.Range(0, Keys).Chunk(100))
+            await Client.CommitAsync(Txn.Do([.. numbers.Select(static number => Txn.Put(KeyOf(number), $"{number}".PadRight(400, 'v')))]));
+        return _node;
+    }
+
+    /// <summary>The same few keys again and again, so that one is replaced, deleted and made anew in every order.</summary>
+    private async Task ChangeAndCompactAsync()
+    {
+        for (int step = 0; step < 4; step++)
+        {
+            IEnumerable<string> keys = Enumerable.Range(0, 100).Select(_ => KeyOf(_random.Next(200) * (Keys / 200)) + (_random.Next(5) == 0 ? "new" : "")).Distinct();
+            await Client.CommitAsync(Txn.Do([.. keys.Select(key => _random.Next(2) == 0 ? Txn.Delete(key) : Txn.Put(key, "changed"))]));
+        }
+
+        await Client.CompactAsync(await Client.PutAsync("last", "1"));
+    }
+}
