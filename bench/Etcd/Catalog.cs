@@ -123,7 +123,7 @@ internal static class Catalog
 
     public static bool NeedsEtcd(string name) => IsEtcds(name) || Loads.Any(load => load.Name == name && load.Operation == Operation.Paced);
 
-    /// <summary>The case that a filter names, or else those whose names have all its words, and those that they are compared with. "put-100" does not select put-1000.</summary>
+    /// <summary>The case that a filter names, or else those whose names have all its words, and those of ours and etcd's that they are compared with. "put-100" does not select put-1000.</summary>
     /// <exception cref="ArgumentException">A filter selects nothing.</exception>
     public static IReadOnlySet<string> Select(IEnumerable<string> filters)
     {
@@ -135,12 +135,14 @@ internal static class Catalog
             selected.UnionWith(matches);
         }
 
-        selected.UnionWith([.. Ratios.Where(ratio => selected.Contains(ratio.Ours)).Select(ratio => ratio.Theirs).OfType<string>()]);
+        selected.UnionWith([.. Ratios.Where(ratio => selected.Contains(ratio.Ours)).Select(ratio => ratio.Theirs).OfType<string>().Where(static name => !IsDotNexts(name))]);
         if (selected.Contains("etcd-paced")) selected.Add(PaceSetter);
         return selected;
     }
 
     private static bool IsEtcds(string name) => name.StartsWith("etcd", StringComparison.Ordinal);
+
+    private static bool IsDotNexts(string name) => name.StartsWith("dotnext", StringComparison.Ordinal);
 
     private static LoadCase[] Puts(Api api) => [new(api, Operation.Put, 1), new(api, Operation.Put, 100), new(api, Operation.Put, 1000)];
 

@@ -21,7 +21,15 @@ internal static class DotNextNode
     /// <param name="members">The addresses of all.</param>
     public static int Serve(string directory, string own, string[] members)
     {
-        var configuration = new RaftCluster.TcpConfiguration(IPEndPoint.Parse(own)) { ColdStart = false, LowerElectionTimeout = 500, UpperElectionTimeout = 1000, ConfigurationStorage = null };
+        // Its leader cannot name a successor, so the first node is quicker to campaign.
+        int timeout = own == members[0] ? 500 : 1500;
+        var configuration = new RaftCluster.TcpConfiguration(IPEndPoint.Parse(own))
+        {
+            ColdStart = false,
+            LowerElectionTimeout = timeout,
+            UpperElectionTimeout = timeout + 500,
+            ConfigurationStorage = null,
+        };
         InMemoryClusterConfigurationStorage<EndPoint>.Builder initial = ((InMemoryClusterConfigurationStorage<EndPoint>)configuration.ConfigurationStorage!).CreateInitialConfigurationBuilder();
         foreach (string member in members) initial.Add(IPEndPoint.Parse(member));
         initial.Build();
