@@ -37,7 +37,7 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
     {
         _connection = connection;
         (LocalEndPoint, RemoteEndPoint) = (connection.Socket.LocalEndPoint, connection.Socket.RemoteEndPoint);
-        Transport = new Duplex(_input.Reader, _output.Writer);
+        Transport = new DuplexPipe(_input.Reader, _output.Writer);
         ConnectionClosed = _closed.Token;
         ClientCertificate = connection.Certificate;
         Features.Set<ITlsConnectionFeature>(this);
@@ -138,6 +138,4 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
 
         ArrayPool<byte>.Shared.Return(record);
     }
-
-    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

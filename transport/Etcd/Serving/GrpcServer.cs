@@ -46,7 +46,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         options.Listen(IPAddress.None, 0, listen =>
         {
             listen.Protocols = HttpProtocols.Http2;
-            listen.Use(next => _http2 = LingeringClose.Around(next));
+            listen.Use(next => _http2 = LingeringClose.Around(GatheredAnswers.Around(next)));
         });
         _kestrel = new KestrelServer(Options.Create(options), new NoListener(), node.Loggers);
     }

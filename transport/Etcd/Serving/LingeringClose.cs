@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using DEngine.Connection;
+using DEngine.Server.Http;
 using Microsoft.AspNetCore.Connections;
 
 namespace DEngine.Etcd.Serving;
@@ -15,7 +16,7 @@ internal static class LingeringClose
     public static ConnectionDelegate Around(ConnectionDelegate http2) => async connection =>
     {
         IDuplexPipe transport = connection.Transport;
-        connection.Transport = new Duplex(new OpenReader(transport.Input), transport.Output);
+        connection.Transport = new DuplexPipe(new OpenReader(transport.Input), transport.Output);
         await http2(connection).ConfigureAwait(false);
         connection.Transport = transport;
         await DiscardAsync(transport.Input).ConfigureAwait(false);
@@ -37,8 +38,6 @@ internal static class LingeringClose
             // Kestrel leaves the read unfinished with which it has seen the client close.
         }
     }
-
-    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     /// <summary>Its end is not that of the connection's input.</summary>
     private sealed class OpenReader(PipeReader input) : PipeReader
