@@ -65,8 +65,9 @@ internal sealed class MetricsCollector : IDisposable
 
     private void Record(object? state, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
-        (MetricFamily family, KeyValuePair<string, object?>[] meterTags) = (Source)state!;
-        string labels = PrometheusText.Labels([.. meterTags, .. tags]);
+        var source = (Source)state!;
+        MetricFamily family = source.Family;
+        string labels = tags.IsEmpty ? source.MeterLabels : PrometheusText.Labels([.. source.MeterTags, .. tags]);
         lock (_lock)
         {
             if (!family.Series.TryGetValue(labels, out MetricSeries? series))
@@ -81,5 +82,8 @@ internal sealed class MetricsCollector : IDisposable
     }
 
     /// <summary>Where an instrument's measurements go, and what its meter says of all of them: the node.</summary>
-    private sealed record Source(MetricFamily Family, KeyValuePair<string, object?>[] MeterTags);
+    private sealed record Source(MetricFamily Family, KeyValuePair<string, object?>[] MeterTags)
+    {
+        public string MeterLabels { get; } = PrometheusText.Labels([.. MeterTags]);
+    }
 }
