@@ -138,7 +138,7 @@ internal sealed class PageVolume : IValueStore
     public bool TryWriteNext()
     {
         if (_unwritten.Peek(PageBytes) is not [_, ..] versions) return false;
-        Page page = _files.Writer.Write(_files.NextNumber(), versions.Count, versions.Select(Verified));
+        Page page = _files.Writer.Write(_files.NextNumber(), versions.Count, Verified(versions));
         Append(page);
         _unwritten.OnWritten(page);
         foreach ((KeyValueRecord record, ulong digest) in versions)
@@ -192,8 +192,17 @@ internal sealed class PageVolume : IValueStore
 #pragma warning restore RS0030
 
     /// <summary>Every new version passes by, so this is where memory that has changed by itself is found out.</summary>
-    private static (KeyValueRecord Record, ulong Digest) Verified((KeyValueRecord Record, ulong Digest) version) =>
-        version.Record.Digest() is var found && found == version.Digest ? version : throw StateDivergedException.InMemory(version.Digest, found);
+    private static IEnumerable<(KeyValueRecord Record, ulong Digest)> Verified(List<(KeyValueRecord Record, ulong Digest)> versions)
+    {
+        const int BytesAhead = 4, FieldsAhead = 2 * BytesAhead;
+        for (int at = 0; at < versions.Count; at++)
+        {
+            if (at + FieldsAhead < versions.Count) KeyValueRecord.PrefetchFields(versions[at + FieldsAhead].Record);
+            if (at + BytesAhead < versions.Count) versions[at + BytesAhead].Record.PrefetchBytes();
+            (KeyValueRecord record, ulong digest) = versions[at];
+            yield return record.Digest() is var found && found == digest ? versions[at] : throw StateDivergedException.InMemory(digest, found);
+        }
+    }
 
     private KeyValueRecord? InMemory(KeyValueRecord record) => record.TryCopy() ?? FindCached(record)?.TryCopy();
 

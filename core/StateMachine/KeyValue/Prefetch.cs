@@ -23,6 +23,9 @@ internal static class Prefetch
     public static void Array(byte[] array, int length) => Object(array, Math.Min(length, RunBytesMax) + LineBytes);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static unsafe void Element<T>(ref T element) => Lines((nint)Unsafe.AsPointer(ref element), bytes: 1);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static unsafe void Lines(nint address, int bytes)
     {
         if (!Sse.IsSupported) return;

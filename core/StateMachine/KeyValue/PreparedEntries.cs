@@ -9,12 +9,12 @@ internal struct PreparedEntries(RaftLog log, long first, long last)
 
     /// <summary>Before an entry is applied. Brings into the cache what it and the next ones will change.</summary>
     /// <returns>The entry's payload, which never changes, so that a record may point into it; empty: the entry was not prepared.</returns>
-    public ReadOnlyMemory<byte> OnEntry(long index, TreeNode root)
+    public ReadOnlyMemory<byte> OnEntry(long index, KeyValueTree keys)
     {
         if (index > last) return default;
         if (index > _prefetchedIndex)
         {
-            PathPrefetch.Run(root, log, index, last);
+            PathPrefetch.Run(keys.Root, keys.Hints, log, index, last);
             _prefetchedIndex = index + PathPrefetch.EntriesMax - 1;
         }
 

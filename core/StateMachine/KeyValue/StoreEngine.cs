@@ -79,7 +79,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         ArgumentNullException.ThrowIfNull(reply);
         Invariant.Holds(context.Index > _lastApplied, "commands reach the store in order of index", context.Index, _lastApplied);
         _lastApplied = context.Index;
-        _payload = _prepared.OnEntry(context.Index, Keys.Live.Root);
+        _payload = _prepared.OnEntry(context.Index, Keys.Live);
 
         bool isSimple = KeyValueCommand.TryRead(command, out KeyValueCommand simple);
         StoreCommand? read = isSimple || !_header.HasHistory ? null : Held.CommandAt(context.Index) ?? StoreCommand.TryRead(command);

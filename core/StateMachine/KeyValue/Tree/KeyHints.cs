@@ -50,6 +50,8 @@ internal sealed class KeyHints
 
     public void Set(KeyValueRecord record) => Set(HashOf(record.KeyBytes), record);
 
+    public void PrefetchSlot(ReadOnlySpan<byte> key) => Prefetch.Element(ref SlotsOf(HashOf(key))[0]);
+
     public void Remove(ReadOnlySpan<byte> key)
     {
         uint hash = HashOf(key);

@@ -30,6 +30,8 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
     /// <summary>Its views find single keys through <see cref="KeyHints"/>.</summary>
     internal bool HasHints { get; init; }
 
+    internal KeyHints? Hints => _hints;
+
     internal TreeNode Root { get; private set; } = KeyValueTree.Empty;
 
     internal long Count { get; private set; }
