@@ -6,6 +6,9 @@ internal interface IInbox
     /// <summary>Whether nothing waits at this moment.</summary>
     bool IsEmpty { get; }
 
+    /// <summary>False: a ticket of the disk wakes no one, and is taken with whatever comes next. The loop sets it before it takes.</summary>
+    bool WakesForDisk { get; set; }
+
     /// <summary>Takes an item unless the inbox is full or closed. What is short, like a heartbeat, needs a place only.</summary>
     PostResult TryPost(in InboxItem item);
 

@@ -123,6 +123,7 @@ internal sealed class LoopBody : IPassPort, IStopView
         TimeSpan now = _host.Now;
         TimeSpan wait = Waits.Round(_node.NextDeadline - now, WaitMax);
         PassDueAt = now + wait;
+        _inbox.WakesForDisk = _node.HeldPromises > 0 || _node.Raft.AwaitsDisk;
         _arrivals = _inbox.Take(_items, wait);
     }
 

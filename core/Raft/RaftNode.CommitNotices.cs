@@ -17,7 +17,7 @@ public sealed partial class RaftNode
         bool isAnyWaiting = false;
         foreach (PeerProgress peer in Peers)
         {
-            if (CommitFor(peer) <= peer.CommitSent) continue;
+            if (CommitFor(peer) <= peer.CommitSent || peer.Appends.IsHeld) continue;
 
             // A leader may step down with the commit of a change of the members.
             if (mayWait && _now >= peer.HasClientsUntil && peer.CommitSent >= MembershipIndex) isAnyWaiting = true;

@@ -1,4 +1,5 @@
 using DEngine.Core.Persistence;
+using DEngine.Core.Replication;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Raft;
@@ -8,6 +9,7 @@ public sealed partial class RaftNode
 {
     private readonly PersistTickets _tickets;
     private readonly DiskPace _pace;
+    private readonly AckLag _diskLag = new();
 
     /// <summary>When the disk had room again: until then it could not do what waits for it.</summary>
     private TimeSpan _roomSince = TimeSpan.MinValue;
@@ -35,6 +37,9 @@ public sealed partial class RaftNode
     /// <summary>The latest ticket that has come back; everything up to <see cref="LastTicket"/> is durable when they are equal.</summary>
     public long DurableTicket => _tickets.Durable;
 
+    /// <summary>False: this node leads, and commits nothing more before a follower answers, whatever its own disk says.</summary>
+    internal bool AwaitsDisk => !IsLeader || IsRecovering || Membership.HasWitness || _progress.MatchedByQuorum(Membership, own: Log.LastIndex) > CommitIndex;
+
     /// <summary>When the disk was given what it has not done yet; null when it has done everything, or only has no room.</summary>
     private TimeSpan? DiskBusySince => IsStorageFull || _tickets.PendingSince is not { } since ? null : since > _roomSince ? since : _roomSince;
 
@@ -45,6 +50,7 @@ public sealed partial class RaftNode
         Invariant.Holds(!batch.IsEmpty, "an empty batch needs no ticket");
         batch.Ticket = _tickets.Seal(Log.LastIndex, HardState, _now);
         batch.Committed = CommitIndex;
+        _diskLag.OnSent(batch.Ticket, _now);
     }
 
     /// <summary>Everything up to <paramref name="ticket"/> is durable.</summary>
@@ -53,6 +59,7 @@ public sealed partial class RaftNode
         AdvanceTo(now);
         if (ticket > DurableTicket && DiskBusySince is { } since) _pace.OnWritten(now - since, now);
         _tickets.Complete(ticket);
+        _diskLag.OnAcknowledged(ticket, now);
         CountOwnVoteIfDurable();
         AdvanceCommit();
         EndRecoveryIfDone();

@@ -94,6 +94,17 @@ public sealed partial class RaftNode
     private void StartRoundForNewReads()
     {
         if (_reads.HasNew && (_rounds.IsStarting || IsAlone || _now >= NextRoundAt)) GiveRoundToNewReads();
+        foreach (PeerProgress peer in Peers)
+        {
+            // A spare is told a round late, if at all. Its answer proves all the same that it followed after the round began.
+            if (peer.Rounds.IsHeld && ConfirmedRound < Round) OfferRound(peer);
+            else peer.Rounds.IsHeld = false;
+        }
+    }
+
+    private void OfferRound(PeerProgress peer)
+    {
+        if (!MayBeSpare(peer) || !_roundSpares.Holds(peer, Membership, _now)) SendHeartbeat(peer, Round);
     }
 
     /// <summary>From when on a round for reads may be started; the messages of one that starts in this pass have not left yet.</summary>
@@ -102,7 +113,12 @@ public sealed partial class RaftNode
 
     private void GiveRoundToNewReads()
     {
-        if (!IsAlone && !_rounds.IsStarting) BroadcastHeartbeat();
+        if (!IsAlone && !_rounds.IsStarting)
+        {
+            _ = _rounds.Start(_now);
+            foreach (PeerProgress peer in Peers) OfferRound(peer);
+        }
+
         _reads.Join(Round);
         ConfirmReads();
     }

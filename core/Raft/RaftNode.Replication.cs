@@ -14,6 +14,7 @@ public sealed partial class RaftNode
     private readonly ClusterClock _clusterClock;
     private readonly ProgressTracker _progress;
     private readonly Commitment _commitment;
+    private readonly SpareFollowers _appendSpares, _roundSpares;
 
     /// <summary>Whether this leader has committed an entry of its own term: only then does it know what is committed.</summary>
     public bool HasCommittedInTerm => Role == Role.Leader && _commitment.HasCommittedInTerm;
@@ -57,6 +58,7 @@ public sealed partial class RaftNode
 
         if (!peer.Believes(response)) return;
         peer.OnAccepted(response.Match.Index, FirstIndexFor(peer));
+        peer.Appends.Lag.OnAcknowledged(response.Match.Index, now);
         AdvanceCommit();
         SendTimeoutNowIfCaughtUp(peer);
     }
@@ -144,6 +146,7 @@ public sealed partial class RaftNode
         if (RefusesOutdated(from)) return false;
         peer.LastContact = now;
         peer.HeardAt = now;
+        peer.Rounds.Lag.OnAcknowledged(round, now);
         if (round > peer.ConfirmedRound)
         {
             peer.ConfirmedRound = round;
@@ -155,6 +158,7 @@ public sealed partial class RaftNode
 
     private void SendAppends(PeerProgress peer)
     {
+        peer.Appends.IsHeld = false;
         if (peer.IsReplaced || peer.IsAbandoned) return;
 
         if (peer.Owed.Index > 0) GiveUpMendingIfHopeless(peer);
@@ -171,8 +175,14 @@ public sealed partial class RaftNode
             return;
         }
 
+        if (peer.Next > LastToSend(peer)) return;
+        if (MayBeSpare(peer) && _appendSpares.Holds(peer, Membership, _now)) return;
         while (peer.Next <= LastToSend(peer) && !peer.Inflight.IsFull && EntriesFor(peer) is { } entries) SendNextEntries(peer, entries);
+        if (peer.Next > Log.LastIndex) _appendSpares.OnSent(peer, _now);
     }
+
+    /// <summary>A hand-over waits for its successor's log, a peer's own clients wait for it, and a change of the members is to reach all soon.</summary>
+    private bool MayBeSpare(PeerProgress peer) => !_transfer.IsUnderWay && _now >= peer.HasClientsUntil && peer.CommitSent >= MembershipIndex && !peer.IsWitness;
 
     /// <summary>The oldest entry that can be sent to a peer. A witness's snapshot is cheaper than any backlog.</summary>
     private long FirstIndexFor(PeerProgress peer) => peer.IsWitness ? Log.FirstIndex : Backlog.Base.Index + 1;
@@ -216,6 +226,7 @@ public sealed partial class RaftNode
         Effects.Outbox.Send(peer.Id, request);
         peer.CommitSent = Math.Max(peer.CommitSent, Math.Min(CommitIndex, previousIndex + count));
         peer.OnSent(previousIndex + count, bytes, _now);
+        if (count > 0 && peer.State == ReplicationState.Replicate) peer.Appends.Lag.OnSent(previousIndex + count, _now);
     }
 
     /// <summary>Starts a confirmation round and sends it to all peers.</summary>
@@ -233,5 +244,9 @@ public sealed partial class RaftNode
         long commit = CommitFor(peer);
         peer.CommitSent = Math.Max(peer.CommitSent, commit);
         Effects.Outbox.Send(peer.Id, new Heartbeat(Term, commit, round));
+        if (round == 0) return;
+        peer.Rounds.IsHeld = false;
+        peer.Rounds.Lag.OnSent(round, _now);
+        _roundSpares.OnSent(peer, _now);
     }
 }

@@ -32,6 +32,8 @@ public sealed partial class RaftNode
             }
 
             if (_notices.Deadline is { } notice && notice < next) next = notice;
+            if (_appendSpares.Deadline is { } append && append < next) next = append;
+            if (_roundSpares.Deadline is { } held && held < next) next = held;
             if (_reads.HasNew && NextRoundAt is var round && round < next) next = round;
             if (NextSnapshotBytesAt() is { } at && at < next) next = at;
             return next;

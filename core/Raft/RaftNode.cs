@@ -79,6 +79,8 @@ public sealed partial class RaftNode
         _commitment = new Commitment(
             Math.Max(snapshot.Last.Index, committed), isKnown: committed > 0 || (isWhole && log.LastIndex == snapshot.Last.Index));
         _progress = new ProgressTracker(id, options);
+        _appendSpares = new SpareFollowers(id, _progress, options.SpareInterval, static peer => peer.Appends, _diskLag);
+        _roundSpares = new SpareFollowers(id, _progress, options.SpareInterval, static peer => peer.Rounds, ownLag: null);
         _options = options;
         _random = random;
         _startedAt = _now = now;

@@ -52,6 +52,9 @@ public sealed record RaftOptions
     /// <summary>How long a new commit index may wait for the next append while writes follow each other closely; zero: it never waits.</summary>
     internal TimeSpan CommitNoticeDelay { get; init; }
 
+    /// <summary>How long entries and rounds of reads may wait for a follower that a quorum does not need; zero: each gets them at once.</summary>
+    internal TimeSpan SpareInterval { get; init; }
+
     /// <summary>Of so many confirmation rounds a leader knows when they began; a power of two.</summary>
     internal int RoundsRemembered { get; init; } = 256;
 

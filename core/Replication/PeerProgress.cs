@@ -112,6 +112,10 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     /// <summary>The peer's own clients may wait for commits until then, so it hears of each at once.</summary>
     internal TimeSpan HasClientsUntil { get; set; }
 
+    internal PeerPace Appends { get; } = new();
+
+    internal PeerPace Rounds { get; } = new();
+
     internal OwedState Owed { get; } = new();
 
     /// <summary>The block of the backlog that was last read for the peer.</summary>

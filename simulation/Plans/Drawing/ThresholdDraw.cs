@@ -13,7 +13,14 @@ internal static class ThresholdDraw
         plan = plan with { Node = Draw(plan.Node, ref random), Disk = Draw(plan.Disk, ref random) };
         if (random.Chance(0.25)) plan = NarrowWindow(plan, ref random);
         if (random.Chance(0.5)) plan = DeepTree(plan, ref random);
-        return random.Chance(0.7) ? DelayCommitNotices(plan, ref random) : plan;
+        if (random.Chance(0.7)) plan = DelayCommitNotices(plan, ref random);
+        return random.Chance(0.5) ? GatherForSpares(plan, ref random) : plan;
+    }
+
+    private static RunPlan GatherForSpares(RunPlan plan, ref DeterministicRandom random)
+    {
+        TimeSpan interval = random.Between(TimeSpan.FromMicroseconds(100), plan.Node.Raft.HeartbeatInterval / 2);
+        return plan with { Node = plan.Node with { Raft = plan.Node.Raft with { SpareInterval = interval } } };
     }
 
     private static RunPlan DelayCommitNotices(RunPlan plan, ref DeterministicRandom random)

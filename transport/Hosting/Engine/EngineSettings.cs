@@ -47,6 +47,7 @@ internal static class EngineSettings
             HeartbeatInterval = TimeSpan.FromMilliseconds(options.Replication.HeartbeatIntervalMs),
             LeaseDuration = TimeSpan.FromMilliseconds(options.ReadConsistency.LeaseDurationMs),
             CommitNoticeDelay = TimeSpan.FromMilliseconds(1),
+            SpareInterval = TimeSpan.FromMilliseconds(Math.Min(4, options.Replication.HeartbeatIntervalMs / 2.0)),
             AppendEntriesMax = options.Replication.AppendEntriesMaxEntries,
             Bootstrap = options.Cluster.Bootstrap,
             LearnerLagMax = options.Promotion.LearnerCatchupThreshold,

@@ -26,6 +26,10 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
         }
     }
 
+    /// <inheritdoc/>
+    /// <remarks>A poster that sees an old value holds the gate before the loop does, which then finds the item and does not sleep.</remarks>
+    public bool WakesForDisk { get; set; } = true;
+
     /// <inheritdoc cref="InboxQueue.Load"/>
     public InboxLoad Load
     {
@@ -52,7 +56,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
         using (_gate.Hold())
         {
             bool isTaken = _queue.Post(item);
-            if (isTaken) _gate.Wake();
+            if (isTaken && (WakesForDisk || item.Kind != InboxKind.Persisted)) _gate.Wake();
             return isTaken;
         }
     }
