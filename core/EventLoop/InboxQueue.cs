@@ -12,7 +12,9 @@ internal sealed class InboxQueue(int itemsMax, long bytesMax, Func<TimeSpan> clo
     private readonly Queue<InboxItem> _items = new();
     private Share _peers;
     private Share _clients;
-    private TimeSpan _waitingSince;
+
+    /// <summary>Null: nothing waits that the loop has been woken for.</summary>
+    private TimeSpan? _waitingSince;
     private long _batches;
     private TimeSpan _lag;
     private bool _isClosed;
@@ -20,7 +22,7 @@ internal sealed class InboxQueue(int itemsMax, long bytesMax, Func<TimeSpan> clo
     public bool IsEmpty => _items.Count == 0;
 
     /// <summary>The lag includes the present wait, so it grows while the loop hangs.</summary>
-    public InboxLoad Load => new(_items.Count, _batches, IsEmpty ? _lag : _lag + (clock() - _waitingSince));
+    public InboxLoad Load => new(_items.Count, _batches, _lag + (_waitingSince is { } since ? clock() - since : TimeSpan.Zero));
 
     /// <summary>Whether a peer that was refused has to wait until something is taken out.</summary>
     public bool HoldsUpPeers => !_isClosed && _peers.Count > 0;
@@ -35,15 +37,15 @@ internal sealed class InboxQueue(int itemsMax, long bytesMax, Func<TimeSpan> clo
         Share share = ShareOf(item);
         bool isWeighed = share.Bytes > 0 && item.BytesHeld > bytesMax / itemsMax;
         if (share.Count >= itemsMax || (isWeighed && share.Bytes + item.BytesHeld > bytesMax)) return PostResult.Full;
-        Add(item);
+        Add(item, wakes: true);
         return PostResult.Accepted;
     }
 
     /// <inheritdoc cref="IInbox.Post"/>
-    public bool Post(in InboxItem item)
+    public bool Post(in InboxItem item, bool wakes = true)
     {
         if (_isClosed) return false;
-        Add(item);
+        Add(item, wakes);
         return true;
     }
 
@@ -58,6 +60,7 @@ internal sealed class InboxQueue(int itemsMax, long bytesMax, Func<TimeSpan> clo
             output[count++] = item;
         }
 
+        if (IsEmpty) _waitingSince = null;
         return count;
     }
 
@@ -75,14 +78,14 @@ internal sealed class InboxQueue(int itemsMax, long bytesMax, Func<TimeSpan> clo
     private void CountBatch()
     {
         TimeSpan now = clock();
-        _lag += now - _waitingSince;
+        _lag += now - (_waitingSince ?? now);
         _waitingSince = now;
         _batches++;
     }
 
-    private void Add(in InboxItem item)
+    private void Add(in InboxItem item, bool wakes)
     {
-        if (IsEmpty) _waitingSince = clock();
+        if (wakes) _waitingSince ??= clock();
         _items.Enqueue(item);
         Count(item, 1);
     }

@@ -38,7 +38,8 @@ public sealed partial class RaftNode
     public long DurableTicket => _tickets.Durable;
 
     /// <summary>False: this node leads, and commits nothing more before a follower answers, whatever its own disk says.</summary>
-    internal bool AwaitsDisk => !IsLeader || IsRecovering || Membership.HasWitness || _progress.MatchedByQuorum(Membership, own: Log.LastIndex) > CommitIndex;
+    internal bool AwaitsDisk => !IsLeader || IsRecovering || Membership.HasWitness || CommitIndex == Log.LastIndex
+        || _progress.MatchedByQuorum(Membership, own: Log.LastIndex) > CommitIndex;
 
     /// <summary>When the disk was given what it has not done yet; null when it has done everything, or only has no room.</summary>
     private TimeSpan? DiskBusySince => IsStorageFull || _tickets.PendingSince is not { } since ? null : since > _roomSince ? since : _roomSince;

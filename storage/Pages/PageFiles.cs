@@ -14,6 +14,8 @@ namespace DEngine.Storage.Pages;
 /// <param name="options">The sizes.</param>
 internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions options)
 {
+    private const int SmallestShare = 16;
+
     /// <summary>By number, how many states have the page.</summary>
     private readonly Dictionary<long, int> _holders = [];
     private readonly SortedSet<long> _unheld = [];
@@ -24,7 +26,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     private long _nextNumber = 1;
     private long _firstOfLife = 1;
     private volatile bool _isSweepDue;
-    private volatile int _retiredCount;
+    private long _retiredBytes;
 
     public IDisk Disk => disk;
 
@@ -53,8 +55,8 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     /// <summary>Any thread.</summary>
     public bool IsSweepDue => _isSweepDue || !_closed.IsEmpty;
 
-    /// <summary>Pages that have been given up in this life. Any thread.</summary>
-    public int RetiredCount => _retiredCount;
+    /// <summary>Of the pages that have been given up in this life. A small one counts as a part of a whole one, so that they are not too many. Any thread.</summary>
+    public long RetiredBytes => Volatile.Read(ref _retiredBytes);
 
     /// <summary>Deletes no page yet: the checkpoint that names it may be missing only until an operator puts it back.</summary>
     public void Open()
@@ -83,7 +85,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     {
         if (pages.Count == 0) return;
         _isSweepDue = true;
-        _retiredCount += pages.Count;
+        Volatile.Write(ref _retiredBytes, _retiredBytes + pages.Sum(page => Math.Max(page.Head.FileBytes, options.PageBytes / SmallestShare)));
         Retired[] retired = [.. pages.Select(page => new Retired(page, Pins.NeedOf(page), onUnread))];
         Eras.Retire(() => _pinned.AddRange(retired));
     }

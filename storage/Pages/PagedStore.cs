@@ -18,7 +18,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     /// <summary>Versions that have died call for a save when they are this share of the pages.</summary>
     private const int DroppedShare = 4;
 
-    /// <summary>A reader's pin keeps every page that is given up after it.</summary>
+    /// <summary>A reader's pin keeps every page that is given up after it: up to the bytes of so many of the least size.</summary>
     private const int PinnedPagesMax = 128;
 
     /// <summary>A mended value waits in memory for the rest of its page, which may be eight times the least size.</summary>
@@ -104,8 +104,8 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public StorePin Pin()
     {
-        int retired = _files.RetiredCount;
-        return new StorePin(_files.Eras.Pin().Dispose, () => _files.RetiredCount - retired > PinnedPagesMax);
+        long retired = _files.RetiredBytes;
+        return new StorePin(_files.Eras.Pin().Dispose, () => _files.RetiredBytes - retired > (long)PinnedPagesMax * _files.Options.PageBytes);
     }
 
     public TResult ReadChanges<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read)

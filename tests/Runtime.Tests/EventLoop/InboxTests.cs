@@ -21,6 +21,16 @@ public sealed class InboxTests
     }
 
     [Fact]
+    public void A_ticket_that_no_one_waits_for_is_no_lag_and_comes_with_the_next_item()
+    {
+        var inbox = new Inbox<RealThreads>(100, 1000) { WakesForDisk = false };
+        inbox.Post(InboxItem.Persisted(1));
+        Assert.Equal(new InboxLoad(1, 0, TimeSpan.Zero), inbox.Load);
+        inbox.TryPost(Frames(1));
+        Assert.Equal(2, inbox.Take(_output, TimeSpan.Zero));
+    }
+
+    [Fact]
     public async Task A_full_inbox_refuses_and_says_when_it_has_room_again()
     {
         var inbox = new Inbox<RealThreads>(1000, 100);

@@ -10,9 +10,9 @@ internal static class LongResponse
     /// <summary>Its client holds no memory that others need, so it may be slow. The rate only frees the connection of one that has stopped.</summary>
     private static readonly MinDataRate SlowestClient = new(bytesPerSecond: 256, gracePeriod: TimeSpan.FromSeconds(10));
 
-    public static AnswerOutput OutputOf(HttpContext context, AnswerRoom room, CancellationToken cancellationToken)
+    public static AnswerOutput OutputOf(HttpContext context, AnswerRoom room, IEnumerable<StoredList>? lists, CancellationToken cancellationToken)
     {
         context.Features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = SlowestClient;
-        return new AnswerOutput(context.Response.BodyWriter, room, cancellationToken);
+        return new AnswerOutput(context.Response.BodyWriter, room, cancellationToken) { Lists = lists };
     }
 }

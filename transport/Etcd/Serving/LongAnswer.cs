@@ -19,6 +19,8 @@ internal sealed class LongAnswer(AnswerRoom room)
 
     public AnswerRoom Room => room;
 
+    public IEnumerable<StoredList> Lists => _byOwner.Values.Select(static stored => stored.List);
+
     /// <summary>It answers a write that is done, which no error may deny.</summary>
     public bool IsWrite { get; private set; }
 

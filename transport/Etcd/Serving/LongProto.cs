@@ -42,7 +42,7 @@ internal static class LongProto
         List<Segment> segments = [];
         int length = checked((int)AddFields(lists, message, segments));
         await context.Response.StartAsync(cancellationToken).ConfigureAwait(false);
-        AnswerOutput output = new(context.Response.BodyWriter, lists.Room, cancellationToken);
+        AnswerOutput output = new(context.Response.BodyWriter, lists.Room, cancellationToken) { Lists = lists.Lists };
         output.Write(PrefixOf(length));
         foreach ((byte[] bytes, LongAnswer.StoredField? stored) in segments)
         {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.IO.Pipelines;
 using DEngine.Runtime.Polling;
 
@@ -15,7 +16,14 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
     /// <summary>Keeps the list of a piece's items off the heap of large objects.</summary>
     private const int PieceItemsMax = 256;
 
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
+
     private long _unflushedBytes;
+    private long _progressAt;
+    private StoredList? _current;
+
+    /// <summary>All of an answer that has several. Each keeps its versions while the client takes any of them.</summary>
+    public IEnumerable<StoredList>? Lists { get; init; }
 
     /// <summary>For a connection that has no least rate of its own: how long its client may take for a piece.</summary>
     public TimeSpan? PieceTimeout { get; init; }
@@ -40,6 +48,7 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
     /// <exception cref="IOException">A value cannot be read.</exception>
     public async ValueTask WriteAsync(StoredList list, ListPart part, IItemFormat format)
     {
+        _current = list;
         try
         {
             for (long left = part.Count; left > 0; list.Pass())
@@ -117,6 +126,11 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
         {
             room.OnPieceTaken();
         }
+
+        if (Stopwatch.GetElapsedTime(_progressAt) < ProgressInterval) return;
+        _progressAt = Stopwatch.GetTimestamp();
+        _current?.OnProgress();
+        foreach (StoredList list in Lists ?? []) list.OnProgress();
     }
 
     /// <summary>What fits into one piece needs no room: it is handed to the connection before anything is awaited.</summary>

@@ -67,11 +67,15 @@ internal sealed class AnswerRoom(long bytesMax)
         lock (_gate) _spare.SetTarget(part.Array);
     }
 
-    /// <summary>For <see cref="RescuedVersions"/>, which have as much again as the shares.</summary>
-    public bool TryRescue(long bytes) => TryKeep(bytes, bytesMax);
-
-    /// <summary>For <see cref="KeptItems"/>, out of the same room. Most of them are in the store anyway, so they leave a third to versions that are not.</summary>
-    public bool TryKeep(long bytes) => TryKeep(bytes, bytesMax / 3 * 2);
+    /// <summary>For <see cref="KeptItems"/> and <see cref="RescuedVersions"/>, which have as much again as the shares.</summary>
+    /// <param name="bytes">To take.</param>
+    /// <param name="isLastResort">False: the answer can do without, and leaves a third of the room to those that cannot.</param>
+    public bool TryKeep(long bytes, bool isLastResort)
+    {
+        if (Interlocked.Add(ref _keptBytes, bytes) <= (isLastResort ? bytesMax : bytesMax / 3 * 2)) return true;
+        Unkeep(bytes);
+        return false;
+    }
 
     public void Unkeep(long bytes) => Interlocked.Add(ref _keptBytes, -bytes);
 
@@ -110,13 +114,6 @@ internal sealed class AnswerRoom(long bytesMax)
         {
             _lineOfSlow.Release();
         }
-    }
-
-    private bool TryKeep(long bytes, long keptBytesMax)
-    {
-        if (Interlocked.Add(ref _keptBytes, bytes) <= keptBytesMax) return true;
-        Unkeep(bytes);
-        return false;
     }
 
     private Share? TryTake(long bytes, TimeSpan turn)

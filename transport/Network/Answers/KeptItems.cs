@@ -14,7 +14,8 @@ internal readonly record struct Item(KeyValueRecord Record, KeyValueRecord? Repl
 /// </summary>
 /// <param name="room">Counts them.</param>
 /// <param name="pin">Taken before the state was; null: the records hold their values.</param>
-internal sealed class KeptItems(AnswerRoom room, StorePin? pin) : IDisposable
+/// <param name="isLastResort">The list has no rescue.</param>
+internal sealed class KeptItems(AnswerRoom room, StorePin? pin, bool isLastResort) : IDisposable
 {
     /// <summary>An item with the objects of a version that was packed.</summary>
     private const int ItemBytes = 192;
@@ -39,7 +40,7 @@ internal sealed class KeptItems(AnswerRoom room, StorePin? pin) : IDisposable
     public List<Item>? Items => _items;
 
     /// <summary>A value that is pinned on a disk costs no memory.</summary>
-    public static long BytesOf(KeyValueRecord record, bool isPinned) => ItemBytes + record.KeyLength + (isPinned ? 0 : record.ValueLength);
+    public static long BytesOf(KeyValueRecord record, bool isOnDisk) => ItemBytes + record.KeyLength + (isOnDisk ? 0 : record.ValueLength);
 
     /// <summary>A client that has gone may leave its list behind unfinished.</summary>
     public static ITimer DisposeWhenIdle(IDisposable kept)
@@ -66,7 +67,13 @@ internal sealed class KeptItems(AnswerRoom room, StorePin? pin) : IDisposable
         return true;
     }
 
-    /// <summary>Reads the items from one on, which counts as progress.</summary>
+    /// <summary>Their answer's client has taken something. It waits for no lock.</summary>
+    public void OnProgress()
+    {
+        if (TimeProvider.System.GetElapsedTime(_madeAt) < TimeMax) _ = _timer?.Change(IdleTime, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Reads the items from one on.</summary>
     /// <returns>Null: they have been given up.</returns>
     public T? TryRead<T>(int first, Func<IValueReader, IEnumerable<Item>, T> read)
         where T : struct
@@ -74,9 +81,7 @@ internal sealed class KeptItems(AnswerRoom room, StorePin? pin) : IDisposable
         lock (_gate)
         {
             if (_pin is { IsCostly: true }) Dispose();
-            if (_items is null) return null;
-            if (TimeProvider.System.GetElapsedTime(_madeAt) < TimeMax) _ = _timer!.Change(IdleTime, Timeout.InfiniteTimeSpan);
-            return read(_values!, _items.Skip(first));
+            return _items is null ? null : read(_values!, _items.Skip(first));
         }
     }
 
@@ -94,7 +99,7 @@ internal sealed class KeptItems(AnswerRoom room, StorePin? pin) : IDisposable
     private bool TryTakeRoom()
     {
         if (_bytes <= _roomBytes) return true;
-        if (!room.TryKeep(_bytes + StepBytes - _roomBytes)) return false;
+        if (!room.TryKeep(_bytes + StepBytes - _roomBytes, isLastResort)) return false;
         _roomBytes = _bytes + StepBytes;
         return true;
     }

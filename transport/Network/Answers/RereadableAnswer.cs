@@ -4,7 +4,7 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Network.Answers;
 
 /// <summary>An answer without its entries, and what it takes to read the same ones again. It keeps no buffer of its request.</summary>
-internal sealed class RereadableAnswer(StoreService service, AnswerRoom room, StoreAnswer answer, StoreQuery query) : IDisposable
+internal sealed class RereadableAnswer(StoreService service, AnswerRoom room, StoreAnswer answer, StoreQuery query)
 {
     private readonly StoreAnswer _outline = answer with { Pages = [.. answer.Pages.Select(static page => page with { Entries = [] })] };
     private readonly Source[] _sources = [.. QueriesOf(query, answer).Zip(answer.Pages, (range, page) => SourceOf(service, room, range, page))];
@@ -15,14 +15,15 @@ internal sealed class RereadableAnswer(StoreService service, AnswerRoom room, St
         new StoreAnswer(StoreStatus.Ok, entry.Revision, 0, 0) { Pages = [new RangeResult([entry], More: false, Count: null, entry.Revision)] },
         new StoreQuery.Ranges([new RangeQuery(entry.Key, RangeOptions.Default)]));
 
+    /// <summary>They are to be released when the answer has been sent.</summary>
+    public IEnumerable<StoredList> Lists => _sources.Select(static source => source.List);
+
     /// <summary>Of the entries, in any encoding of the native protocol.</summary>
     public long BytesMax => _sources.Sum(static source => source.BytesMax);
 
     /// <exception cref="RevisionCompactedException">A compaction has taken an entry.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
     public StoreAnswer Read() => _outline with { Pages = [.. _outline.Pages.Zip(_sources, (page, source) => page with { Entries = Read(source) })] };
-
-    public void Dispose() => Array.ForEach(_sources, static source => source.List.Release());
 
     private static IReadOnlyList<RangeQuery> QueriesOf(StoreQuery query, StoreAnswer answer) => query switch
     {
@@ -38,7 +39,7 @@ internal sealed class RereadableAnswer(StoreService service, AnswerRoom room, St
         KeyRange keys = query.Keys.IsSingleKey ? KeyRange.Key(query.Keys.Start.ToArray()) : KeyRange.Between(query.Keys.Start.ToArray(), query.Keys.End.ToArray());
         RangeQuery own = new(keys, query.Options with { Revision = page.Revision }) { BeforeStep = query.Options.Revision == 0 ? RangeQuery.WholeRevision : query.BeforeStep };
         RangeList list = RangeList.Of(service, own, room, CancellationToken.None);
-        if (page.Entries.Count > 0) list.Rescue(room);
+        if (page.Entries.Count > 0) list.Rescue(room, lastKey);
         return new Source(list, page.Entries.Count, lastKey, FactsBytesMax + page.Entries.Sum(static entry => (long)FactsBytesMax + entry.Key.Length + entry.Value.Length));
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Diagnostics;
 using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Network.Answers;
@@ -10,10 +11,13 @@ namespace DEngine.Network.Answers;
 /// </summary>
 internal sealed class RescuedVersions : IDropWatcher, IThreadPoolWorkItem, IDisposable
 {
+    /// <summary>The queue holds memory that the budget takes for free. A pool that leaves it for longer is blocked, and the loop ends the rescue.</summary>
+    private static readonly TimeSpan QueueTimeMax = TimeSpan.FromSeconds(2);
+
     private static readonly ImmutableSortedSet<KeyValueRecord> None = ImmutableSortedSet.Create(Comparer<KeyValueRecord>.Create(Compare) as IComparer<KeyValueRecord>);
 
     private readonly Lock _gate = new();
-    private readonly ConcurrentQueue<(ChangeList Changes, int Count, StorePin? Pin)> _dropped = new();
+    private readonly ConcurrentQueue<Dropped> _dropped = new();
     private readonly IStore _store;
     private readonly DropWatchers _watchers;
     private readonly AnswerRoom _room;
@@ -24,33 +28,37 @@ internal sealed class RescuedVersions : IDropWatcher, IThreadPoolWorkItem, IDisp
     private StorePin? _pin;
     private long _roomBytes;
     private int _isScheduled;
-    private bool _isRescuing = true;
+    private volatile bool _hasEnded;
 
-    /// <summary>Together with history they are all that the answer wants.</summary>
-    private bool _isWhole;
+    /// <summary>History had all of the answer's revision when the rescue began.</summary>
+    private readonly bool _beganInTime;
 
     /// <param name="store">Pins their values.</param>
-    /// <param name="watchers">Of its history.</param>
+    /// <param name="root">A recent state of it.</param>
     /// <param name="room">Counts them.</param>
     /// <param name="moment">What the answer shows.</param>
     /// <param name="isWanted">Whether a key may still be sent. Any thread.</param>
-    public RescuedVersions(IStore store, DropWatchers watchers, AnswerRoom room, (long Revision, int BeforeStep) moment, Func<KeyValueRecord, bool> isWanted)
+    public RescuedVersions(IStore store, PublishedRoot root, AnswerRoom room, (long Revision, int BeforeStep) moment, Func<KeyValueRecord, bool> isWanted)
     {
-        (_store, _watchers, _room, _moment, _isWanted) = (store, watchers, room, moment, isWanted);
+        (_store, _watchers, _room, _moment, _isWanted) = (store, root.DropWatchers!, room, moment, isWanted);
         lock (_gate)
         {
             _timer = KeptItems.DisposeWhenIdle(this);
-            _isWhole = watchers.Add(this) < moment.Revision;
+
+            // A state from a snapshot has dropped nothing itself, and may lack the revision all the same.
+            _beganInTime = _watchers.Add(this) < moment.Revision && root.Header.HasHistory && root.Header.CompactRevision <= moment.Revision;
         }
     }
 
-    /// <summary>Runs a read, during which the values of these versions can be loaded. It counts as progress.</summary>
+    /// <summary>Its answer's client has taken something. It waits for no lock.</summary>
+    public void OnProgress() => _timer.Change(KeptItems.IdleTime, Timeout.InfiniteTimeSpan);
+
+    /// <summary>Runs a read, during which the values of these versions can be loaded.</summary>
     public T Guard<T>(Func<T> read)
     {
         lock (_gate)
         {
-            if (_pin is { IsCostly: true }) Dispose();
-            _ = _timer.Change(KeptItems.IdleTime, Timeout.InfiniteTimeSpan);
+            GiveUpIfUseless();
             return read();
         }
     }
@@ -59,7 +67,7 @@ internal sealed class RescuedVersions : IDropWatcher, IThreadPoolWorkItem, IDisp
     public bool Complete(PublishedRoot root)
     {
         TakeDropped();
-        return _isWhole && root.DropWatchers == _watchers;
+        return _beganInTime && !_hasEnded && root.DropWatchers == _watchers;
     }
 
     /// <summary>For <see cref="PastRange.FindCompacted"/>. Inside <see cref="Guard"/>.</summary>
@@ -91,18 +99,25 @@ internal sealed class RescuedVersions : IDropWatcher, IThreadPoolWorkItem, IDisp
     void IDropWatcher.OnDropping(ChangeList changes, int count)
     {
         if (changes[count - 1].Revision < _moment.Revision) return;
-        _dropped.Enqueue((changes, count, _store.Pin()));
+        if (_dropped.TryPeek(out Dropped? oldest) && Stopwatch.GetElapsedTime(oldest.At) > QueueTimeMax)
+        {
+            // First, so that a reader which misses one of them knows.
+            End();
+            while (_dropped.TryDequeue(out Dropped? left)) left.Pin?.Dispose();
+            return;
+        }
+
+        _dropped.Enqueue(new Dropped(changes, count, _store.Pin(), Stopwatch.GetTimestamp()));
         if (Interlocked.Exchange(ref _isScheduled, 1) == 0) _ = ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
-    /// <summary>The queue holds memory that the budget takes for free, so it does not wait for the client.</summary>
     void IThreadPoolWorkItem.Execute()
     {
         lock (_gate)
         {
             _ = Interlocked.Exchange(ref _isScheduled, 0);
             TakeDropped();
-            if (_pin is { IsCostly: true }) Dispose();
+            GiveUpIfUseless();
         }
     }
 
@@ -110,7 +125,7 @@ internal sealed class RescuedVersions : IDropWatcher, IThreadPoolWorkItem, IDisp
     {
         lock (_gate)
         {
-            StopRescuing();
+            End();
             _room.Unkeep(_roomBytes);
             _timer.Dispose();
             _pin?.Dispose();
@@ -132,12 +147,12 @@ internal sealed class RescuedVersions : IDropWatcher, IThreadPoolWorkItem, IDisp
 
     private void TakeDropped()
     {
-        while (_dropped.TryDequeue(out (ChangeList Changes, int Count, StorePin? Pin) dropped))
+        while (_dropped.TryDequeue(out Dropped? dropped))
         {
-            for (int position = 0; position < dropped.Count && _isRescuing; position++)
+            for (int position = 0; position < dropped.Count && !_hasEnded; position++)
             {
                 if (dropped.Changes[position] is { Replaced: { } version, Record: var next } && IsLater(next) && !IsLater(version) && _isWanted(version))
-                    Rescue(version, isPinned: dropped.Pin is not null);
+                    Rescue(version, isOnDisk: dropped.Pin is not null && version.ResidentArray is null);
             }
 
             // The first pin keeps all that is dropped later.
@@ -148,16 +163,25 @@ internal sealed class RescuedVersions : IDropWatcher, IThreadPoolWorkItem, IDisp
 
     private bool IsLater(KeyValueRecord record) => PastRange.IsLater(record, _moment.Revision, _moment.BeforeStep);
 
-    private void Rescue(KeyValueRecord version, bool isPinned)
+    private void Rescue(KeyValueRecord version, bool isOnDisk)
     {
-        long bytes = KeptItems.BytesOf(version, isPinned);
-        if (_room.TryRescue(bytes)) (_versions, _roomBytes) = (_versions.Add(version), _roomBytes + bytes);
-        else StopRescuing();
+        long bytes = KeptItems.BytesOf(version, isOnDisk);
+        if (_room.TryKeep(bytes, isLastResort: true)) (_versions, _roomBytes) = (_versions.Add(version), _roomBytes + bytes);
+        else End();
     }
 
-    private void StopRescuing()
+    /// <summary>Between reads. An answer that has lost one version has no use for the others.</summary>
+    private void GiveUpIfUseless()
     {
-        if (_isRescuing) _watchers.Remove(this);
-        (_isRescuing, _isWhole) = (false, false);
+        if (_hasEnded || _pin is { IsCostly: true }) Dispose();
     }
+
+    private void End()
+    {
+        if (_hasEnded) return;
+        _hasEnded = true;
+        _watchers.Remove(this);
+    }
+
+    private sealed record Dropped(ChangeList Changes, int Count, StorePin? Pin, long At);
 }

@@ -19,7 +19,7 @@ internal sealed class SortedRangeList(StoreService service, RangeQuery query, An
     /// <summary>Of the item before the window.</summary>
     private int _windowPosition;
 
-    protected override bool IsAhead(KeyValueRecord record) => Query.Keys.Contains(record.KeyBytes);
+    protected override Func<KeyValueRecord, bool> IsAhead => IsInRange;
 
     protected override IEnumerable<Item>? UnorderedItems(PublishedRoot root) =>
         PassedKey is null ? Passing(root, Query.Keys).Select(static record => new Item(record)) : null;

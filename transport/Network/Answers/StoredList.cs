@@ -48,6 +48,12 @@ internal abstract class StoredList(StoreService service, long revision)
 
     protected long PassedCount { get; private set; }
 
+    /// <summary>Of the last item that is rescued; null: that is the last of the list.</summary>
+    protected byte[]? LastKey { get; private set; }
+
+    /// <summary>Whether a version may be among the items that have not been passed. Any thread. Null: that cannot be told, so the list has no rescue.</summary>
+    protected virtual Func<KeyValueRecord, bool>? IsAhead => null;
+
     /// <inheritdoc cref="RangeQuery.BeforeStep"/>
     protected virtual int BeforeStep => RangeQuery.WholeRevision;
 
@@ -69,7 +75,7 @@ internal abstract class StoredList(StoreService service, long revision)
     {
         if (TryReadKept((values, items) => Sum(values, items, bytesOf, kept: null, countMax, bytesMax)) is { } ofKept) return ofKept;
         if (keeper is not null) Rescue(keeper);
-        KeptItems? kept = keeper is null ? null : new KeptItems(keeper, Guarded(static store => store.Pin()));
+        KeptItems? kept = keeper is null ? null : new KeptItems(keeper, Guarded(static store => store.Pin()), isLastResort: _rescued is null);
         try
         {
             ListPart measured = Read(root =>
@@ -82,7 +88,7 @@ internal abstract class StoredList(StoreService service, long revision)
                 (_kept, kept) = ((kept, PassedCount, PassedCount + part.Count), null);
                 return part;
             });
-            _rescuedEnd ??= _rescued is null || measured.Count == 0 ? null : PassedCount + measured.Count;
+            if (_rescued is not null && _rescuedEnd is null && measured.Count > 0) (_rescuedEnd, LastKey) = (PassedCount + measured.Count, measured.LastKey);
             return measured;
         }
         finally
@@ -93,12 +99,20 @@ internal abstract class StoredList(StoreService service, long revision)
     }
 
     /// <summary>From now on it saves what compactions take, up to the end of the first part that is measured, or until <see cref="Release"/>.</summary>
-    public void Rescue(AnswerRoom room)
+    /// <param name="room">Counts what is saved.</param>
+    /// <param name="lastKey">Of the last item that is wanted, if that is known.</param>
+    public void Rescue(AnswerRoom room, byte[]? lastKey = null)
     {
-        if (_rescued is not null || !NeedsTrees) return;
-        _rescued = Guarded(store => store.ReadChanges(0, static (root, _) => root.DropWatchers) is { } watchers
-            ? new RescuedVersions(store, watchers, room, (revision, BeforeStep), IsAhead)
-            : null);
+        if (_rescued is not null || IsAhead is not { } isAhead) return;
+        LastKey = lastKey;
+        _rescued = Guarded(store => store.ReadChanges(0, (root, _) => root.DropWatchers is null ? null : new RescuedVersions(store, root, room, (revision, BeforeStep), isAhead)));
+    }
+
+    /// <summary>Its answer's client has taken something, perhaps of another list.</summary>
+    public void OnProgress()
+    {
+        _kept?.Items.OnProgress();
+        _rescued?.OnProgress();
     }
 
     /// <summary>Reads as many of the next items as fit, of which there must be one or more. It stays where it is.</summary>
@@ -151,9 +165,6 @@ internal abstract class StoredList(StoreService service, long revision)
 
     /// <summary>The items that have not been passed, in their order.</summary>
     protected abstract IEnumerable<Item> Items(PublishedRoot root);
-
-    /// <summary>False: this key is none of the items that have not been passed. Any thread.</summary>
-    protected virtual bool IsAhead(KeyValueRecord record) => true;
 
     /// <summary>The records of a range at the list's revision.</summary>
     /// <exception cref="RevisionCompactedException">One of them is gone.</exception>
@@ -224,8 +235,9 @@ internal abstract class StoredList(StoreService service, long revision)
         (_rescued, _rescuedEnd) = (null, null);
     }
 
+    /// <summary>Inside a read of the store, for whose end a store that closes waits.</summary>
     private T? TryReadKept<T>(Func<IValueReader, IEnumerable<Item>, T> read)
-        where T : struct => _kept is { } kept ? Guarded(_ => kept.Items.TryRead((int)(PassedCount - kept.First), read)) : null;
+        where T : struct => _kept is { } kept ? Guarded(store => store.ReadChanges(0, (_, _) => kept.Items.TryRead((int)(PassedCount - kept.First), read))) : null;
 
     private T Read<T>(Func<PublishedRoot, T> read) =>
         Guarded(store => NeedsTrees ? store.Read(read, static (root, run) => run(root)) : store.ReadChanges(read, static (root, run) => run(root)));

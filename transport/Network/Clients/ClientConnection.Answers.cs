@@ -189,7 +189,7 @@ internal sealed partial class ClientConnection
             : new RereadableAnswer(_service, Room!, result.Answer!, read.Request.Query!);
         return new LongFrame(answer.BytesMax, frame => _ = isQuery ? WriteAnswer(frame, id, answer.Read(), hasRoom: true)
             : isScan ? WritePage(frame, id, answer.Read(), hasRoom: true)
-            : WriteEntry(frame, id, answer.Read().Pages[0].Entries[0], hasRoom: true), answer);
+            : WriteEntry(frame, id, answer.Read().Pages[0].Entries[0], hasRoom: true), answer.Lists);
     }
 
     /// <summary>Answers that can be sent from the store leave half of the memory to requests, however many of their clients have stopped.</summary>

@@ -1,14 +1,15 @@
 using System.IO.Pipelines;
 using DEngine.Network.Answers;
 using DEngine.Protocol.Wire.Frames;
+using DEngine.Runtime.Polling;
 
 namespace DEngine.Network.Clients;
 
 /// <summary>A frame for which the memory of native clients has no room. It is sent piece by piece, and made again from the store if its client is slow.</summary>
 /// <param name="payloadBytes">About.</param>
 /// <param name="write">Adds the frame, with the same bytes each time.</param>
-/// <param name="source">Is disposed of when the frame has been sent, or cannot be.</param>
-internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, IDisposable? source = null)
+/// <param name="lists">What it is made from. They are released when the frame has been sent, or cannot be.</param>
+internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, IEnumerable<StoredList>? lists = null)
 {
     /// <summary>What the reply of a transaction and the frame's own fields may take.</summary>
     private const int FramingBytes = 8 << 10;
@@ -18,7 +19,7 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, ID
     {
         int bytes = checked((int)payloadBytes + FramingBytes);
         PipeWriter pieces = PipeWriter.Create(stream, new StreamPipeWriterOptions(minimumBufferSize: room.PieceBytes, leaveOpen: true));
-        AnswerOutput output = new(pieces, room, CancellationToken.None) { PieceTimeout = pieceTimeout };
+        AnswerOutput output = new(pieces, room, CancellationToken.None) { PieceTimeout = pieceTimeout, Lists = lists };
         try
         {
             await output.WriteLongAsync(bytes, offset =>
@@ -36,7 +37,9 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, ID
         }
         finally
         {
-            source?.Dispose();
+            // That may wait for a lock, and a write may have completed on the loop.
+            if (Poller.IsOnLoop) await Task.Yield();
+            foreach (StoredList list in lists ?? []) list.Release();
         }
     }
 }

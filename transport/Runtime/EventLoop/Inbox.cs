@@ -55,8 +55,9 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
     {
         using (_gate.Hold())
         {
-            bool isTaken = _queue.Post(item);
-            if (isTaken && (WakesForDisk || item.Kind != InboxKind.Persisted)) _gate.Wake();
+            bool wakes = WakesForDisk || item.Kind != InboxKind.Persisted;
+            bool isTaken = _queue.Post(item, wakes);
+            if (isTaken && wakes) _gate.Wake();
             return isTaken;
         }
     }

@@ -64,6 +64,22 @@ public sealed class OvertakenAnswerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task What_lies_behind_its_limit_takes_none_of_its_room()
+    {
+        GrpcNode node = await StartAsync(StateMachineKind.Memory);
+        RangeRequest range = Prefix("many/");
+        range.Limit = Keys / 2;
+        RangeResponse before = await node.Keys.RangeAsync(range, deadline: Deadline);
+        using AsyncServerStreamingCall<RangeResponse> reader = BeginRange(node.Channel, range);
+        await reader.ResponseHeadersAsync;
+
+        await Client.DeleteRangeAsync(KeyRange.From(KeyOf((Keys / 2) - 5)));
+        await ChangeAndCompactAsync();
+
+        Assert.Equal(before, await NextAsync(reader.ResponseStream));
+    }
+
+    [Fact]
     public async Task An_answer_that_has_lost_more_than_there_is_room_for_fails_and_is_not_shortened()
     {
         GrpcNode node = await StartAsync(StateMachineKind.Memory);
