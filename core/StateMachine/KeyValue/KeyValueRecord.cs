@@ -130,6 +130,9 @@ public sealed class KeyValueRecord
 
     internal static void PrefetchFields(KeyValueRecord? record) => Prefetch.Object(record, bytes: 72);
 
+    /// <inheritdoc cref="Prefetch.Distance"/>
+    internal int DistanceOfBytes => Prefetch.Distance(this, _array);
+
     internal void PrefetchBytes() => Prefetch.Array(_array, KeyLength + ValueLength);
 
     internal void AddTo(ref StateHash hash) => Facts.AddTo(ref hash, KeyBytes, Value.Span);

@@ -9,7 +9,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// </summary>
 internal static class Prefetch
 {
-    private const int LineBytes = 64;
+    private const int LineBytes = 64, WordShift = 3;
 
     /// <summary>The processor follows a longer run by itself.</summary>
     private const int RunBytesMax = 512;
@@ -24,6 +24,14 @@ internal static class Prefetch
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static unsafe void Element<T>(ref T element) => Lines((nint)Unsafe.AsPointer(ref element), bytes: 1);
+
+    /// <summary>In words. It holds until the collector moves one of the two, and keeps neither alive.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int Distance(object from, object to) => (int)((Unsafe.As<object, nint>(ref to) - Unsafe.As<object, nint>(ref from)) >> WordShift);
+
+    /// <summary>What lay at a <see cref="Distance"/> from an object.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Beside(object from, int distance, int bytes) => Lines(Unsafe.As<object, nint>(ref from) + ((nint)distance << WordShift), bytes);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static unsafe void Lines(nint address, int bytes)

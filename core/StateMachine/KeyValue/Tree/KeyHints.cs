@@ -16,6 +16,9 @@ internal sealed class KeyHints
     /// <summary>A hash has one of so many slots in a row, or none. At most half of all are taken.</summary>
     private const int Ways = 4, SlotsMin = 16;
 
+    /// <summary>A short key ends within so many bytes of its array, behind the headers of its put.</summary>
+    private const int KeyReachBytes = 64;
+
     private readonly Slot[] _slots;
     private readonly int _mask;
 
@@ -41,8 +44,14 @@ internal sealed class KeyHints
         uint hash = HashOf(key);
         foreach (ref Slot slot in SlotsOf(hash))
         {
-            // The two fields may be of different writes, so the key has the last word.
-            if (slot.Hash == hash) return Volatile.Read(ref slot.Record) is { } record && record.KeyBytes.SequenceEqual(key) ? record : null;
+            if (slot.Hash != hash) continue;
+            if (Volatile.Read(ref slot.Record) is not { } record) return null;
+            KeyValueRecord.PrefetchFields(record);
+            Prefetch.Beside(record, slot.DistanceOfBytes, KeyReachBytes);
+            if (record.DistanceOfBytes is var distance && distance != slot.DistanceOfBytes) slot.DistanceOfBytes = distance;
+
+            // The fields may be of different writes, so the key has the last word.
+            return record.KeyBytes.SequenceEqual(key) ? record : null;
         }
 
         return null;
@@ -85,5 +94,8 @@ internal sealed class KeyHints
     {
         public KeyValueRecord? Record;
         public uint Hash;
+
+        /// <summary>Where a reader last found the record's bytes, so that the next one waits for both at once. A wrong value only wastes a prefetch.</summary>
+        public int DistanceOfBytes;
     }
 }
