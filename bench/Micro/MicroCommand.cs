@@ -1,3 +1,4 @@
+using BenchmarkDotNet.Reports;
 using BenchmarkDotNet.Running;
 
 namespace DEngine.Bench.Micro;
@@ -8,7 +9,13 @@ internal static class MicroCommand
     /// <param name="arguments">BenchmarkDotNet's own; none: all benchmarks.</param>
     public static int Run(string[] arguments)
     {
-        BenchmarkSwitcher.FromAssembly(typeof(MicroCommand).Assembly).Run(arguments.Length == 0 ? ["--filter", "*"] : arguments, new ShortConfig());
+        var config = new ShortConfig();
+        BenchmarkReport[] puts =
+        [
+            .. BenchmarkSwitcher.FromAssembly(typeof(MicroCommand).Assembly).Run(arguments.Length == 0 ? ["--filter", "*"] : arguments, config)
+                .SelectMany(static summary => summary.Reports).Where(static report => report.BenchmarkCase.Descriptor.Type == typeof(AcknowledgedPuts) && report.ResultStatistics is not null),
+        ];
+        if (puts.Length > 0) File.WriteAllText(Path.Combine(Directory.CreateDirectory(config.ArtifactsPath!).FullName, "flush.svg"), FlushPlot.Render(puts));
         return 0;
     }
 }

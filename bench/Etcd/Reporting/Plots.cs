@@ -5,17 +5,24 @@ namespace DEngine.Bench.Etcd.Reporting;
 /// <summary>Plots as inline SVG. The page's style sheet gives the colours.</summary>
 internal static class Plots
 {
-    private const int Width = 340, LabelWidth = 130, ValueWidth = 62, RowHeight = 25;
+    public const int Width = 340, RowHeight = 25;
+
+    private const int LabelWidth = 130, ValueWidth = 62;
 
     /// <summary>The ratios' logarithmic scale.</summary>
     private const int ScaleWidth = 380, ScaleMargin = 14;
 
     private static readonly double[] Ticks = [0.1, 0.3, 1, 3, 10, 30, 100];
 
-    /// <summary>A bar from zero for each median, and a dot for each measurement. Empty if there are no rows.</summary>
-    public static string Bars(string title, string unit, IReadOnlyList<(string Label, string Colour, Spread Spread)> rows)
+    /// <summary>A figure of <see cref="BarRows"/>. Empty if there are no rows.</summary>
+    public static string Bars(string title, string unit, IReadOnlyList<(string Label, string Colour, Spread Spread)> rows) => rows.Count == 0 ? "" : $"""
+        <figure><figcaption>{title}<small>{unit}</small></figcaption>
+        <svg viewBox="0 0 {Width} {rows.Count * RowHeight}" role="img" aria-label="{title}, {unit}">{BarRows(rows)}</svg></figure>
+        """;
+
+    /// <summary>A bar from zero for each median, and a dot for each measurement.</summary>
+    public static string BarRows(IReadOnlyList<(string Label, string Colour, Spread Spread)> rows)
     {
-        if (rows.Count == 0) return "";
         double scale = (Width - LabelWidth - ValueWidth) / Math.Max(rows.Max(row => row.Spread.Max), 1e-9);
         var svg = new StringBuilder();
         foreach ((int i, (string label, string colour, Spread spread)) in rows.Index())
@@ -29,10 +36,7 @@ internal static class Plots
                 """);
         }
 
-        return $"""
-            <figure><figcaption>{title}<small>{unit}</small></figcaption>
-            <svg viewBox="0 0 {Width} {rows.Count * RowHeight}" role="img" aria-label="{title}, {unit}">{svg}</svg></figure>
-            """;
+        return svg.ToString();
     }
 
     public static string RatioAxis() => Scale(string.Concat(Ticks.Select(tick => $"""<text class="tick" x="{X(tick):0.#}" y="25">{tick}</text>""")));
