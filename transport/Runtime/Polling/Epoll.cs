@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
@@ -15,12 +16,15 @@ internal sealed partial class Epoll : IDisposable
 
     private const uint EdgeTriggered = 1u << 31;
     private const int CloseOnExec = 0x80000;
-    private const int AddOperation = 1;
+    private const int AddOperation = 1, DeleteOperation = 2;
     private const int Interrupted = 4;
     private const int EventsMax = 256;
 
     /// <summary>The kernel packs <c>epoll_event</c> on x86 only.</summary>
     private static readonly int EventBytes = RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 ? 12 : 16;
+
+    /// <summary>The runtime makes its polls with the first socket that waits, which a node's listener is, and never closes them.</summary>
+    private static readonly Lazy<SafeFileHandle[]> PollsOfProcess = new(FindPolls);
 
     private readonly SafeFileHandle _poll = new(Create(CloseOnExec), ownsHandle: true);
     private readonly SafeFileHandle _alarm = new(CreateEventFd(0, CloseOnExec), ownsHandle: true);
@@ -36,8 +40,21 @@ internal sealed partial class Epoll : IDisposable
         return null;
     }
 
-    /// <summary>Reports the socket under this id, which is not 0, until it is closed.</summary>
-    public bool TryAdd(Socket socket, long id) => TryAdd(socket.SafeHandle, Readable | Writable | Ended, id);
+    /// <summary>
+    /// Reports the socket under this id, which is not 0, until it is closed. A socket that has ever waited, as in a handshake, stays in the runtime's poll, where
+    /// each packet wakes two threads for nothing. The runtime has no call that ends this, so it is taken out here, and must not wait there again.
+    /// </summary>
+    public bool TryAdd(Socket socket, long id)
+    {
+        if (!TryAdd(socket.SafeHandle, Readable | Writable | Ended, id)) return false;
+        foreach (SafeFileHandle other in PollsOfProcess.Value)
+        {
+            // It fails for all polls that do not have the socket.
+            if (other.DangerousGetHandle() != _poll.DangerousGetHandle()) _ = Control(other, DeleteOperation, socket.SafeHandle, pollEvent: []);
+        }
+
+        return true;
+    }
 
     /// <summary>Waits for events, at most that long; how many there are. One thread.</summary>
     public int Wait(TimeSpan time)
@@ -71,6 +88,19 @@ internal sealed partial class Epoll : IDisposable
     {
         _poll.Dispose();
         _alarm.Dispose();
+    }
+
+    private static SafeFileHandle[] FindPolls()
+    {
+        try
+        {
+            return [.. new DirectoryInfo("/proc/self/fd").GetFileSystemInfos().Where(static link => link.LinkTarget == "anon_inode:[eventpoll]")
+                .Select(static link => new SafeFileHandle(int.Parse(link.Name, CultureInfo.InvariantCulture), ownsHandle: false))];
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
     }
 
     private bool TryAdd(SafeHandle descriptor, uint events, long id)
