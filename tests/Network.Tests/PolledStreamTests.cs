@@ -84,6 +84,34 @@ public sealed class PolledStreamTests : IAsyncLifetime, IAsyncDisposable
         Assert.Equal(1, await reading.AsTask().WaitAsync(Patience.Long));
     }
 
+    [Fact]
+    public async Task A_socket_that_has_waited_in_a_handshake_wakes_only_the_loop()
+    {
+        if (!OperatingSystem.IsLinux()) return;
+        using SocketPair pair = await SocketPair.CreateAsync();
+        Task<int> handshake = pair.Right.ReceiveAsync(new byte[1]);
+        await pair.Left.SendAsync(Bytes(1));
+        await handshake.WaitAsync(Patience.Long);
+
+        await using Stream adopted = _alone.Loop.Adopt(new NetworkStream(pair.Right, ownsSocket: true), isPeer: true);
+
+        string inode = long.Parse(new FileInfo($"/proc/self/fd/{pair.Right.Handle}").LinkTarget!["socket:[".Length..^1], provider: null).ToString("x", provider: null);
+        Assert.Single(Directory.GetFiles("/proc/self/fdinfo"), descriptor => TextOf(descriptor).Contains($" ino:{inode} ", StringComparison.Ordinal));
+    }
+
+    private static string TextOf(string descriptor)
+    {
+        try
+        {
+            return File.ReadAllText(descriptor);
+        }
+        catch (IOException)
+        {
+            // Another test has closed it.
+            return "";
+        }
+    }
+
     private static byte[] Bytes(int count)
     {
         byte[] bytes = new byte[count];
