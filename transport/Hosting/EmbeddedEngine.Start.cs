@@ -83,6 +83,7 @@ public sealed partial class EmbeddedEngine
             Limits = requests,
             Reads = new ReadRule(EngineSettings.ToConsistency(options.ReadConsistency.DefaultPolicy), options.ReadConsistency.AllowClientOverride),
             ReadCounts = Metrics.ReadCounts,
+            OnAnswerOvertaken = observer.OnAnswerOvertaken,
             Watches = new WatchReader(_watches, new ByteBudget(MemoryPlan.PendingWriteBytesOf(options))).WatchAsync,
         };
         _client = new EngineClient(Service, RequestContext.Embedded);

@@ -29,6 +29,9 @@ internal abstract class StoredList(StoreService service, long revision)
 
     private RescuedVersions? _rescued;
 
+    /// <summary>Its client can no longer be given an error in its place.</summary>
+    private bool _isBegun;
+
     /// <summary>The number of items behind which nothing needs a rescue.</summary>
     private long? _rescuedEnd;
 
@@ -121,6 +124,7 @@ internal abstract class StoredList(StoreService service, long revision)
     /// <exception cref="IOException">A value cannot be read.</exception>
     public long Peek(Func<ItemOutline, long> bytesOf, long countMax, long bytesMax, List<KeyEvent> output)
     {
+        _isBegun = true;
         return TryReadKept(Take) ?? Read(root => Take(root.Values, Items(root)));
 
         long Take(IValueReader values, IEnumerable<Item> source)
@@ -161,7 +165,11 @@ internal abstract class StoredList(StoreService service, long revision)
     /// <summary>For a caller that has found another item than it expected.</summary>
     public RevisionCompactedException Overtaken() => Read(Overtaken);
 
-    protected RevisionCompactedException Overtaken(PublishedRoot root) => new(Math.Max(root.Header.CompactRevision, revision + 1));
+    protected RevisionCompactedException Overtaken(PublishedRoot root)
+    {
+        if (_isBegun && IsAhead is not null) service.OnAnswerOvertaken?.Invoke(revision);
+        return new(Math.Max(root.Header.CompactRevision, revision + 1));
+    }
 
     /// <summary>The items that have not been passed, in their order.</summary>
     protected abstract IEnumerable<Item> Items(PublishedRoot root);

@@ -63,6 +63,9 @@ internal sealed class StoreService
     /// <summary>Reads so far, by their consistency.</summary>
     public long[] ReadCounts { get; init; } = new long[Enum.GetValues<ReadConsistency>().Length];
 
+    /// <summary>Told the revision of a range that a compaction has broken off while it was being sent.</summary>
+    public Action<long>? OnAnswerOvertaken { get; init; }
+
     /// <summary>Runs a watch, which ends only with an exception.</summary>
     public Func<StoreService, RequestContext, WatchRequest, CancellationToken, IAsyncEnumerable<WatchBatch>> Watches { get; init; } =
         static (_, _, _, _) => throw RequestErrors.NoStore();
