@@ -118,6 +118,9 @@ internal sealed class DiskTruth
         _ => place.Length <= _mendBytesMax && !place.FollowsLoss ? 1 : 0,
     };
 
+    /// <summary>Whether it is the kind of record by which the log <see cref="EndsInDoubt"/>.</summary>
+    public bool IsInDoubt(DiskPlace place) => EndsInDoubt && MayBeTorn(place);
+
     /// <summary>
     /// Whether a record of the entry proves itself anywhere. <see cref="Log"/> ends at a place that is not as it was written although no bit of it has turned
     /// over, as where a start has ended while it marked that place as lost.
@@ -165,11 +168,13 @@ internal sealed class DiskTruth
 
     private static bool CrossesSectors(int offset, long length) => (offset % SectorBytes) + length > SectorBytes;
 
+    private bool MayBeTorn(DiskPlace place) =>
+        place.File == Log[^1].File && place.WrongBits == 1 && place.Address >= WitnessedBefore && CrossesSectors(place.Offset, place.Length);
+
     private bool IsInDoubt(WrittenFile file, string name)
     {
         if (Log is not [.., var last] || last.File != name || (file.U32(56) & 1) == 0) return false;
-        if (Log.Exists(place => place.File == name && place.WrongBits == 1 && place.Address >= WitnessedBefore && CrossesSectors(place.Offset, place.Length)))
-            return true;
+        if (Log.Exists(MayBeTorn)) return true;
 
         // What lies behind the last whole record, with each of its bits turned over. Most is told from a record by the mark.
         (int at, long address) = (last.Offset + last.Length, last.Address + last.Length);

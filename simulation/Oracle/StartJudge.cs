@@ -69,7 +69,10 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
         bool isOvertaken = owed.Any(entry => entry.Index == found.Snapshot.Last.Index && entry != found.Snapshot.Last);
         foreach (LogPosition entry in isOvertaken ? [] : Readable(owed))
         {
-            if (entry.Index > found.Snapshot.Last.Index && !found.Log.Contains(entry) && !given.Contains(entry))
+            // A record that may be torn is neither believed nor dropped: the node says that it has lost it (flipped bits, seed 4414).
+            bool isAskedBack = before.EndsInDoubt && found.Storage.Recovery == RecoveryReason.Damaged
+                && before.Log.Exists(place => place.Position == entry && before.IsInDoubt(place));
+            if (entry.Index > found.Snapshot.Last.Index && !found.Log.Contains(entry) && !given.Contains(entry) && !isAskedBack)
                 throw Wrong($"does not give back entry {entry}, whose record can be read; its log ends at {found.Log.Last}");
         }
 
