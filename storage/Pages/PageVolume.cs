@@ -62,8 +62,8 @@ internal sealed class PageVolume : IValueStore
     {
         // One that has an address comes from a page.
         if (record.Address != 0) return;
-        record.Address = _nextAddress++;
-        Notes.Keep(record, digest);
+        (record.Address, record.KeptDigest) = (_nextAddress++, digest);
+        Notes.Keep(record);
     }
 
     public ulong Release(KeyValueRecord record)
@@ -83,10 +83,9 @@ internal sealed class PageVolume : IValueStore
     public KeyValueRecord Load(KeyValueRecord record)
     {
         if (InMemory(record) is { } resident) return resident;
-        ulong digest = record.Digest();
-        byte[] bytes = Read(record, digest);
+        byte[] bytes = Read(record, record.Digest());
         record.Reside(bytes);
-        Cache.Add(record, digest);
+        Cache.Add(record);
         return record.CopyWith(bytes);
     }
 
@@ -141,11 +140,7 @@ internal sealed class PageVolume : IValueStore
         Page page = _files.Writer.Write(_files.NextNumber(), versions.Count, Verified(versions));
         Append(page);
         _unwritten.OnWritten(page);
-        foreach ((KeyValueRecord record, ulong digest) in versions)
-        {
-            if (record.HasLongValue) Cache.Add(record, digest);
-        }
-
+        Cache.Add(page, versions);
         return true;
     }
 
@@ -192,15 +187,15 @@ internal sealed class PageVolume : IValueStore
 #pragma warning restore RS0030
 
     /// <summary>Every new version passes by, so this is where memory that has changed by itself is found out.</summary>
-    private static IEnumerable<(KeyValueRecord Record, ulong Digest)> Verified(List<(KeyValueRecord Record, ulong Digest)> versions)
+    private static IEnumerable<(KeyValueRecord Record, ulong Digest)> Verified(List<KeyValueRecord> versions)
     {
         const int BytesAhead = 4, FieldsAhead = 2 * BytesAhead;
         for (int at = 0; at < versions.Count; at++)
         {
-            if (at + FieldsAhead < versions.Count) KeyValueRecord.PrefetchFields(versions[at + FieldsAhead].Record);
-            if (at + BytesAhead < versions.Count) versions[at + BytesAhead].Record.PrefetchBytes();
-            (KeyValueRecord record, ulong digest) = versions[at];
-            yield return record.Digest() is var found && found == digest ? versions[at] : throw StateDivergedException.InMemory(digest, found);
+            if (at + FieldsAhead < versions.Count) KeyValueRecord.PrefetchFields(versions[at + FieldsAhead]);
+            if (at + BytesAhead < versions.Count) versions[at + BytesAhead].PrefetchBytes();
+            KeyValueRecord record = versions[at];
+            yield return record.Digest() is var found && found == record.KeptDigest ? (record, found) : throw StateDivergedException.InMemory(record.KeptDigest, found);
         }
     }
 

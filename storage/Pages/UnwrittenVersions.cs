@@ -5,16 +5,16 @@ namespace DEngine.Storage.Pages;
 /// <summary>The versions that the snapshots' thread has notes of, and has not written. Their addresses follow those of all pages, without a gap.</summary>
 internal sealed class UnwrittenVersions
 {
-    /// <summary>A version that has died meanwhile has no record.</summary>
-    private readonly List<(KeyValueRecord? Record, ulong Digest)> _versions = [];
+    /// <summary>Null where a version has died meanwhile.</summary>
+    private readonly List<KeyValueRecord?> _versions = [];
     private long _firstAddress;
 
     public long Bytes { get; private set; }
 
     public void Add(VersionNotes notes)
     {
-        if (_versions.Count == 0 && notes.Kept.Count > 0) _firstAddress = notes.Kept[0].Record.Address;
-        foreach ((KeyValueRecord record, ulong digest) in notes.Kept) _versions.Add((record, digest));
+        if (_versions.Count == 0 && notes.Kept.Count > 0) _firstAddress = notes.Kept[0].Address;
+        _versions.AddRange(notes.Kept);
         Bytes += notes.KeptBytes;
     }
 
@@ -22,18 +22,20 @@ internal sealed class UnwrittenVersions
     public bool TryDrop(long address, long bytes)
     {
         if (_versions.Count == 0 || address < _firstAddress) return false;
-        (_versions[(int)(address - _firstAddress)], Bytes) = (default, Bytes - bytes);
+        (_versions[(int)(address - _firstAddress)], Bytes) = (null, Bytes - bytes);
         return true;
     }
 
     /// <summary>The oldest that are alive, enough for a page.</summary>
-    public List<(KeyValueRecord Record, ulong Digest)> Peek(long bytesMax)
+    public List<KeyValueRecord> Peek(long bytesMax)
     {
-        List<(KeyValueRecord Record, ulong Digest)> oldest = [];
+        const int FieldsAhead = 16;
+        List<KeyValueRecord> oldest = [];
         for (int i = 0; i < _versions.Count && bytesMax > 0 && oldest.Count < Page.SlotsMax; i++)
         {
-            if (_versions[i] is not ({ } record, var digest)) continue;
-            oldest.Add((record, digest));
+            if (i + FieldsAhead < _versions.Count) KeyValueRecord.PrefetchFields(_versions[i + FieldsAhead]);
+            if (_versions[i] is not { } record) continue;
+            oldest.Add(record);
             bytesMax -= Page.BytesOf(record);
         }
 
@@ -53,7 +55,7 @@ internal sealed class UnwrittenVersions
 /// <summary>The versions that have come and gone between two captures.</summary>
 internal sealed class VersionNotes
 {
-    public List<(KeyValueRecord Record, ulong Digest)> Kept { get; } = [];
+    public List<KeyValueRecord> Kept { get; } = [];
 
     public List<(long Address, long Bytes)> Dropped { get; } = [];
 
@@ -61,9 +63,9 @@ internal sealed class VersionNotes
 
     public long DroppedBytes { get; private set; }
 
-    public void Keep(KeyValueRecord record, ulong digest)
+    public void Keep(KeyValueRecord record)
     {
-        Kept.Add((record, digest));
+        Kept.Add(record);
         KeptBytes += Page.BytesOf(record);
     }
 

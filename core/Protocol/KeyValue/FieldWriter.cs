@@ -18,13 +18,19 @@ internal readonly struct FieldWriter(IBufferWriter<byte> output)
         return this;
     }
 
-    public FieldWriter Number(long value)
+    public FieldWriter Number(long value) => Numbers(value);
+
+    public FieldWriter Numbers(params ReadOnlySpan<long> values)
     {
-        Span<byte> bytes = output.GetSpan(NumberBytesMax);
+        Span<byte> bytes = output.GetSpan(values.Length * NumberBytesMax);
         int count = 0;
-        ulong rest = (ulong)value;
-        for (; rest >= 0x80; rest >>= 7) bytes[count++] = (byte)(rest | 0x80);
-        bytes[count++] = (byte)rest;
+        foreach (long value in values)
+        {
+            ulong rest = (ulong)value;
+            for (; rest >= 0x80; rest >>= 7) bytes[count++] = (byte)(rest | 0x80);
+            bytes[count++] = (byte)rest;
+        }
+
         output.Advance(count);
         return this;
     }

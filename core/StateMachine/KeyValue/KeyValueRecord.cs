@@ -17,11 +17,14 @@ public sealed class KeyValueRecord
     /// <summary>Values up to this length stay in memory: their digest and address would take as much.</summary>
     internal const int ResidentBytesMax = 32;
 
+    /// <summary>From the start of the object to the end of its fields.</summary>
+    internal const int FieldBytes = 80;
+
     private const int LengthBits = 27, LengthMask = (1 << LengthBits) - 1;
 
     /// <summary>
-    /// Ends with key and value: one array, because the garbage collector pays for each object. Where a paged store has evicted the value, it is the key and the
-    /// record's digest. One load gives either, so readers need no lock; such a store hands out copies of its records.
+    /// Ends with key and value: one array, because the garbage collector pays for each object. Where a paged store has evicted the value, it is the key
+    /// alone. One load gives either, so readers need no lock; such a store hands out copies of its records.
     /// </summary>
     private byte[] _array;
 
@@ -68,6 +71,9 @@ public sealed class KeyValueRecord
     /// <summary>Its number among the versions of a paged store, from 1, given before it is published. It stays when the version moves to another page.</summary>
     internal long Address { get; set; }
 
+    /// <summary>Its <see cref="Digest"/> when a paged store got it, given before it is published. It stands in for an evicted value.</summary>
+    internal ulong KeptDigest { get; set; }
+
     internal RecordFacts Facts { get; }
 
     /// <summary>The key was deleted at <see cref="ModifyRevision"/>. Only history holds such records.</summary>
@@ -92,12 +98,12 @@ public sealed class KeyValueRecord
     internal ulong Digest()
     {
         byte[] array = Volatile.Read(ref _array);
-        return HasValue(array) ? Facts.Digest(array.AsSpan(StartIn(array), KeyLength), array.AsSpan(^ValueLength..)) : BitConverter.ToUInt64(array, KeyLength);
+        return HasValue(array) ? Facts.Digest(array.AsSpan(StartIn(array), KeyLength), array.AsSpan(^ValueLength..)) : KeptDigest;
     }
 
     /// <summary>A record whose value is on disk.</summary>
     internal static KeyValueRecord Evicted(ReadOnlySpan<byte> key, int valueLength, in RecordFacts facts, int step, ulong digest) =>
-        new(SizesOf(key.Length, valueLength), KeyWith(key, digest), facts) { Step = step };
+        new(SizesOf(key.Length, valueLength), key.ToArray(), facts) { Step = step, KeptDigest = digest };
 
     /// <summary>A copy that keeps its value, whatever is evicted later; null: the value is not in memory.</summary>
     internal KeyValueRecord? TryCopy() => ResidentArray is { } array ? CopyWith(array) : null;
@@ -109,7 +115,8 @@ public sealed class KeyValueRecord
     internal KeyValueRecord CopyWith(byte[] array) => new(_sizes, array, Facts);
 
     /// <summary>Lets go of a value that is longer than <see cref="ResidentBytesMax"/>. Any thread.</summary>
-    internal void Evict(ulong digest) => Volatile.Write(ref _array, KeyWith(KeyBytes, digest));
+    /// <remarks>The versions of a key share its bytes, so each costs the collector one object.</remarks>
+    internal void Evict() => Volatile.Write(ref _array, Previous?._array is { } earlier && earlier.Length == KeyLength ? earlier : KeyBytes.ToArray());
 
     /// <summary>Takes its value back into memory, as key and value. Any thread.</summary>
     internal void Reside(byte[] bytes) => Volatile.Write(ref _array, bytes);
@@ -128,12 +135,14 @@ public sealed class KeyValueRecord
         return new KeyValueRecord(bytes, KeyLength, Facts) { Step = Step };
     }
 
-    internal static void PrefetchFields(KeyValueRecord? record) => Prefetch.Object(record, bytes: 72);
+    internal static void PrefetchFields(KeyValueRecord? record) => Prefetch.Object(record, FieldBytes);
 
     /// <inheritdoc cref="Prefetch.Distance"/>
     internal int DistanceOfBytes => Prefetch.Distance(this, _array);
 
     internal void PrefetchBytes() => Prefetch.Array(_array, KeyLength + ValueLength);
+
+    internal void PrefetchLength() => Prefetch.Object(_array, bytes: 16);
 
     internal void AddTo(ref StateHash hash) => Facts.AddTo(ref hash, KeyBytes, Value.Span);
 
@@ -149,14 +158,6 @@ public sealed class KeyValueRecord
 
     private static byte[] ArrayEndingWith(ReadOnlyMemory<byte> bytes) =>
         MemoryMarshal.TryGetArray(bytes, out ArraySegment<byte> part) && part.Offset + part.Count == part.Array!.Length ? part.Array : bytes.ToArray();
-
-    private static byte[] KeyWith(ReadOnlySpan<byte> key, ulong digest)
-    {
-        byte[] array = new byte[key.Length + sizeof(ulong)];
-        key.CopyTo(array);
-        _ = BitConverter.TryWriteBytes(array.AsSpan(key.Length), digest);
-        return array;
-    }
 
     private bool HasValue(byte[] array) => array.Length >= KeyLength + ValueLength;
 

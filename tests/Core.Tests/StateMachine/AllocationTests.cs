@@ -16,8 +16,8 @@ public sealed class AllocationTests
     private const int Keys = 10_000;
     private const int Rounds = 2_000;
 
-    /// <summary>A record (80), and its key and value (40).</summary>
-    private const int KeptByAPut = 120;
+    /// <summary>A record (88), and its key and value (40).</summary>
+    private const int KeptByAPut = 128;
 
     /// <summary>The notes of what up to eight puts of a run have replaced in published leaves.</summary>
     private const int Noted = 160;
@@ -26,7 +26,7 @@ public sealed class AllocationTests
     private const int Published = 168 + (2 * 64);
 
     /// <summary>One leaf and two branches copied, and a published root.</summary>
-    private const int CopiedByARunOfOne = 456 + (2 * 712) + Published;
+    private const int CopiedByARunOfOne = 464 + (2 * 712) + Published;
 
     private readonly Applier _applier = new(new KeyValueStore(), new SessionOptions());
     private readonly KeyValueStore _store = new();

@@ -11,8 +11,7 @@ internal static class VersionRow
     /// <param name="digest">The record's; used for a long value only.</param>
     public static FieldWriter Write(FieldWriter fields, KeyValueRecord record, ulong digest)
     {
-        fields.Bytes(record.KeyBytes).Number(record.ModifyRevision).Number(record.Step).Number(record.Version);
-        fields.Number(record.ModifyRevision - record.CreateRevision).Number(record.Lease).Number(record.ValueLength);
+        fields.Bytes(record.KeyBytes).Numbers(record.ModifyRevision, record.Step, record.Version, record.ModifyRevision - record.CreateRevision, record.Lease, record.ValueLength);
         if (!record.HasLongValue) return fields.Bytes(record.Value.Span);
         Span<byte> word = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(word, digest);
