@@ -225,7 +225,6 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     {
         StoreSize history = engine.Keys.HistoryRevisions <= 1 ? default : engine.Keys.HistorySize;
         history += new StoreSize(0, _promised.ValueBytes);
-        long bound = HistoryBytesMax;
         foreach (Voter voter in _voters)
         {
             if (IsBursting(voter.Budget)) return true;
@@ -234,7 +233,8 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         return Budget is { } own && IsBursting(own);
 
         // The bound counts values, also those on disk.
-        bool IsBursting(MemoryBudget budget) => budget.BytesOf(history) - (bound - (budget.CountsValues ? 0 : Math.Min(bound, history.ValueBytes))) > budget.BurstBytes;
+        bool IsBursting(MemoryBudget budget) => budget.BytesOf(history) > budget.BurstBytes && HistoryBytesMax is var bound
+            && budget.BytesOf(history) - (bound - (budget.CountsValues ? 0 : Math.Min(bound, history.ValueBytes))) > budget.BurstBytes;
     }
 
     private NodeId FirstWithoutRoom(StoreEngine engine, StoreSize growth)
