@@ -27,6 +27,8 @@ public sealed class TreeTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Scripts))]
     [InlineData("g h i c|-c|c")]
+    [InlineData("bb|-bb|c")]
+    [InlineData("-a -b -d|c")]
     public void Hints_change_neither(string script)
     {
         _hasHints = true;

@@ -22,9 +22,6 @@ internal static class Prefetch
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Array(byte[] array, int length) => Object(array, Math.Min(length, RunBytesMax) + LineBytes);
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static unsafe void Element<T>(ref T element) => Lines((nint)Unsafe.AsPointer(ref element), bytes: 1);
-
     /// <summary>In words. It holds until the collector moves one of the two, and keeps neither alive.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Distance(object from, object to) => (int)((Unsafe.As<object, nint>(ref to) - Unsafe.As<object, nint>(ref from)) >> WordShift);

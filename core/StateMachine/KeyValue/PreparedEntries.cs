@@ -14,7 +14,7 @@ internal struct PreparedEntries(RaftLog log, long first, long last)
         if (index > last) return default;
         if (index > _prefetchedIndex)
         {
-            PathPrefetch.Run(keys.Root, keys.Hints, log, index, last);
+            PathPrefetch.Run(keys.Root, log, index, last);
             _prefetchedIndex = index + PathPrefetch.EntriesMax - 1;
         }
 

@@ -111,7 +111,7 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         Reindex(Count - 1);
     }
 
-    private protected override ReadOnlySpan<byte> KeyAt(int position) => _separators[position + 1];
+    internal override ReadOnlySpan<byte> KeyAt(int position) => _separators[position + 1];
 
     [InlineArray(Capacity)]
     private struct ChildSlots

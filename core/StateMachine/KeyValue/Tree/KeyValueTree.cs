@@ -30,8 +30,6 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
     /// <summary>Its views find single keys through <see cref="KeyHints"/>.</summary>
     internal bool HasHints { get; init; }
 
-    internal KeyHints? Hints => _hints;
-
     internal TreeNode Root { get; private set; } = KeyValueTree.Empty;
 
     internal long Count { get; private set; }
@@ -78,9 +76,6 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
     /// <summary>Puts a record into the slot that was sought for its key.</summary>
     internal void Set(in TreeSlot slot, KeyValueRecord record)
     {
-        if (HasHints && slot.Found < 0) _hints = KeyHints.For(Count + 1, _hints);
-        if (_hints is not null) TSteps.Step();
-        _hints?.Set(record);
         if (slot.Found >= 0)
         {
             if (slot.Leaf.Stamp != _stamp) _published!.Note<TSteps>(record, slot.Record!);
@@ -91,6 +86,10 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
 
         slot.Leaf.Insert(~slot.Found, record);
         Count++;
+        if (!HasHints) return;
+        TSteps.Step();
+        _hints = KeyHints.For(Root, Count, _hints);
+        _hints?.Set(slot.Leaf, ~slot.Found);
     }
 
     /// <summary>Adds a record as it is; one with the same key gives way to it.</summary>
@@ -202,6 +201,12 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
         right.PrependFrom(left, moved);
         left.DropLast(moved);
         branch.Insert(position + 1, right.LowerBound, right);
+        OnKeysMoved(right);
+    }
+
+    private void OnKeysMoved(TreeNode to)
+    {
+        if (to is LeafNode) _hints?.SetAll(to);
     }
 
     /// <summary>
@@ -217,7 +222,9 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
         if (total <= fill.MergedCountMax)
         {
             left.AppendFrom(branch.Children[second], branch.Children[second].Count);
+            branch.Children[second].OnReplaced(copy: null);
             branch.RemoveAt(second);
+            OnKeysMoved(left);
             return first;
         }
 
@@ -235,6 +242,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
         }
 
         branch.SetSeparator(second, right.LowerBound);
+        OnKeysMoved(moved > 0 ? left : right);
         return position;
     }
 }

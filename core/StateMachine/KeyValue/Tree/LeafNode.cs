@@ -14,6 +14,10 @@ internal sealed class LeafNode(long stamp) : TreeNode(stamp)
 
     private RecordSlots _slots;
     private PackedRows _rows;
+    private LeafCopies? _copies;
+
+    /// <summary>For <see cref="KeyHints"/>. The writer's thread, and a leaf of its tree.</summary>
+    internal LeafCopies Copies => _copies ??= new LeafCopies(this);
 
     /// <summary>Null where a version is packed.</summary>
     internal ReadOnlySpan<KeyValueRecord?> Objects => Slots[..Count];
@@ -23,6 +27,9 @@ internal sealed class LeafNode(long stamp) : TreeNode(stamp)
     private Span<KeyValueRecord?> Slots => _slots;
 
     internal KeyValueRecord this[int position] => _slots[position] ?? _rows.Unpack(position);
+
+    /// <summary>One load, so the writer may be changing the leaf. Null: the slot is free, or its version is packed.</summary>
+    internal KeyValueRecord? ObjectAt(int position) => _slots[position];
 
     /// <summary>Where the key is, or the complement of where it would go.</summary>
     internal int Find(ReadOnlySpan<byte> key) => Search(key, Count);
@@ -101,7 +108,9 @@ internal sealed class LeafNode(long stamp) : TreeNode(stamp)
         Reindex(Count);
     }
 
-    private protected override ReadOnlySpan<byte> KeyAt(int position) => _slots[position] is { } record ? record.KeyBytes : _rows.KeyAt(position);
+    internal override void OnReplaced(TreeNode? copy) => _copies?.Newest = (LeafNode?)copy;
+
+    internal override ReadOnlySpan<byte> KeyAt(int position) => _slots[position] is { } record ? record.KeyBytes : _rows.KeyAt(position);
 
     /// <summary>History points to its records, and a long value in memory is found through its record.</summary>
     private static bool MayPack(KeyValueRecord record, long firstKept) =>

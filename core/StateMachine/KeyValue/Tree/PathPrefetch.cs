@@ -17,16 +17,14 @@ internal static class PathPrefetch
     /// <summary>With fewer, the second descent costs more than it saves.</summary>
     private const int EntriesMin = 4;
 
-    public static void Run(TreeNode root, KeyHints? hints, RaftLog log, long first, long last)
+    public static void Run(TreeNode root, RaftLog log, long first, long last)
     {
         if (!Prefetch.IsSupported || last - first + 1 < EntriesMin || root is LeafNode) return;
         var all = default(Descents);
         int count = 0;
         for (long index = first; index <= last && index < first + EntriesMax; index++)
         {
-            if (KeyIn(log[index].Payload) is not { IsEmpty: false } key) continue;
-            all[count++] = (key, root);
-            hints?.PrefetchSlot(key.Span);
+            if (KeyIn(log[index].Payload) is { IsEmpty: false } key) all[count++] = (key, root);
         }
 
         // All leaves are at the same depth.

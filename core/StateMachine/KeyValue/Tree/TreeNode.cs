@@ -44,11 +44,18 @@ internal abstract class TreeNode
         if (Stamp == stamp) return this;
         var copy = (TreeNode)MemberwiseClone();
         copy.Stamp = stamp;
+        OnReplaced(copy);
         return copy;
     }
 
+    /// <summary>The writer's tree has this node no more.</summary>
+    /// <param name="copy">Takes its place; null: none does.</param>
+    internal virtual void OnReplaced(TreeNode? copy)
+    {
+    }
+
     /// <summary>One of the keys that a search compares with.</summary>
-    private protected abstract ReadOnlySpan<byte> KeyAt(int position);
+    internal abstract ReadOnlySpan<byte> KeyAt(int position);
 
     /// <summary>Where the key is among so many, or the complement of where it would go.</summary>
     private protected int Search(ReadOnlySpan<byte> key, int count)

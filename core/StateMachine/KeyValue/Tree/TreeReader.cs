@@ -25,7 +25,7 @@ internal static class TreeReader
         where TSteps : struct, ISteps
     {
         TSteps.Step();
-        record = view.Hints?.Find(key);
+        record = view.Hints?.Find<TSteps>(view, key);
         return (record is not null && !view.IsLater(record)) || TryDescend<TSteps>(view, key, out record);
     }
 
