@@ -50,10 +50,11 @@ internal sealed class ValueCache(PageList pages, long bytesMax)
     private static long BytesOf(KeyValueRecord record) => EntryBytes + record.KeyLength + (long)record.ValueLength;
 
 #pragma warning disable RS0030 // Readers fill the cache too.
+    /// <summary>Each caller makes room for its own bytes only, so a reader does not evict for a page.</summary>
     private void Grow(long bytes)
     {
         var evicted = default(Batch);
-        for (long excess = Interlocked.Add(ref _bytes, bytes) - bytesMax; excess > 0;)
+        for (long excess = Math.Min(bytes, Interlocked.Add(ref _bytes, bytes) - bytesMax); excess > 0;)
         {
             (int count, long freed) = (0, 0);
             for (; count < EvictedMax && freed < excess && _entries.TryDequeue(out KeyValueRecord? oldest); count++)
@@ -63,7 +64,7 @@ internal sealed class ValueCache(PageList pages, long bytesMax)
             }
 
             if (count == 0) return;
-            excess = Interlocked.Add(ref _bytes, -freed) - bytesMax;
+            excess = Math.Min(excess - freed, Interlocked.Add(ref _bytes, -freed) - bytesMax);
             foreach (KeyValueRecord record in evicted[..count]) record.Previous?.PrefetchLength();
             foreach (KeyValueRecord record in evicted[..count])
             {
