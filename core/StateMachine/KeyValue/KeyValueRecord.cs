@@ -115,7 +115,7 @@ public sealed class KeyValueRecord
     internal KeyValueRecord CopyWith(byte[] array) => new(_sizes, array, Facts);
 
     /// <summary>Lets go of a value that is longer than <see cref="ResidentBytesMax"/>. Any thread.</summary>
-    /// <remarks>The versions of a key share its bytes, so each costs the collector one object.</remarks>
+    /// <remarks>It takes the key of the version before it, if that is evicted too, and so costs the collector one object.</remarks>
     internal void Evict() => Volatile.Write(ref _array, Previous?._array is { } earlier && earlier.Length == KeyLength ? earlier : KeyBytes.ToArray());
 
     /// <summary>Takes its value back into memory, as key and value. Any thread.</summary>

@@ -11,7 +11,10 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// <item>Freeze: nodes carry the stamp of the run that made them, and the tree moves to a new stamp before the root gets here
 /// (<see cref="KeyValueTree{TSteps}.Freeze(long)"/>). In older nodes the writer only replaces pointers, which the newest root's <see cref="TreeView"/> undoes.</item>
 /// <item>Overwrite: the writer stores the note and then the pointer, both as releases. A reader loads the pointer plainly. Its load of the revision or stamp
-/// behind it depends on that one, and so is ordered; before it loads the notes it has a barrier. It reads nothing else of a later leaf, which may be changing.</item>
+/// behind it depends on that one, and so is ordered; before it loads the notes it has a barrier. A descent reads nothing else of a later leaf, which may be changing.</item>
+/// <item>Hint: <see cref="KeyHints"/> leads to the newest copy of a leaf, which is stored as a release before any root has it. A reader loads one slot of it,
+/// even while the writer shifts them. The runtime moves references whole, and publishes an object with its reference, so that is null or a record which was the
+/// newest of its key at some time since the root was published.</item>
 /// <item>Hold: a reader marks the root and then looks whether it is still the newest; the writer replaces the root and then looks for the mark. With a full
 /// fence between the two steps of each, one of them sees the other: the writer leaves that root's nodes alone, or the reader tries again.</item>
 /// <item>One word: tree, index and count travel behind one reference, and a reference is loaded and stored whole. They cannot be mixed from two states.</item>

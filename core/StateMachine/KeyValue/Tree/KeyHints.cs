@@ -38,7 +38,7 @@ internal sealed class KeyHints
     public KeyValueRecord? Find<TSteps>(TreeView view, ReadOnlySpan<byte> key)
         where TSteps : struct, ISteps
     {
-        foreach (ref Slot slot in SlotsOf(key, out int tag))
+        foreach (ref Slot slot in SlotsOf(key, out byte tag))
         {
             if (slot.Tag != tag) continue;
             if (slot.Leaf is not { } copies) return null;
@@ -55,7 +55,7 @@ internal sealed class KeyHints
 
             // A later leaf may be changing, so it cannot be searched.
             if (view.IsLater(leaf) || leaf.Find(key) is not (>= 0 and int found)) return null;
-            if (slot.Position != found) slot.Point(tag, found);
+            if (slot.Position != found) slot.Position = (byte)found;
             return leaf[found];
         }
 
@@ -75,38 +75,34 @@ internal sealed class KeyHints
     /// <summary>Takes the place of whatever has the same hash.</summary>
     public void Set(LeafNode leaf, int position)
     {
-        Span<Slot> slots = SlotsOf(leaf.KeyAt(position), out int tag);
+        Span<Slot> slots = SlotsOf(leaf.KeyAt(position), out byte tag);
         int way = -1;
         for (int i = 0; i < Ways; i++)
         {
             if (slots[i].Tag == tag || (slots[i].Tag == 0 && way < 0)) way = i;
         }
 
-        if (way < 0) return;
-        slots[way].Leaf = leaf.Copies;
-        slots[way].Point(tag, position);
+        if (way >= 0) (slots[way].Leaf, slots[way].Tag, slots[way].Position) = (leaf.Copies, tag, (byte)position);
     }
 
     public void Remove(ReadOnlySpan<byte> key)
     {
-        foreach (ref Slot slot in SlotsOf(key, out int tag))
+        foreach (ref Slot slot in SlotsOf(key, out byte tag))
         {
             if (slot.Tag == tag) slot = default;
         }
     }
 
-    private Span<Slot> SlotsOf(ReadOnlySpan<byte> key, out int tag)
+    private Span<Slot> SlotsOf(ReadOnlySpan<byte> key, out byte tag)
     {
         uint hash = Crc32C.Compute(key);
-        tag = Math.Max(1, (int)(hash >> (32 - Slot.TagBits)));
+        tag = (byte)Math.Max(1, hash >> 24);
         return _slots.AsSpan((int)hash & _mask, Ways);
     }
 
-    /// <summary>Sixteen bytes. Readers write to it too, without a lock: whatever comes of a race is only a wrong hint.</summary>
+    /// <summary>Sixteen bytes. Readers correct position and distances without a lock: whatever comes of a race is only a wrong hint.</summary>
     private struct Slot
     {
-        public const int TagBits = 11;
-
         /// <summary>A short key ends within so many bytes of its array, behind the headers of its put.</summary>
         private const int KeyReachBytes = 64;
 
@@ -115,15 +111,12 @@ internal sealed class KeyHints
         /// <summary>Where a reader last found the record, and from there its bytes, so that the next one waits for both and for the leaf at once.</summary>
         private int _distanceOfRecord;
         private short _distanceOfBytes;
-        private ushort _tagAndPosition;
 
         /// <summary>The top of the hash; 0: the slot is free.</summary>
-        public readonly int Tag => _tagAndPosition / TreeNode.Capacity;
+        public byte Tag;
 
-        /// <summary>In the leaf. Readers correct it when the key's neighbours have come or gone.</summary>
-        public readonly int Position => _tagAndPosition % TreeNode.Capacity;
-
-        public void Point(int tag, int position) => _tagAndPosition = (ushort)((tag * TreeNode.Capacity) + position);
+        /// <summary>In the leaf, until the key's neighbours come or go.</summary>
+        public byte Position;
 
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public readonly void PrefetchRecord(LeafCopies copies)

@@ -159,9 +159,11 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
         int found = leaf.Find(key);
         if (found < 0) return null;
         KeyValueRecord removed = leaf[found];
-        _hints?.Remove(key);
         leaf = (leaf.Count > fill.CountMin ? OwnAlone(leaf, parent, key) : null) ?? OwnLeafToShrink(key);
         leaf.RemoveAt(leaf.Find(key));
+
+        // Last, for a refill hints all keys of the leaf again.
+        _hints?.Remove(key);
         Count--;
         return removed;
     }

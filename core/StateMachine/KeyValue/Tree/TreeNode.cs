@@ -1,7 +1,7 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// A node of the copy-on-write B+tree. A node whose <see cref="Stamp"/> is the tree's current one was made since the last publish, is reachable by the writer
+/// A node of the copy-on-write B+tree. A node whose <see cref="Stamp"/> is the tree's current one was made since the last publish, is searched by the writer
 /// only, and is changed in place; every other node may be under a reader's eyes, and keeps its keys (see <see cref="TreeView"/>).
 /// </summary>
 /// <remarks>

@@ -42,5 +42,20 @@ public sealed class KeyHintsTests
         Assert.InRange(hinted, live * 9 / 10, live);
     }
 
-    private static byte[] KeyOf(int number) => System.Text.Encoding.ASCII.GetBytes($"key-{number:0000}");
+    [Fact]
+    public void A_queue_whose_keys_never_return_keeps_its_hints()
+    {
+        const int Length = 100, Puts = 20_000;
+        var tree = new KeyValueTree(new NodeFill(8)) { HasHints = true };
+        for (int key = 0; key < Puts; key++)
+        {
+            tree.Put(KeyOf(key), [], key + 1);
+            if (key >= Length) tree.Remove(KeyOf(key - Length));
+        }
+
+        TreeView view = tree.Freeze(Puts);
+        Assert.InRange(Enumerable.Range(Puts - Length, Length).Count(key => view.Hints!.Find<NoSteps>(view, KeyOf(key)) is not null), Length * 9 / 10, Length);
+    }
+
+    private static byte[] KeyOf(int number) => System.Text.Encoding.ASCII.GetBytes($"key-{number:00000}");
 }
