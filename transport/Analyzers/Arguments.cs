@@ -1,0 +1,28 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace DEngine.Analyzers;
+
+/// <summary>What the rules ask of a call.</summary>
+internal static class Arguments
+{
+    public static bool IsOfDEngine(this ISymbol symbol) => symbol.ContainingNamespace is { Name: "DEngine", ContainingNamespace.IsGlobalNamespace: true };
+
+    public static IOperation WithoutConversions(this IOperation value)
+    {
+        while (value is IConversionOperation conversion) value = conversion.Operand;
+        return value;
+    }
+
+    /// <summary>What a local variable is declared with; any other value itself.</summary>
+    public static IOperation Origin(this IOperation value)
+    {
+        value = value.WithoutConversions();
+        if (value is not ILocalReferenceOperation variable) return value;
+        IOperation body = value;
+        while (body.Parent is { } parent) body = parent;
+        IVariableDeclaratorOperation? declared = body.Descendants().OfType<IVariableDeclaratorOperation>()
+            .FirstOrDefault(declarator => SymbolEqualityComparer.Default.Equals(declarator.Symbol, variable.Local));
+        return declared?.GetVariableInitializer()?.Value.WithoutConversions() ?? value;
+    }
+}

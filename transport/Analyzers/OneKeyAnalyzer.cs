@@ -1,0 +1,50 @@
+using System.Collections.Immutable;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Diagnostics;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace DEngine.Analyzers;
+
+/// <summary>
+/// A string converts to the range of one key, although <c>ScanAsync</c> takes it for a prefix. This warns in the calls that exist for many keys, and in any
+/// other where the text ends in a slash.
+/// </summary>
+[DiagnosticAnalyzer(LanguageNames.CSharp)]
+public sealed class OneKeyAnalyzer : DiagnosticAnalyzer
+{
+    private static readonly DiagnosticDescriptor Rule = new(
+        "DENGINE001",
+        "A string or bytes as a range are one key",
+        "{0} takes this for one key, not for a prefix. Write KeyRange.Prefix({1}) for the keys that begin so, or KeyRange.Key({1}) if one key is meant.",
+        "Usage",
+        DiagnosticSeverity.Warning,
+        isEnabledByDefault: true);
+
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics => ImmutableArray.Create(Rule);
+
+    public override void Initialize(AnalysisContext context)
+    {
+        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
+        context.EnableConcurrentExecution();
+        context.RegisterOperationAction(Analyze, OperationKind.Conversion);
+    }
+
+    private static void Analyze(OperationAnalysisContext context)
+    {
+        var conversion = (IConversionOperation)context.Operation;
+        if (conversion is not { IsImplicit: true, OperatorMethod.ContainingType: { Name: "KeyRange" } range } || !range.IsOfDEngine()) return;
+        IOperation? user = conversion.Parent;
+        while (user is IConversionOperation or IArgumentOperation) user = user.Parent;
+        string? call = (user as IInvocationOperation)?.TargetMethod.Name;
+        if (call is "GetRangeAsync" or "ScanAllAsync" or "DeleteRangeAsync" or "DeleteAllAsync" || EndsInSlash(conversion.Operand.Origin()))
+            context.ReportDiagnostic(Diagnostic.Create(Rule, conversion.Syntax.GetLocation(), call ?? "A KeyRange", conversion.Syntax.ToString()));
+    }
+
+    private static bool EndsInSlash(IOperation text) => text switch
+    {
+        { ConstantValue: { HasValue: true, Value: string constant } } => constant.EndsWith("/", StringComparison.Ordinal),
+        IInterpolatedStringOperation interpolated => interpolated.Parts.LastOrDefault() is IInterpolatedStringTextOperation last && EndsInSlash(last.Text),
+        IBinaryOperation { OperatorKind: BinaryOperatorKind.Add } sum => EndsInSlash(sum.RightOperand),
+        _ => false,
+    };
+}
