@@ -103,6 +103,7 @@ public sealed partial class DEngineClient
             using (Enter())
             {
                 _lastWords[endpoint.Address] = TcpSockets.ReasonOf(error);
+                _changes?.Tell(ConnectionChangeKind.Unreachable, endpoint.Address, _lastWords[endpoint.Address]);
                 OnDialFailed(endpoint.Address, error);
             }
         }
@@ -110,6 +111,7 @@ public sealed partial class DEngineClient
         using (Enter())
         {
             _wires.Remove(wire.Id);
+            if (wire.WasUsed) _changes?.Tell(ConnectionChangeKind.Disconnected, endpoint.Address, wire.EndReason ?? "the node is silent or finds no leader, so the client has left it");
             _router.OnClosed(wire.Id, _clock.Now);
             EndStreams(wire.Connection);
         }
@@ -131,8 +133,10 @@ public sealed partial class DEngineClient
         _lastWords[address] = isOwn
             ? $"node {connection.Node.Value} took the connection"
             : $"node {connection.Node.Value} is not of the cluster that this client has worked with, and may have lost its data directory";
+        if (!isOwn) _changes?.Tell(ConnectionChangeKind.Unreachable, address, _lastWords[address]);
         if (!_router.Uses(wire.Id)) return;
-        _history = connection.History;
+        (_history, wire.WasUsed) = (connection.History, true);
+        _changes?.Tell(ConnectionChangeKind.Connected, address, _lastWords[address]);
         SendStreams(connection);
     }
 
@@ -171,6 +175,12 @@ public sealed partial class DEngineClient
         public CallSource<bool> Ended { get; } = new();
 
         public NativeConnection? Connection { get; set; }
+
+        /// <summary>The router has taken it for requests.</summary>
+        public bool WasUsed { get; set; }
+
+        /// <summary>Null: the client has hung up.</summary>
+        public string? EndReason { get; private set; }
 
         public void OnReceived() => client.Enter().Dispose();
 
@@ -226,7 +236,11 @@ public sealed partial class DEngineClient
             }
         }
 
-        public void OnClosed(NativeConnection connection, string reason) => Closed.Complete(true);
+        public void OnClosed(NativeConnection connection, string reason)
+        {
+            if (!Closed.Task.IsCompleted) EndReason = reason;
+            Closed.Complete(true);
+        }
     }
 
     /// <summary>How the router reaches nodes and callers. Under the gate.</summary>

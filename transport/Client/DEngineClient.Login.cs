@@ -21,6 +21,21 @@ public sealed partial class DEngineClient
     /// <summary>Of all connections. Under the gate.</summary>
     private readonly LoginBackoff _loginBackoff = new();
 
+    /// <summary>Logs in with another password, or as another user, from now on. Leases, locks and watches go on.</summary>
+    /// <exception cref="ArgumentException">The name or the password is not one that a user can have.</exception>
+    public void ChangeLogin(string user, string password)
+    {
+        ArgumentNullException.ThrowIfNull(user);
+        DEngineClientOptions changed = _options with { User = user, Password = password };
+        CheckLogin(changed);
+        lock (_gate)
+        {
+            _options = changed;
+            _loginBackoff.OnAccepted();
+            foreach (Wire wire in _wires.Values) wire.LoginAnew();
+        }
+    }
+
     private static void CheckLogin(DEngineClientOptions options)
     {
         string? mistake = options.User is null ? (options.Password is null ? null : "A password needs a user.")
@@ -85,7 +100,8 @@ public sealed partial class DEngineClient
     /// <content>The login of one connection. Under the gate.</content>
     private sealed partial class Wire
     {
-        private bool _isLoggingIn;
+        /// <summary>The logins that the node has yet to answer. It judges them in order, and the last one counts.</summary>
+        private int _pendingLogins;
 
         /// <summary>What the node has said of the last login; null: it has not failed.</summary>
         public string? LoginFailure { get; private set; }
@@ -96,14 +112,22 @@ public sealed partial class DEngineClient
         /// <summary>A node of an older release has no logins, and needs none.</summary>
         public void Login()
         {
-            if (_isLoggingIn || Connection is not { } connection) return;
+            if (_pendingLogins == 0) LoginAnew();
+        }
+
+        public void LoginAnew()
+        {
+            if (Connection is not { } connection) return;
             byte[] credentials = ClientLogin.Encode(client._options.User ?? "", client._options.Password ?? "");
-            _isLoggingIn = connection.RefusalOf(credentials.Length) is null && connection.TrySend(new ClientLogin(LoginId), credentials);
+            if (connection.RefusalOf(credentials.Length) is null && connection.TrySend(new ClientLogin(LoginId), credentials)) _pendingLogins++;
         }
 
         private void OnLoginResult(CommandStatus status, ReadOnlySpan<byte> failure)
         {
-            (_isLoggingIn, LoginFailure, WasLoginOverloaded) = (false, failure.IsEmpty ? null : Encoding.UTF8.GetString(failure), status == CommandStatus.Overloaded);
+            _pendingLogins = Math.Max(0, _pendingLogins - 1);
+            if (failure.IsEmpty && LoginFailure is not null) client._changes?.Tell(ConnectionChangeKind.Connected, address, "the node has accepted the login");
+            (LoginFailure, WasLoginOverloaded) = (failure.IsEmpty ? null : Encoding.UTF8.GetString(failure), status == CommandStatus.Overloaded);
+            if (LoginFailure is not null) client._changes?.Tell(ConnectionChangeKind.LoginFailed, address, LoginFailure);
             if (failure.IsEmpty) client._loginBackoff.OnAccepted();
             else if (WasLoginOverloaded) client._loginBackoff.OnOverloaded(client._clock.Now);
             else client._loginBackoff.OnRefused(client._clock.Now);

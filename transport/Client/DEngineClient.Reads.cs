@@ -13,7 +13,11 @@ public sealed partial class DEngineClient
 {
     private readonly Dictionary<ulong, ReadTry> _reads = [];
 
-    private Call<ScanPage> ReadAsync(RemoteRead read, CancellationToken cancellationToken) =>
+    private Call<ScanPage> ReadAsync(RemoteRead read, CancellationToken cancellationToken) => _metrics.IsEnabled
+        ? _metrics.Time(read.Summary.Operation, Stopwatch.GetTimestamp(), ReadUntimedAsync(read, cancellationToken))
+        : ReadUntimedAsync(read, cancellationToken);
+
+    private Call<ScanPage> ReadUntimedAsync(RemoteRead read, CancellationToken cancellationToken) =>
         EngineActivities.HasListeners ? ReadTracedAsync(read, cancellationToken) : ReadUntracedAsync(read, _options.RequestTimeout, cancellationToken);
 
     private Call<ScanPage> ReadUntracedAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken) =>

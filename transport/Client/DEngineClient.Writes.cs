@@ -37,7 +37,9 @@ public sealed partial class DEngineClient
     {
         if (cancellationToken.IsCancellationRequested) return Call.Failed<T>(new OperationCanceledException(cancellationToken));
         var write = new RemoteWrite<T>(this, command, resultOf, cancellationToken);
-        return EngineActivities.IsWantedFor(command) ? SubmitTracedAsync(write) : SubmitAsync(write);
+        return _metrics.IsEnabled ? _metrics.Time(RequestSummary.Of(command.Span).Operation, Stopwatch.GetTimestamp(), Submit()) : Submit();
+
+        Call<T> Submit() => EngineActivities.IsWantedFor(command) ? SubmitTracedAsync(write) : SubmitAsync(write);
     }
 
     private Call<T> SubmitAsync<T>(RemoteWrite<T> write)

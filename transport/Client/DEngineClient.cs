@@ -6,6 +6,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Store;
 using DEngine.Threads;
+using DEngine.Tracing;
 
 namespace DEngine;
 
@@ -16,7 +17,6 @@ namespace DEngine;
 /// <remarks>Its calls need no thread of the pool, so a caller may block on one. Continuations run in the pool.</remarks>
 public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, IDisposable
 {
-    private readonly DEngineClientOptions _options;
     private readonly KeyValueRequests _requests;
     private readonly ConnectionOptions _transport;
     private readonly EndpointList<MemberEndpoint> _endpoints;
@@ -27,6 +27,11 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private readonly CancellationTokenSource _disposing = new();
     private readonly ITimer _ticker;
     private readonly Lazy<Task> _closing;
+    private readonly ClientMetrics _metrics;
+    private readonly ConnectionChanges? _changes;
+
+    /// <summary>Only its login changes, under the gate.</summary>
+    private volatile DEngineClientOptions _options;
     private ulong _nextId;
     private bool _isDisposed;
     private Exception? _failure;
@@ -58,6 +63,8 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         };
         var random = new DeterministicRandom(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
         _router = new ClientRouter(_endpoints.Count, router, new RouterPort(this), random);
+        _metrics = new ClientMetrics(options.ClusterId ?? _endpoints[0].Address, () => ConnectedNode is not null, CountWaiting);
+        _changes = options.OnConnectionChange is { } handler ? new ConnectionChanges(handler) : null;
         _closing = new Lazy<Task>(() => CloseAsync().AsTask());
         _ticker = TimerThread.Shared.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _ticker.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
@@ -91,6 +98,10 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
             return ValueTask.FromException<long>(mistake);
         }
     }
+
+    /// <inheritdoc cref="IKeyValueClient.PutAsync(StoreBytes, StoreBytes, PutOptions, CancellationToken)"/>
+    public ValueTask<long> PutAsync(StoreBytes key, StoreBytes value, PutOptions? options, CancellationToken cancellationToken = default) =>
+        ((IKeyValueClient)this).PutAsync(key, value, options, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default)
@@ -163,15 +174,22 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         using (Enter())
         {
             _isDisposed = true;
+            _changes?.Close();
             FailStreams(Disposed);
             _router.Stop(_clock.Now);
             open = [.. _wires.Values];
         }
 
         _ticker.Dispose();
+        _metrics.Dispose();
         _disposing.Cancel();
         foreach (Wire wire in open) await wire.Ended.Call;
         return true;
+    }
+
+    private int CountWaiting()
+    {
+        lock (_gate) return _writes.Count + _reads.Count;
     }
 
     private static NodeAddress Parse(string endpoint) => ConnectionString.ParseEndpoint(endpoint ?? "", out NodeAddress address) is { } mistake

@@ -61,6 +61,9 @@ public sealed record DEngineClientOptions
     /// <summary>Certificates given in code, in place of the files.</summary>
     public TlsCertificates? Certificates { get; init; }
 
+    /// <summary>Is told when the client finds or loses a node, in order, on the pool. It is for logs and displays: the client fails over by itself.</summary>
+    public Action<ConnectionChange>? OnConnectionChange { get; init; }
+
     /// <summary>Reads a connection string: endpoints and options with commas between them, such as <c>a:9081,b:9081,requestTimeout=2000</c>.</summary>
     /// <param name="connectionString">
     /// An endpoint is HOST:PORT or http(s)://HOST:PORT; a port alone has the host of the endpoint before it. An option is NAME=VALUE, with the name of a property

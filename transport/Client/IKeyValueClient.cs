@@ -22,6 +22,13 @@ public partial interface IKeyValueClient
     /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
     ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default);
 
+    /// <summary>Sets the value of a key, with a lease or a time to live. Null or empty options make a plain put.</summary>
+    /// <returns>The key's new revision.</returns>
+    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    // A member, so that the compiler takes "new() { Lease = id }" for options, and not for the token of an extension method.
+    sealed ValueTask<long> PutAsync(StoreBytes key, StoreBytes value, PutOptions? options, CancellationToken cancellationToken = default) =>
+        options is null || options == PutOptions.Default ? PutAsync(key.Memory, value.Memory, cancellationToken) : StoreExtensions.PutAsync(this, key, value, options, cancellationToken);
+
     /// <summary>Reads a key.</summary>
     /// <param name="key">1 byte to the configured limit.</param>
     /// <param name="consistency">What the read may rely on; null for the configured default. The cluster may be configured to ignore it.</param>

@@ -8,7 +8,7 @@ namespace DEngine;
 // other call keeps the method that it had, also in F# and older C#; [Optional] allows optional parameters before it.
 public static partial class KeyValueClientExtensions
 {
-    /// <summary>Calls <see cref="IKeyValueClient.PutAsync"/>.</summary>
+    /// <summary>Calls <see cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>.</summary>
     [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<long> PutAsync(this IKeyValueClient client, string key, string value, CancellationToken? cancellation) =>
         client.PutAsync(key, value, cancellationToken: cancellation ?? default);
@@ -37,7 +37,7 @@ public static partial class KeyValueClientExtensions
         [Optional] ReadConsistency? consistency, CancellationToken? cancellation) =>
         client.ScanAsync(prefix, after, limit, consistency, cancellationToken: cancellation ?? default);
 
-    /// <summary>Calls <see cref="IKeyValueClient.PutAsync"/>.</summary>
+    /// <summary>Calls <see cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>.</summary>
     [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<long> PutAsync(
         this IKeyValueClient client, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken? cancellation) =>

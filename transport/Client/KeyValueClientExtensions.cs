@@ -8,7 +8,7 @@ namespace DEngine;
 /// </summary>
 public static partial class KeyValueClientExtensions
 {
-    /// <inheritdoc cref="IKeyValueClient.PutAsync"/>
+    /// <inheritdoc cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>
     public static ValueTask<long> PutAsync(this IKeyValueClient client, string key, string value, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);

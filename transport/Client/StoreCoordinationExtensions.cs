@@ -30,7 +30,7 @@ public static class StoreCoordinationExtensions
 
     /// <inheritdoc cref="LockAsync(IKeyValueClient, string, CancellationToken)"/>
     public static ValueTask<KeyLock> LockAsync(this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
-        Call.Map(LockContender.AcquireAsync(client, name, default, options, waits: true, cancellationToken), static owner => new KeyLock(owner!));
+        Call.Map(LockContender.AcquireAsync(client, name, default, options, Timeout.InfiniteTimeSpan, cancellationToken), static owner => new KeyLock(owner!));
 
     /// <summary>Takes a lock if it is free.</summary>
     /// <returns>Null: another caller holds it or waits for it.</returns>
@@ -40,7 +40,7 @@ public static class StoreCoordinationExtensions
 
     /// <inheritdoc cref="TryLockAsync(IKeyValueClient, string, CancellationToken)"/>
     public static ValueTask<KeyLock?> TryLockAsync(this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
-        Call.Map(LockContender.AcquireAsync(client, name, default, options, waits: false, cancellationToken), static owner => owner is null ? null : new KeyLock(owner));
+        Call.Map(LockContender.AcquireAsync(client, name, default, options, TimeSpan.Zero, cancellationToken), static owner => owner is null ? null : new KeyLock(owner));
 
     /// <summary>Waits to lead an election, with a value for others to read, such as an address. Candidates lead in the order in which they asked.</summary>
     /// <exception cref="KeyLockLostException">The candidate's own lease or key has ended.</exception>
@@ -51,7 +51,7 @@ public static class StoreCoordinationExtensions
     /// <inheritdoc cref="CampaignAsync(IKeyValueClient, string, StoreBytes, CancellationToken)"/>
     public static ValueTask<KeyLeadership> CampaignAsync(
         this IKeyValueClient client, string name, StoreBytes value, KeyLockOptions options, CancellationToken cancellationToken = default) =>
-        Call.Map(LockContender.AcquireAsync(client, name, value, options, waits: true, cancellationToken), static owner => new KeyLeadership(owner!));
+        Call.Map(LockContender.AcquireAsync(client, name, value, options, Timeout.InfiniteTimeSpan, cancellationToken), static owner => new KeyLeadership(owner!));
 
     /// <summary>The key and value of an election's leader. Its <see cref="KeyValueEntry.CreateRevision"/> is the leader's fencing number.</summary>
     /// <returns>Null: there is no candidate.</returns>

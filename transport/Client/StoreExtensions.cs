@@ -13,7 +13,7 @@ public static class StoreExtensions
     /// <returns>The key's new revision.</returns>
     public static ValueTask<long> PutAsync(
         this IKeyValueClient client, StoreBytes key, StoreBytes value, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
-        client.PutAsync(key, value, new PutOptions { TimeToLive = timeToLive }, cancellationToken);
+        PutAsync(client, key, value, new PutOptions { TimeToLive = timeToLive }, cancellationToken);
 
     /// <summary>Sets the value of a key, with a lease or a time to live.</summary>
     /// <returns>The key's new revision.</returns>

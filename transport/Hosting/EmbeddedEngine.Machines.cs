@@ -100,7 +100,7 @@ public sealed partial class EmbeddedEngine
         if (!isIsolating)
             throw new InvalidRequestException("This needs feature level 0.2. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
         if (!names.Contains(order.Name))
-            throw new InvalidRequestException($"This node has no state machine of that name. It has: [{string.Join(", ", names)}].");
+            throw new InvalidRequestException($"This node has no state machine of that name. It has: [{string.Join(", ", names)}].") { IsConfidential = true };
         var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = order.Name };
         ControlReply reply = ControlReply.Read(await Service.ExecuteAsync(RequestContext.Embedded, CommandBuffer.Copy(order.ToBytes()), form, cancellationToken).ConfigureAwait(false));
         if (reply.Refusal.Length > 0) throw new InvalidRequestException(reply.Refusal);

@@ -38,9 +38,9 @@ internal sealed class LockContender : IAsyncDisposable
 
     public TxnCondition HasKey => Txn.CreateRevision(Key).Is(CreateRevision);
 
-    /// <returns>The owner; null: another one is, and the caller does not wait.</returns>
+    /// <returns>The owner; null: another one still is when the caller's patience has ended.</returns>
     public static async Call<LockContender?> AcquireAsync(
-        IKeyValueClient client, string name, StoreBytes value, KeyLockOptions options, bool waits, CancellationToken cancellationToken)
+        IKeyValueClient client, string name, StoreBytes value, KeyLockOptions options, TimeSpan patience, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(options);
@@ -56,7 +56,7 @@ internal sealed class LockContender : IAsyncDisposable
         bool isOwner = false;
         try
         {
-            isOwner = await contender.ContendAsync(own, waits, cancellationToken);
+            isOwner = await contender.ContendAsync(own, patience, cancellationToken);
             return isOwner ? contender : null;
         }
         catch (Exception error) when (error is OperationCanceledException or LeaseNotFoundException)
@@ -89,12 +89,13 @@ internal sealed class LockContender : IAsyncDisposable
 
     private bool IsWorthRepeating(DEngineException error) => MayPass(error) && !_lease.HasNodeStopped;
 
-    private async Call<bool> ContendAsync(byte[] value, bool waits, CancellationToken cancellationToken)
+    private async Call<bool> ContendAsync(byte[] value, TimeSpan patience, CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Loss.Ending);
         Loss.Ending.ThrowIfCancellationRequested();
-        if (!waits && !_turn.IsCompleted) return false;
-        await Call.WaitAsync(_turn, either.Token);
+        using var timeout = new CancellationTokenSource(patience.TotalMilliseconds > int.MaxValue ? Timeout.InfiniteTimeSpan : patience, _lease.Time);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(either.Token, timeout.Token);
+        if (!_turn.IsCompleted && !await WaitAsync(token => Call.WaitAsync(_turn, token))) return false;
         _put = PutAsync(value).AsTask();
         await Call.WaitAsync(_put, either.Token);
         while (true)
@@ -111,12 +112,26 @@ internal sealed class LockContender : IAsyncDisposable
                 }
 
                 _queue.ThrowUnlessContender(predecessor);
-                if (!waits) return false;
-                await _store.UntilDeletedAsync(predecessor.Key, predecessor.CreateRevision, seen.Revision, either.Token);
+                if (!await WaitAsync(token => _store.UntilDeletedAsync(predecessor.Key, predecessor.CreateRevision, seen.Revision, token))) return false;
             }
             catch (DEngineException error) when (IsWorthRepeating(error) || error is RevisionCompactedException)
             {
                 await _lease.PauseAsync(either.Token);
+            }
+        }
+
+        // Only a wait for another holder is cut short.
+        async Call<bool> WaitAsync(Func<CancellationToken, Call<bool>> wait)
+        {
+            try
+            {
+                if (timeout.IsCancellationRequested) return false;
+                await wait(waiting.Token);
+                return true;
+            }
+            catch (OperationCanceledException) when (!either.IsCancellationRequested)
+            {
+                return false;
             }
         }
     }

@@ -42,7 +42,8 @@ internal readonly struct LockQueue
         throw new InvalidRequestException(
             $"The name \"{Name}\" is of no use for a lock or an election: the key \"{entry.KeyText}\" is in its queue, and "
             + $"{(entry.Lease == 0 ? "has no lease" : "is not named after its lease")}, so it is no contender's. "
-            + $"Choose a name under which there are no other keys, such as \"locks/{Name}\".");
+            + $"Choose a name under which there are no other keys, such as \"locks/{Name}\".")
+        { IsConfidential = true };
     }
 
     public string KeyOf(KeyLease lease) => $"{Name}/{Hex(lease.Id)}";

@@ -14,6 +14,11 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     public static StoreCalls Of(IKeyValueClient client) => (client as IStoreClient)?.Calls ?? throw new NotSupportedException(
         $"{client.GetType().Name} implements only the first members of IKeyValueClient. Implement the others too, by passing them on to a client of DEngine.");
 
+    /// <returns>Null: the client is an application's own.</returns>
+    public static IStoreChannel? ChannelOf(IKeyValueClient client) => (client as IStoreClient)?.Calls.Channel;
+
+    private IStoreChannel Channel => channel;
+
     public Call<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options, CancellationToken cancellationToken) =>
         GetRangeAsync(keys, options, leavesLongUnread: false, cancellationToken);
 

@@ -39,7 +39,7 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
         using var patience = new CancellationTokenSource(timeout, TimerThread.Shared);
 
         // A lock of a unique name is had at once. It brings the lease, the repetition after an unknown outcome, and the notice of a loss.
-        LockContender place = (await LockContender.AcquireAsync(store, $"{placePrefix}{Guid.NewGuid():N}", default, lease, waits: true, cancellationToken))!;
+        LockContender place = (await LockContender.AcquireAsync(store, $"{placePrefix}{Guid.NewGuid():N}", default, lease, Timeout.InfiniteTimeSpan, cancellationToken))!;
         bool isHeld = false;
         try
         {

@@ -11,4 +11,8 @@ public abstract class DEngineException : Exception
 }
 
 /// <summary>The request can never succeed as it is: mend it. Nothing has changed.</summary>
-public sealed class InvalidRequestException(string message, string code = ErrorCodes.InvalidRequest) : DEngineException(code, message);
+public sealed class InvalidRequestException(string message, string code = ErrorCodes.InvalidRequest) : DEngineException(code, message)
+{
+    /// <summary>The message names what the application has stored or set up, so it is not for the application's visitors.</summary>
+    internal bool IsConfidential { get; init; }
+}

@@ -1,6 +1,6 @@
 namespace DEngine;
 
-/// <summary>One key, or all keys between two bounds, in the order of their unsigned bytes. A string or bytes convert to the range of that one key.</summary>
+/// <summary>One key, or all keys between two bounds, in the order of their unsigned bytes. A string or bytes convert to that one key, never to a prefix.</summary>
 public readonly struct KeyRange
 {
     private readonly bool _isInterval;

@@ -1,5 +1,8 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine;
 
@@ -19,6 +22,17 @@ public readonly struct StoreBytes(ReadOnlyMemory<byte> memory)
     public static implicit operator StoreBytes(ReadOnlyMemory<byte> bytes) => new(bytes);
 
     public static implicit operator StoreBytes(Memory<byte> bytes) => new(bytes);
+
+    /// <summary>A value as JSON, for any call that takes bytes.</summary>
+    public static StoreBytes Json<T>(T value, JsonTypeInfo<T> type) => new(JsonSerializer.SerializeToUtf8Bytes(value, type));
+
+    /// <inheritdoc cref="Json{T}(T, JsonTypeInfo{T})"/>
+    [RequiresUnreferencedCode(JsonTypes.NeedsReflection), RequiresDynamicCode(JsonTypes.NeedsReflection)]
+    public static StoreBytes Json<T>(T value) => Json(value, JsonTypes.Of<T>());
+
+    /// <inheritdoc cref="Json{T}(T, JsonTypeInfo{T})"/>
+    [RequiresUnreferencedCode(JsonTypes.NeedsReflection), RequiresDynamicCode(JsonTypes.NeedsReflection)]
+    public static StoreBytes Json<T>(T value, JsonSerializerOptions json) => Json(value, JsonTypes.Of<T>(json));
 
     internal static ReadOnlyMemory<byte> Encode(string text, [CallerArgumentExpression(nameof(text))] string name = "")
     {

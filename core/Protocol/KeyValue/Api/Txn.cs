@@ -1,3 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine;
@@ -62,6 +65,17 @@ public sealed class Txn : TxnOperation
     public static TxnOperation Put(StoreBytes key, StoreBytes value, PutOptions? options = null) =>
         new PutOperation(key.Memory, value.Memory, options ?? PutOptions.Default);
 
+    /// <summary>The same as <see cref="Put"/>, with a value as JSON.</summary>
+    public static TxnOperation PutJson<T>(StoreBytes key, T value, JsonTypeInfo<T> type, PutOptions? options = null) => Put(key, StoreBytes.Json(value, type), options);
+
+    /// <inheritdoc cref="PutJson{T}(StoreBytes, T, JsonTypeInfo{T}, PutOptions)"/>
+    [RequiresUnreferencedCode(JsonTypes.NeedsReflection), RequiresDynamicCode(JsonTypes.NeedsReflection)]
+    public static TxnOperation PutJson<T>(StoreBytes key, T value, PutOptions? options = null) => Put(key, StoreBytes.Json(value), options);
+
+    /// <inheritdoc cref="PutJson{T}(StoreBytes, T, JsonTypeInfo{T}, PutOptions)"/>
+    [RequiresUnreferencedCode(JsonTypes.NeedsReflection), RequiresDynamicCode(JsonTypes.NeedsReflection)]
+    public static TxnOperation PutJson<T>(StoreBytes key, T value, JsonSerializerOptions json, PutOptions? options = null) => Put(key, StoreBytes.Json(value, json), options);
+
     /// <summary>Deletes a key or a range.</summary>
     /// <param name="keys">What to delete.</param>
     /// <param name="withPrevious">Answer with the deleted entries, as far as one page takes them.</param>
@@ -89,7 +103,7 @@ public sealed class Txn : TxnOperation
     }
 }
 
-/// <summary>What a put does beside setting the value.</summary>
+/// <summary>What a put does beside setting the value. A <see cref="TimeSpan"/> converts to a time to live.</summary>
 public sealed record PutOptions
 {
     internal static PutOptions Default { get; } = new();
@@ -108,4 +122,6 @@ public sealed record PutOptions
 
     /// <summary>Answer with the entry that the put replaces.</summary>
     public bool WithPrevious { get; init; }
+
+    public static implicit operator PutOptions(TimeSpan timeToLive) => new() { TimeToLive = timeToLive };
 }

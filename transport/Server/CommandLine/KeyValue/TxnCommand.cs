@@ -45,14 +45,12 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Judge(byte[] body) => SwapCommand.JudgeAnswer(body);
 
-    /// <summary>Windows PowerShell and Notepad save text as UTF-16, with a byte order mark. The node passes over that of UTF-8.</summary>
+    /// <summary>Windows PowerShell and Notepad save text as UTF-16, with a byte order mark.</summary>
     private static byte[] AsUtf8(byte[] text)
     {
-        if (text is not ([0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]))
-            return text;
         try
         {
-            return Encoding.Convert(new UnicodeEncoding(bigEndian: text[0] == 0xFE, byteOrderMark: true, throwOnInvalidBytes: true), Encoding.UTF8, text);
+            return TextMark.ToUtf8(text).ToArray();
         }
         catch (DecoderFallbackException)
         {

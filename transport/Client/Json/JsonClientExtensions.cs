@@ -3,18 +3,17 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Protocol.Messages;
 using DEngine.Threads;
+using static DEngine.JsonTypes;
 
 namespace DEngine;
 
 /// <summary>
 /// Values as JSON. The type's information comes from a source-generated context, such as <c>AppJson.Default.User</c>, or else by reflection with
-/// <see cref="JsonSerializerOptions.Default"/>.
+/// <see cref="JsonSerializerOptions.Default"/>. Reading is as lenient as <see cref="JsonEntryExtensions.Json{T}(KeyValueEntry, JsonTypeInfo{T})"/>.
 /// </summary>
 public static class JsonClientExtensions
 {
-    private const string NeedsReflection = "In a trimmed application, pass the JsonTypeInfo of a source-generated JsonSerializerContext.";
-
-    /// <inheritdoc cref="IKeyValueClient.PutAsync"/>
+    /// <inheritdoc cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>
     public static ValueTask<long> PutJsonAsync<T>(
         this IKeyValueClient client, string key, T value, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
     {
@@ -23,10 +22,10 @@ public static class JsonClientExtensions
     }
 
     /// <inheritdoc cref="IKeyValueClient.GetAsync"/>
-    /// <exception cref="JsonException">The stored value is not of that type.</exception>
+    /// <exception cref="JsonException">The stored value is not of that type. The message names the key.</exception>
     public static ValueTask<JsonEntry<T>?> GetJsonAsync<T>(
         this IKeyValueClient client, string key, JsonTypeInfo<T> type, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
-        ReadAsync(client, key, type, consistency, cancellationToken);
+        ReadTextKeyAsync(client, key, type, consistency, cancellationToken);
 
     /// <summary>Sets a key if it still has the bytes that <paramref name="expected"/> was read from; null: if the key does not exist.</summary>
     /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, byte[], ReadOnlyMemory{byte}, CancellationToken)"/>
@@ -38,40 +37,41 @@ public static class JsonClientExtensions
             KeyValueClientExtensions.Bytes(key), expected?.Stored.Value, JsonSerializer.SerializeToUtf8Bytes(value, type), cancellationToken);
     }
 
-    /// <inheritdoc cref="IKeyValueClient.PutAsync"/>
+    /// <inheritdoc cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<long> PutJsonAsync<T>(this IKeyValueClient client, string key, T value, CancellationToken cancellationToken = default) =>
-        client.PutJsonAsync(key, value, Reflected<T>(), cancellationToken);
+        client.PutJsonAsync(key, value, Of<T>(), cancellationToken);
 
     /// <inheritdoc cref="GetJsonAsync{T}(IKeyValueClient, string, JsonTypeInfo{T}, ReadConsistency?, CancellationToken)"/>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<JsonEntry<T>?> GetJsonAsync<T>(
         this IKeyValueClient client, string key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
-        client.GetJsonAsync(key, Reflected<T>(), consistency, cancellationToken);
+        client.GetJsonAsync(key, Of<T>(), consistency, cancellationToken);
 
     /// <inheritdoc cref="CompareAndSwapJsonAsync{T}(IKeyValueClient, string, JsonEntry{T}, T, JsonTypeInfo{T}, CancellationToken)"/>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
         this IKeyValueClient client, string key, JsonEntry<T>? expected, T value, CancellationToken cancellationToken = default) =>
-        client.CompareAndSwapJsonAsync(key, expected, value, Reflected<T>(), cancellationToken);
+        client.CompareAndSwapJsonAsync(key, expected, value, Of<T>(), cancellationToken);
 
-    private static async Call<JsonEntry<T>?> ReadAsync<T>(
-        IKeyValueClient client, string key, JsonTypeInfo<T> type, ReadConsistency? consistency, CancellationToken cancellationToken)
+    /// <summary>A key that is no Unicode fails the task, not the call.</summary>
+    private static async Call<JsonEntry<T>?> ReadTextKeyAsync<T>(
+        IKeyValueClient client, string key, JsonTypeInfo<T> type, ReadConsistency? consistency, CancellationToken cancellationToken) =>
+        await ReadAsync(client, KeyValueClientExtensions.Bytes(key), type, consistency, cancellationToken);
+
+    internal static async Call<JsonEntry<T>?> ReadAsync<T>(
+        IKeyValueClient client, StoreBytes key, JsonTypeInfo<T> type, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
-        Call<KeyValueEntry?> reading = Call.Of(client.GetAsync(key, consistency, cancellationToken));
+        ArgumentNullException.ThrowIfNull(client);
+        Call<KeyValueEntry?> reading = Call.Of(client.GetAsync(key.Memory, consistency, cancellationToken));
         bool isOnCallersThread = reading.IsCompleted;
         if (await reading is not { } stored) return null;
 
         // Converters and constructors are the application's code.
         return isOnCallersThread ? Parse() : await OwnThread.RunUnlessPoolDoesAsync(Parse);
 
-        JsonEntry<T> Parse() => new(JsonSerializer.Deserialize(stored.Value.Span, type)!, stored);
+        JsonEntry<T> Parse() => new(stored.Json(type), stored);
     }
-
-    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
-    private static JsonTypeInfo<T> Reflected<T>() => JsonSerializer.IsReflectionEnabledByDefault
-        ? (JsonTypeInfo<T>)JsonSerializerOptions.Default.GetTypeInfo(typeof(T))
-        : throw new NotSupportedException($"{typeof(T).Name} cannot be read or written as JSON, because reflection is off. {NeedsReflection}");
 }
 
 /// <summary>A value that was read from JSON.</summary>

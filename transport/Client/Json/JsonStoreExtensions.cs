@@ -1,0 +1,82 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using DEngine.Protocol.Messages;
+using static DEngine.JsonTypes;
+
+namespace DEngine;
+
+/// <summary>The calls of <see cref="JsonClientExtensions"/> with a key of bytes, serializer options, or a lease or time to live.</summary>
+/// <remarks>Keys are <see cref="StoreBytes"/>, so where a call fits one of those too, the compiler takes that one.</remarks>
+public static class JsonStoreExtensions
+{
+    /// <inheritdoc cref="StoreExtensions.PutAsync(IKeyValueClient, StoreBytes, StoreBytes, PutOptions, CancellationToken)"/>
+    public static ValueTask<long> PutJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, T value, JsonTypeInfo<T> type, PutOptions options, CancellationToken cancellationToken = default) =>
+        StoreExtensions.PutAsync(client, key, StoreBytes.Json(value, type), options, cancellationToken);
+
+    /// <inheritdoc cref="StoreExtensions.PutAsync(IKeyValueClient, StoreBytes, StoreBytes, PutOptions, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<long> PutJsonAsync<T>(this IKeyValueClient client, StoreBytes key, T value, PutOptions options, CancellationToken cancellationToken = default) =>
+        client.PutJsonAsync(key, value, Of<T>(), options, cancellationToken);
+
+    /// <inheritdoc cref="StoreExtensions.PutAsync(IKeyValueClient, StoreBytes, StoreBytes, PutOptions, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<long> PutJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, T value, JsonSerializerOptions json, PutOptions options, CancellationToken cancellationToken = default) =>
+        client.PutJsonAsync(key, value, Of<T>(json), options, cancellationToken);
+
+    /// <inheritdoc cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>
+    public static ValueTask<long> PutJsonAsync<T>(this IKeyValueClient client, StoreBytes key, T value, JsonTypeInfo<T> type, CancellationToken cancellationToken = default) =>
+        StoreShortcuts.PutAsync(client, key, StoreBytes.Json(value, type), cancellationToken);
+
+    /// <inheritdoc cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<long> PutJsonAsync<T>(this IKeyValueClient client, StoreBytes key, T value, CancellationToken cancellationToken = default) =>
+        client.PutJsonAsync(key, value, Of<T>(), cancellationToken);
+
+    /// <inheritdoc cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<long> PutJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, T value, JsonSerializerOptions json, CancellationToken cancellationToken = default) =>
+        client.PutJsonAsync(key, value, Of<T>(json), cancellationToken);
+
+    /// <summary>Reads a key as JSON; null: there is no such key.</summary>
+    /// <exception cref="JsonException">The stored value is not of that type. The message names the key.</exception>
+    public static ValueTask<JsonEntry<T>?> GetJsonAsync<T>(this IKeyValueClient client, StoreBytes key, JsonTypeInfo<T> type, CancellationToken cancellationToken = default) =>
+        JsonClientExtensions.ReadAsync(client, key, type, consistency: null, cancellationToken);
+
+    /// <inheritdoc cref="GetJsonAsync{T}(IKeyValueClient, StoreBytes, JsonTypeInfo{T}, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<JsonEntry<T>?> GetJsonAsync<T>(this IKeyValueClient client, StoreBytes key, CancellationToken cancellationToken = default) =>
+        client.GetJsonAsync(key, Of<T>(), cancellationToken);
+
+    /// <inheritdoc cref="GetJsonAsync{T}(IKeyValueClient, StoreBytes, JsonTypeInfo{T}, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<JsonEntry<T>?> GetJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, JsonSerializerOptions json, CancellationToken cancellationToken = default) =>
+        client.GetJsonAsync(key, Of<T>(json), cancellationToken);
+
+    /// <inheritdoc cref="GetJsonAsync{T}(IKeyValueClient, StoreBytes, JsonTypeInfo{T}, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<JsonEntry<T>?> GetJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, JsonSerializerOptions json, ReadConsistency? consistency, CancellationToken cancellationToken = default) =>
+        JsonClientExtensions.ReadAsync(client, key, Of<T>(json), consistency, cancellationToken);
+
+    /// <summary>Sets a key, with a lease or a time to live, if it still has the bytes that <paramref name="expected"/> was read from; null: if it does not exist.</summary>
+    public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, JsonEntry<T>? expected, T value, JsonTypeInfo<T> type, PutOptions options, CancellationToken cancellationToken = default) =>
+        client.CompareAndSwapAsync(key, expected?.Stored.Value, StoreBytes.Json(value, type), options, cancellationToken);
+
+    /// <inheritdoc cref="CompareAndSwapJsonAsync{T}(IKeyValueClient, StoreBytes, JsonEntry{T}, T, JsonTypeInfo{T}, PutOptions, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, JsonEntry<T>? expected, T value, PutOptions options, CancellationToken cancellationToken = default) =>
+        client.CompareAndSwapJsonAsync(key, expected, value, Of<T>(), options, cancellationToken);
+
+    /// <summary>Sets a key if it still has the bytes that <paramref name="expected"/> was read from; null: if it does not exist.</summary>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, JsonEntry<T>? expected, T value, JsonSerializerOptions json, CancellationToken cancellationToken = default) =>
+        StoreShortcuts.CompareAndSwapAsync(client, key, expected?.Stored.Value, StoreBytes.Json(value, json), cancellationToken);
+}

@@ -1,0 +1,133 @@
+namespace DEngine;
+
+/// <summary>Makes a <see cref="KeyRegistration"/>.</summary>
+public static class KeyRegistrationExtensions
+{
+    /// <summary>Puts a key that stays while this process lives, and goes when the registration is disposed of or the process has died.</summary>
+    /// <param name="client">The store.</param>
+    /// <param name="key">Of this process alone, such as "services/web/" and its name.</param>
+    /// <param name="value">Such as an address, or <see cref="StoreBytes.Json{T}(T)"/>.</param>
+    /// <param name="timeToLive">How long the key of a process that has died stays. To outlast a failover it needs to be twice as long as one.</param>
+    /// <param name="cancellationToken">Stops the waiting. It has no effect on the registration afterwards.</param>
+    /// <exception cref="DEngineException">The first put has failed; asking again is always safe.</exception>
+    public static async ValueTask<KeyRegistration> RegisterAsync(
+        this IKeyValueClient client, StoreBytes key, StoreBytes value, TimeSpan timeToLive, CancellationToken cancellationToken = default)
+    {
+        var registration = new KeyRegistration(client, key, value, timeToLive, onError: null);
+        await registration.StartAsync(isPatient: false, cancellationToken).ConfigureAwait(false);
+        return registration;
+    }
+
+    /// <summary>The same with a time to live of 10 s.</summary>
+    public static ValueTask<KeyRegistration> RegisterAsync(this IKeyValueClient client, StoreBytes key, StoreBytes value, CancellationToken cancellationToken = default) =>
+        client.RegisterAsync(key, value, KeyRegistration.TimeToLiveDefault, cancellationToken);
+}
+
+/// <summary>
+/// A key that is put again whenever it has gone: after an outage longer than its time to live, a restore, or a deletion. If another process puts the same key,
+/// that value stays until it is deleted. Any thread.
+/// </summary>
+public sealed class KeyRegistration : IAsyncDisposable
+{
+    internal static readonly TimeSpan TimeToLiveDefault = TimeSpan.FromSeconds(10);
+
+    private readonly IKeyValueClient _client;
+    private readonly byte[] _key, _value;
+    private readonly TimeSpan _timeToLive;
+    private readonly Action<Exception>? _onError;
+    private readonly Background _keeping = new();
+    private readonly Lazy<Task> _disposal;
+    private KeyLease? _lease;
+    private volatile Exception? _error;
+
+    internal KeyRegistration(IKeyValueClient client, StoreBytes key, StoreBytes value, TimeSpan timeToLive, Action<Exception>? onError)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        (_client, _key, _value, _timeToLive, _onError) = (client, key.Memory.ToArray(), value.Memory.ToArray(), timeToLive, onError);
+        _disposal = new Lazy<Task>(LeaveAsync);
+    }
+
+    /// <summary>Why the key could not be put again, or watched; null once it has been put. The registration keeps trying.</summary>
+    public Exception? Error => _error;
+
+    /// <summary>Deletes the key, unless another process has put it. Never throws, and waits 5 s at most: during an outage the key expires instead.</summary>
+    public ValueTask DisposeAsync() => new(_disposal.Value);
+
+    /// <inheritdoc cref="Background.StartAsync"/>
+    internal async Task StartAsync(bool isPatient, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _keeping.StartAsync(_client, KeepAsync, OnFailed, isPatient, cancellationToken).ConfigureAwait(false);
+        }
+        catch
+        {
+            await DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Ends when the key has gone, or may have.</summary>
+    private async Task KeepAsync(CancellationToken cancellationToken)
+    {
+        KeyLease lease = await LeaseAsync(cancellationToken).ConfigureAwait(false);
+        long revision;
+        try
+        {
+            revision = await _client.PutAsync(_key, _value, new PutOptions { Lease = lease.Id }, cancellationToken).ConfigureAwait(false);
+        }
+        catch (LeaseNotFoundException)
+        {
+            // Its keeper would only notice at the next renewal.
+            await lease.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+
+        _error = null;
+        _keeping.OnStarted();
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
+        try
+        {
+            await UntilDeletedAsync(revision, either.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (lease.Lost.IsCancellationRequested)
+        {
+            // The next attempt takes a new lease.
+        }
+    }
+
+    private async Task<KeyLease> LeaseAsync(CancellationToken cancellationToken)
+    {
+        if (_lease is { Lost.IsCancellationRequested: false } alive) return alive;
+
+        // A lost lease is revoked behind the back of the new one, which costs nothing: its key has moved by then, or is put again.
+        if (_lease is { } lost) _ = lost.DisposeAsync().AsTask();
+        return _lease = await _client.LeaseAsync(_timeToLive, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task UntilDeletedAsync(long putAt, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _client.WatchAsync(KeyRange.Key(_key), new KeyWatchOptions { FromRevision = putAt + 1, SkipPuts = true }, cancellationToken)
+                .FirstAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (PermissionDeniedException)
+        {
+            // A role that may only write learns of nothing but the end of its lease.
+            await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private void OnFailed(Exception error)
+    {
+        if (error is not RevisionCompactedException && error.GetType() != _error?.GetType()) _onError?.Invoke(error);
+        _error = error;
+    }
+
+    private async Task LeaveAsync()
+    {
+        await _keeping.StopAsync().ConfigureAwait(false);
+        if (_lease is { } lease) await lease.DisposeAsync().ConfigureAwait(false);
+    }
+}

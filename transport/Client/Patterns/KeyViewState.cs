@@ -1,0 +1,79 @@
+using System.Collections;
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using System.Text.Unicode;
+
+namespace DEngine;
+
+/// <summary>The values under a prefix at one revision, by their keys without the prefix, in ordinal order. It never changes.</summary>
+[SuppressMessage("Naming", "CA1710", Justification = "It is named for what it is a state of.")]
+public sealed class KeyViewState<T> : IReadOnlyDictionary<string, T>
+{
+    internal static readonly KeyViewState<T> Empty = new(
+        ImmutableSortedDictionary.Create<string, T>(StringComparer.Ordinal), ImmutableSortedDictionary.Create<string, Exception>(StringComparer.Ordinal), 0);
+
+    private readonly ImmutableSortedDictionary<string, T> _values;
+    private readonly ImmutableSortedDictionary<string, Exception> _unreadable;
+
+    private KeyViewState(ImmutableSortedDictionary<string, T> values, ImmutableSortedDictionary<string, Exception> unreadable, long revision) =>
+        (_values, _unreadable, Revision) = (values, unreadable, revision);
+
+    /// <summary>It has every change up to this revision, and none after it. Only a restore or an accepted loss makes a later state's lower.</summary>
+    public long Revision { get; }
+
+    /// <summary>The keys that are left out because their values cannot be read, each with the reason. A key that is no UTF-8 is here too, in hexadecimal.</summary>
+    public IReadOnlyDictionary<string, Exception> Unreadable => _unreadable;
+
+    /// <inheritdoc/>
+    public int Count => _values.Count;
+
+    /// <inheritdoc/>
+    public IEnumerable<string> Keys => _values.Keys;
+
+    /// <inheritdoc/>
+    public IEnumerable<T> Values => _values.Values;
+
+    /// <inheritdoc/>
+    public T this[string key] => _values[key];
+
+    /// <inheritdoc/>
+    public bool ContainsKey(string key) => _values.ContainsKey(key);
+
+    /// <inheritdoc/>
+    public bool TryGetValue(string key, [MaybeNullWhen(false)] out T value) => _values.TryGetValue(key, out value);
+
+    /// <inheritdoc/>
+    public IEnumerator<KeyValuePair<string, T>> GetEnumerator() => _values.GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    /// <summary>The state after some changes.</summary>
+    internal KeyViewState<T> With(IEnumerable<KeyEvent> changes, long revision, int prefixBytes, Func<KeyValueEntry, T> read, Action<Exception>? onUnreadable)
+    {
+        (ImmutableSortedDictionary<string, T>.Builder values, ImmutableSortedDictionary<string, Exception>.Builder unreadable) = (_values.ToBuilder(), _unreadable.ToBuilder());
+        foreach ((KeyEventType type, KeyValueEntry entry, _) in changes)
+        {
+            ReadOnlySpan<byte> bytes = entry.Key.Span[prefixBytes..];
+            bool isText = Utf8.IsValid(bytes);
+            string name = isText ? Encoding.UTF8.GetString(bytes) : $"\\x{Convert.ToHexString(bytes)}";
+            if (isText) values.Remove(name);
+            unreadable.Remove(name);
+            if (type == KeyEventType.Delete) continue;
+            try
+            {
+                values[name] = isText ? read(entry) : throw new FormatException($"The key that ends in {name} is no UTF-8.");
+            }
+            catch (Exception error) when (error is not OutOfMemoryException)
+            {
+                unreadable[name] = error;
+                onUnreadable?.Invoke(error);
+            }
+        }
+
+        return new(values.ToImmutable(), unreadable.ToImmutable(), revision);
+    }
+
+    /// <summary>Whether it differs from another in its revision at most.</summary>
+    internal bool HasContentOf(KeyViewState<T> other) => _values == other._values && _unreadable == other._unreadable;
+}

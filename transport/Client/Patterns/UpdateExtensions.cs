@@ -1,0 +1,79 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using DEngine.Protocol.Messages;
+using static DEngine.JsonTypes;
+
+namespace DEngine;
+
+/// <summary>
+/// Changes one value by a function of it, without a lock. If another writer comes first, the function is called again with the newer value, so it should do
+/// nothing else. It may throw, and then nothing is written. Without options the key keeps its lease or time to live.
+/// </summary>
+/// <remarks>A change is never applied twice. After an <see cref="UnknownOutcomeException"/> it may have been applied once.</remarks>
+public static class UpdateExtensions
+{
+    private const int PauseMsMax = 128;
+
+    private static readonly PutOptions KeepingLease = new() { KeepLease = true };
+
+    /// <summary>Changes a value. The function gets the entry, or null if there is none.</summary>
+    /// <returns>The revision of the write.</returns>
+    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    public static async ValueTask<long> UpdateAsync(
+        this IKeyValueClient client, StoreBytes key, Func<KeyValueEntry?, StoreBytes> update, PutOptions? options, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        ArgumentNullException.ThrowIfNull(update);
+        for (int pauseMs = 1; ; pauseMs = Math.Min(2 * pauseMs, PauseMsMax))
+        {
+            KeyValueEntry? present = await client.GetAsync(key.Memory, ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
+
+            // By value, for a restored cluster may give the same revision to another write.
+            ConditionalResult swap = await client.CompareAndSwapAsync(
+                key, present?.Value, update(present), options ?? (present is null ? PutOptions.Default : KeepingLease), cancellationToken).ConfigureAwait(false);
+            if (swap.Succeeded) return swap.Revision;
+            await Task.Delay(Random.Shared.Next(pauseMs), cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <inheritdoc cref="UpdateAsync(IKeyValueClient, StoreBytes, Func{KeyValueEntry?, StoreBytes}, PutOptions, CancellationToken)"/>
+    public static ValueTask<long> UpdateAsync(this IKeyValueClient client, StoreBytes key, Func<KeyValueEntry?, StoreBytes> update, CancellationToken cancellationToken = default) =>
+        client.UpdateAsync(key, update, options: null, cancellationToken);
+
+    /// <summary>Changes a value that is JSON. The function gets the type's default if there is no such key.</summary>
+    /// <returns>The value that was written.</returns>
+    /// <exception cref="JsonException">The stored value is not of that type; nothing was written.</exception>
+    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    public static async ValueTask<T> UpdateJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, Func<T?, T> update, JsonTypeInfo<T> type, PutOptions? options, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(update);
+        T written = default!;
+        await client.UpdateAsync(key, present => StoreBytes.Json(written = update(present is { } entry ? entry.Json(type) : default), type), options, cancellationToken)
+            .ConfigureAwait(false);
+        return written;
+    }
+
+    /// <inheritdoc cref="UpdateJsonAsync{T}(IKeyValueClient, StoreBytes, Func{T, T}, JsonTypeInfo{T}, PutOptions, CancellationToken)"/>
+    public static ValueTask<T> UpdateJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, Func<T?, T> update, JsonTypeInfo<T> type, CancellationToken cancellationToken = default) =>
+        client.UpdateJsonAsync(key, update, type, options: null, cancellationToken);
+
+    /// <inheritdoc cref="UpdateJsonAsync{T}(IKeyValueClient, StoreBytes, Func{T, T}, JsonTypeInfo{T}, PutOptions, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<T> UpdateJsonAsync<T>(this IKeyValueClient client, StoreBytes key, Func<T?, T> update, CancellationToken cancellationToken = default) =>
+        client.UpdateJsonAsync(key, update, Of<T>(), cancellationToken);
+
+    /// <inheritdoc cref="UpdateJsonAsync{T}(IKeyValueClient, StoreBytes, Func{T, T}, JsonTypeInfo{T}, PutOptions, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<T> UpdateJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, Func<T?, T> update, PutOptions? options, CancellationToken cancellationToken = default) =>
+        client.UpdateJsonAsync(key, update, Of<T>(), options, cancellationToken);
+
+    /// <inheritdoc cref="UpdateJsonAsync{T}(IKeyValueClient, StoreBytes, Func{T, T}, JsonTypeInfo{T}, PutOptions, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<T> UpdateJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, Func<T?, T> update, JsonSerializerOptions json, CancellationToken cancellationToken = default) =>
+        client.UpdateJsonAsync(key, update, Of<T>(json), cancellationToken);
+}

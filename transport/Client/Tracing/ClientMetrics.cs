@@ -1,0 +1,47 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using DEngine.Threads;
+
+namespace DEngine.Tracing;
+
+/// <summary>The instruments of one <see cref="DEngineClient"/>; docs/tracing.md lists them. Listeners are the application's, so they run in the pool.</summary>
+internal sealed class ClientMetrics : IDisposable
+{
+    public const string MeterName = "DEngine.Client";
+
+    private static readonly InstrumentAdvice<double> Seconds = new() { HistogramBucketBoundaries = [0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] };
+
+    private readonly Meter _meter = new(MeterName);
+    private readonly Histogram<double> _duration;
+    private readonly KeyValuePair<string, object?> _cluster;
+
+    /// <param name="cluster">Tells the clients of one process apart.</param>
+    /// <param name="isConnected">Any thread.</param>
+    /// <param name="waiting">Any thread.</param>
+    public ClientMetrics(string cluster, Func<bool> isConnected, Func<int> waiting)
+    {
+        _cluster = new("dengine.cluster", cluster);
+        _duration = _meter.CreateHistogram("db.client.operation.duration", "s", "Time of a request, with its retries.", tags: null, Seconds);
+        _meter.CreateObservableUpDownCounter("db.client.connection.count", () => new Measurement<int>(isConnected() ? 1 : 0, _cluster), "{connection}", "1 while the client has a node.");
+        _meter.CreateObservableUpDownCounter("db.client.connection.pending_requests", () => new Measurement<int>(waiting(), _cluster), "{request}", "Requests that wait for an answer.");
+    }
+
+    public bool IsEnabled => _duration.Enabled;
+
+    /// <summary>Times a call that has just been made, and gives it back.</summary>
+    public Call<T> Time<T>(string operation, long start, Call<T> call)
+    {
+        _ = call.AsTask().ContinueWith(ended => Record(operation, start, ended), CancellationToken.None, TaskContinuationOptions.RunContinuationsAsynchronously, TaskScheduler.Default);
+        return call;
+    }
+
+    public void Dispose() => _meter.Dispose();
+
+    private void Record(string operation, long start, Task ended)
+    {
+        TagList tags = [_cluster, new("db.system.name", "dengine"), new(EngineActivities.OperationTag, operation)];
+        if (ended.IsCanceled) tags.Add("error.type", "cancelled");
+        else if (ended.Exception?.InnerException is { } error) tags.Add("error.type", (error as DEngineException)?.Code ?? error.GetType().Name);
+        _duration.Record(Stopwatch.GetElapsedTime(start).TotalSeconds, tags);
+    }
+}
