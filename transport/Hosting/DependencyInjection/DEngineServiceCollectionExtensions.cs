@@ -7,13 +7,11 @@ using DEngine.Core.StateMachine.Named;
 using DEngine.DependencyInjection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Puts an engine, or a client of one, into an application.</summary>
+/// <summary>Puts an engine into an application.</summary>
 public static partial class DEngineServiceCollectionExtensions
 {
     /// <summary>What the trimmer must keep of a type that the engine creates from the application's services.</summary>
@@ -100,36 +98,12 @@ public static partial class DEngineServiceCollectionExtensions
         return services.AddKeyedTransient(name, (provider, _) => HostedReplicated<TStateMachine>.For(provider, name));
     }
 
-    /// <summary>
-    /// Runs a service on one instance of the application, the leader. Its token is cancelled before another instance starts it, unless the process stands
-    /// still: see <see cref="Leadership"/>. Each run has a new instance and a scope of its own. One that throws is logged and started again.
-    /// The clients that it injects write only while this node leads in the service's term; see docs/leader-services.md.
-    /// </summary>
-    public static IServiceCollection AddLeaderHostedService<[DynamicallyAccessedMembers(Constructors)] TService>(this IServiceCollection services)
-        where TService : BackgroundService
-    {
-        services.TryAddScoped(_ => new Leadership());
-        return services.AddHostedService<LeaderService<TService>>();
-    }
-
-    /// <summary>Adds a check that is healthy while the node is ready (<see cref="EmbeddedEngine.GetReadinessAsync"/>); needs <c>AddDEngine</c>.</summary>
-    /// <param name="builder">The application's.</param>
-    /// <param name="name">Of the check.</param>
-    /// <param name="failureStatus">What is reported otherwise; null for unhealthy.</param>
-    /// <param name="tags">To filter checks by.</param>
-    public static IHealthChecksBuilder AddDEngineHealthCheck(
-        this IHealthChecksBuilder builder, string name = "dengine", HealthStatus? failureStatus = null, IEnumerable<string>? tags = null)
-    {
-        ArgumentNullException.ThrowIfNull(builder);
-        return builder.Add(new HealthCheckRegistration(
-            name, provider => new EngineHealthCheck(provider.GetRequiredService<EngineHost>()), failureStatus, tags));
-    }
-
     private static IServiceCollection Add(IServiceCollection services)
     {
         services.AddOptions<DEngineOptions>().ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<DEngineOptions>, OptionsValidator>());
         services.TryAddSingleton<EngineHost>();
+        services.TryAddSingleton<IEmbeddedNode>(provider => provider.GetRequiredService<EngineHost>());
         services.AddHostedService(provider => provider.GetRequiredService<EngineHost>());
         services.AddSingleton(provider => provider.GetRequiredService<EngineHost>().StartNow());
         services.AddTransient(HostedClient.For);

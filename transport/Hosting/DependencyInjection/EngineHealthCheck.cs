@@ -17,12 +17,7 @@ internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
             ["commit_index"] = engine.Metrics.CommitIndex,
             ["applied_index"] = engine.Metrics.AppliedIndex,
         };
-        if (engine.LeaderServices.Hung is { } hung)
-        {
-            string reason = $"The leader service {hung} has not ended after its token was cancelled, and cannot run on this node until it does. Restart this process.";
-            return new HealthCheckResult(context.Registration.FailureStatus, reason, null, data);
-        }
-
+        if (engine.LeaderServices.Hung is { } hung) return new HealthCheckResult(context.Registration.FailureStatus, LeaderRuns.ProblemOfHung(hung), null, data);
         if (readiness.IsReady && engine.Metrics.HaltedStateMachines > 0)
         {
             // Not unhealthy: the store goes on, and an orchestrator would restart every node in vain.

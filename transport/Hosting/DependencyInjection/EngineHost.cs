@@ -3,6 +3,7 @@ using DEngine.Configuration;
 using DEngine.Configuration.Loading;
 using DEngine.Core.StateMachine;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -10,15 +11,13 @@ using Microsoft.Extensions.Options;
 namespace DEngine.DependencyInjection;
 
 /// <summary>Starts the engine before the application's hosted services and stops it after them, in whatever order they were added.</summary>
-internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleService, IDisposable
+internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleService, IEmbeddedNode, IDisposable
 {
     private readonly Lock _gate = new();
     private Task<EmbeddedEngine>? _starting;
     private Task? _handingOver;
     private CancellationTokenRegistration _onStopping;
     private bool _hasLifecycle;
-
-    public ServiceFences Fences { get; } = new(provider);
 
     /// <exception cref="NotReadyException">The application has not started it yet.</exception>
     public EmbeddedEngine Engine => IsStarted
@@ -29,6 +28,11 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
 
     /// <summary>The host makes all hosted services before it starts one, and a constructor may ask for the engine. Blocks.</summary>
     public EmbeddedEngine StartNow() => StartOnceAsync(CancellationToken.None).GetAwaiter().GetResult();
+
+    public IHealthCheck CreateHealthCheck() => new EngineHealthCheck(this);
+
+    public Task SuperviseAsync(LeaderRuns service, CancellationToken stoppingToken) =>
+        new LeaderService(this, service, provider.GetRequiredService<IOptions<LeaderServiceOptions>>().Value.StopTimeout).RunAsync(stoppingToken);
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {

@@ -7,7 +7,7 @@ namespace DEngine.DependencyInjection;
 
 /// <summary>The client that is injected: may be resolved before the engine has started, and is of use from then on.</summary>
 /// <param name="host">Has the engine.</param>
-/// <param name="fence">See <see cref="ServiceFences.TermFor"/>.</param>
+/// <param name="fence">See <see cref="ServiceFences.For"/>; 0: none.</param>
 internal sealed class HostedClient(EngineHost host, long fence = 0) : IKeyValueClient, IStoreClient
 {
     public StoreCalls Calls => Started.Calls;
@@ -15,11 +15,8 @@ internal sealed class HostedClient(EngineHost host, long fence = 0) : IKeyValueC
     private EngineClient Started => field ??= host.Engine.ClientFencedBy(fence);
 
     /// <summary>The client for whatever <paramref name="provider"/> is constructing. Register it as transient, for the fence depends on the scope.</summary>
-    public static IKeyValueClient For(IServiceProvider provider)
-    {
-        EngineHost host = provider.GetRequiredService<EngineHost>();
-        return new HostedClient(host, host.Fences.TermFor(provider));
-    }
+    public static IKeyValueClient For(IServiceProvider provider) =>
+        new HostedClient(provider.GetRequiredService<EngineHost>(), provider.GetService<ServiceFences>()?.For(provider)?.Number ?? 0);
 
     public ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         Started.PutAsync(key, value, cancellationToken);

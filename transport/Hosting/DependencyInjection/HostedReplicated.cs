@@ -16,7 +16,7 @@ internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name, 
     public static IReplicated<TMachine> For(IServiceProvider provider, string? name)
     {
         EngineHost host = provider.GetRequiredService<EngineHost>();
-        return new HostedReplicated<TMachine>(host, name, host.Fences.TermFor(provider));
+        return new HostedReplicated<TMachine>(host, name, provider.GetService<ServiceFences>()?.For(provider)?.Number ?? 0);
     }
 
     public ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>

@@ -1,37 +1,27 @@
-using System.Diagnostics.CodeAnalysis;
 using DEngine.Threads;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace DEngine.DependencyInjection;
 
 /// <summary>
 /// Runs a service while this node has a tenure (E5). A timer cancels it at the tenure's end, so a loop that hangs cannot keep it running. Neither that nor the
-/// renewals need the pool. The service runs in a task of its own, and its cancellation callbacks on a thread of their own, so neither can stop this supervisor.
+/// renewals need the pool.
 /// </summary>
-internal sealed class LeaderService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService>(
-    EngineHost host, IServiceScopeFactory scopes, IOptions<LeaderServiceOptions> options, ILogger<TService> log) : BackgroundService
-    where TService : BackgroundService
+internal sealed class LeaderService(EngineHost host, LeaderRuns service, TimeSpan stopTimeout)
 {
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
-
     /// <summary>If the service hangs on every node, leadership goes round no faster than this in the end.</summary>
     private static readonly TimeSpan GiveAwayPauseMax = TimeSpan.FromMinutes(1);
 
-    private readonly TimeSpan _stopTimeout = options.Value.StopTimeout;
     private readonly MonotonicClock _clock = new();
 
-    private static string Name => typeof(TService).Name;
+    private string Name => service.Type.Name;
 
     private EmbeddedEngine Engine => host.Engine;
 
     private TimeSpan Pause => TimeSpan.FromMilliseconds(Math.Max(1, Engine.Options.Replication.HeartbeatIntervalMs / 4));
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public async Task RunAsync(CancellationToken stoppingToken)
     {
-        Engine.LeaderServices.StopTimeout = _stopTimeout;
+        Engine.LeaderServices.StopTimeout = stopTimeout;
         while (!IsOver(stoppingToken))
         {
             if (Engine.LeaderServices.IsClosed) await Engine.StepDownAsync(stoppingToken).ConfigureAwait(false);
@@ -53,12 +43,12 @@ internal sealed class LeaderService<[DynamicallyAccessedMembers(DynamicallyAcces
         {
             if (await RenewAsync(tenure, term: null).ConfigureAwait(false) is not { } term || !Engine.LeaderServices.TryAdd(over.Task)) return null;
             Task kept = KeepAsync(tenure, term).AsTask();
-            Task ended = RunUntilAsync(kept, term).AsTask();
+            Task ended = service.RunUntilAsync(kept, new Fence(term)).AsTask();
             await kept.ConfigureAwait(false);
-            await ended.WaitAsync(_stopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ended.WaitAsync(stopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (ended.IsCompleted) return null;
             Engine.LeaderServices.AddHung(Name);
-            LeaderServiceLog.Hangs(Engine.Log, Engine.NodeId, Name, _stopTimeout.TotalSeconds);
+            LeaderServiceLog.Hangs(Engine.Log, Engine.NodeId, Name, stopTimeout.TotalSeconds);
             return ended;
         }
         finally
@@ -90,7 +80,7 @@ internal sealed class LeaderService<[DynamicallyAccessedMembers(DynamicallyAcces
     /// <summary>No second instance starts beside one that hangs. So this node gives leadership away whenever the service is due here, until that one ends.</summary>
     private async Task OutlastAsync(Task hung, CancellationToken stoppingToken)
     {
-        TimeSpan pause = PauseAfterFailure;
+        TimeSpan pause = LeaderRuns.PauseAfterFailure;
         TimeSpan nextAt = TimeSpan.Zero;
         while (!hung.IsCompleted && !IsOver(stoppingToken))
         {
@@ -116,49 +106,5 @@ internal sealed class LeaderService<[DynamicallyAccessedMembers(DynamicallyAcces
         bool isDue = await Engine.RenewServiceAsync(this, stoppingToken).ConfigureAwait(false) is not null;
         Engine.OnServiceEnded(this);
         return isDue;
-    }
-
-    /// <summary>Completes when the service and its cancellation callbacks have ended.</summary>
-    private async Call<bool> RunUntilAsync(Task tenure, long term)
-    {
-        using var stopping = new CancellationTokenSource();
-        Task running = Task.Run(() => RunAsync(term, stopping.Token));
-        await Call.After(tenure);
-        return await Call.After(Task.WhenAll(OwnThread.RunAsync(stopping.Cancel), running));
-    }
-
-    private async Task RunAsync(long term, CancellationToken tenure)
-    {
-        while (!tenure.IsCancellationRequested)
-        {
-            try
-            {
-                await RunOnceAsync(term, tenure).ConfigureAwait(false);
-                return;
-            }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
-            {
-                bool isCancelled = tenure.IsCancellationRequested && (failure is OperationCanceledException or { InnerException: OperationCanceledException });
-                if (!isCancelled) LeaderServiceLog.Failed(log, failure, Name);
-                await Task.Delay(PauseAfterFailure, tenure).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
-
-    private async Task RunOnceAsync(long term, CancellationToken tenure)
-    {
-        using IDisposable fence = host.Fences.Enter(term);
-        AsyncServiceScope scope = scopes.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false))
-        {
-            scope.ServiceProvider.GetRequiredService<Leadership>().FencingNumber = term;
-            using TService service = ActivatorUtilities.CreateInstance<TService>(scope.ServiceProvider);
-            tenure.ThrowIfCancellationRequested();
-            await service.StartAsync(tenure).ConfigureAwait(false);
-            Task executing = service.ExecuteTask ?? Task.CompletedTask;
-            await executing.WaitAsync(tenure).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await service.StopAsync(CancellationToken.None).ConfigureAwait(false);
-            await executing.ConfigureAwait(false);
-        }
     }
 }

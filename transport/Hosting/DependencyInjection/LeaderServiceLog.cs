@@ -5,9 +5,6 @@ namespace DEngine.DependencyInjection;
 /// <summary>The log lines about a leader's service.</summary>
 internal static partial class LeaderServiceLog
 {
-    [LoggerMessage(88, LogLevel.Error, "{Service} has failed; it starts again in a second if this node still leads")]
-    public static partial void Failed(ILogger logger, Exception failure, string service);
-
     [LoggerMessage(263, LogLevel.Error,
         "[Node {Node}] The leader service {Service} has not ended {Seconds} s after its token was cancelled. Another node may start it now, and this node is unhealthy "
         + "until it ends. Restart this process; then pass the token to all that the service waits for, or raise LeaderServiceOptions.StopTimeout")]

@@ -8,7 +8,7 @@ public sealed class Leadership
     }
 
     /// <summary>
-    /// Higher than that of every earlier run on another node of this cluster: it is the leader's term. Send it with what the service writes elsewhere, and have
+    /// Higher than that of every earlier run on another instance: the term of an embedded leader, or the revision that began the candidacy. Send it with what the service writes elsewhere, and have
     /// lower numbers refused there. A process that stands still cannot be cancelled in time; only this keeps it from doing harm when it goes on.
     /// </summary>
     /// <exception cref="InvalidOperationException">This is not the scope of such a service.</exception>

@@ -18,4 +18,21 @@ public sealed class LeaderServiceOptions
             field = value;
         }
     } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// Without an embedded node: each service has an election under this prefix, named after its class. Instances with the same prefix take turns. Null:
+    /// "leaders/" and the host's application name.
+    /// </summary>
+    public string? ElectionPrefix { get; set; }
+
+    /// <summary>Without an embedded node: how long an instance that has died keeps a service from starting elsewhere. 100 ms and up; default 10 s.</summary>
+    public TimeSpan TimeToLive
+    {
+        get;
+        set
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThan(value, TimeSpan.FromMilliseconds(100), nameof(TimeToLive));
+            field = value;
+        }
+    } = TimeSpan.FromSeconds(10);
 }

@@ -1,0 +1,128 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Threading.Channels;
+using DEngine.Hosting.Tests.Engine;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+
+namespace DEngine.Hosting.Tests.Machines;
+
+/// <summary>Leader services of two instances without nodes. Each run goes on after its token is cancelled, until the test lets it end.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "xunit calls DisposeAsync.")]
+public sealed class ElectedServiceTests : IAsyncLifetime
+{
+    private readonly EngineCluster _cluster = new(1);
+    private readonly Channel<Billing> _started = Channel.CreateUnbounded<Billing>();
+    private readonly TaskCompletionSource _testIsOver = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly List<IHost> _hosts = [];
+
+    private IKeyValueClient Store => _cluster.Any.Client;
+
+    public Task InitializeAsync() => _cluster.StartNodeAsync(1);
+
+    public async Task DisposeAsync()
+    {
+        _testIsOver.SetResult();
+        await Task.WhenAll(_hosts.Select(host => host.StopAsync()));
+        _hosts.ForEach(host => host.Dispose());
+        await _cluster.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_stop_hands_over_when_the_service_has_ended_and_until_then_it_writes()
+    {
+        Billing first = await StartTwoAsync(EngineCluster.Patience);
+        Task stopping = _hosts[0].StopAsync();
+        await first.Cancelled.WaitAsync(EngineCluster.Patience);
+        long put = await first.Store.PutAsync("owner", "first");
+        Assert.True((await first.Store.CompareAndSwapAsync("owner", "first", "still")).Succeeded);
+        Assert.False((await first.Store.PutIfAbsentAsync("owner", "again")).Succeeded);
+        TxnResult result = await first.Store.CommitAsync(Txn.If(Txn.Revision("owner").Is(put)).Then(Txn.Put("a", "b")).Else(Txn.Get("owner")));
+        Assert.Equal((false, "still"), (result.Succeeded, result.Responses[0].Entry?.ValueText));
+        Assert.Equal((true, false), ((await first.Store.DeleteAsync("owner")).Succeeded, (await first.Store.DeleteAsync("owner")).Succeeded));
+        Assert.Equal(0, _started.Reader.Count);
+
+        first.End();
+        await stopping.WaitAsync(EngineCluster.Patience);
+        Assert.True((await NextAsync()).FencingNumber > first.FencingNumber);
+    }
+
+    [Fact]
+    public async Task A_deposed_service_is_cancelled_writes_nothing_and_makes_its_instance_unhealthy_until_it_ends()
+    {
+        Billing first = await StartTwoAsync(TimeSpan.FromMilliseconds(50));
+        await Store.RevokeLeaseAsync((await Store.GetElectionLeaderAsync($"leaders/shop/{typeof(Billing)}"))!.Value.Lease);
+
+        Func<Task>[] writes =
+        [
+            async () => await first.Store.PutAsync("owner", "first"), async () => await first.Store.DeleteAsync("owner"),
+            async () => await first.Store.PutIfAbsentAsync("owner", "first"), async () => await first.Store.UpdateJsonAsync<int>("owner", count => count + 1),
+        ];
+        foreach (Func<Task> write in writes) await Assert.ThrowsAsync<NoLeaderException>(write);
+        Assert.Null(await first.Store.GetAsync("owner"));
+        await _hosts[0].Services.GetRequiredService<IKeyValueClient>().PutAsync("not of the service", "");
+
+        await first.Cancelled.WaitAsync(EngineCluster.Patience);
+        await (await NextAsync()).Store.PutAsync("owner", "second");
+        await UntilHealthAsync(HealthStatus.Unhealthy);
+        await UntilCandidatesAsync(1);
+        first.End();
+        await UntilHealthAsync(HealthStatus.Healthy);
+        await UntilCandidatesAsync(2);
+    }
+
+    [Fact]
+    public async Task Another_application_has_its_own_election()
+    {
+        await StartTwoAsync(EngineCluster.Patience);
+        await StartAsync("warehouse", EngineCluster.Patience);
+        Assert.NotNull(await NextAsync());
+    }
+
+    private Task<Billing> NextAsync() => _started.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.Patience);
+
+    private Task UntilCandidatesAsync(int count) => EngineCluster.UntilAsync(async () => (await Store.ScanAsync("leaders/shop/")).Entries.Count == count);
+
+    private Task UntilHealthAsync(HealthStatus status) =>
+        EngineCluster.UntilAsync(async () => (await _hosts[0].Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status == status);
+
+    private async Task<Billing> StartTwoAsync(TimeSpan stopTimeout)
+    {
+        await StartAsync("shop", stopTimeout);
+        Billing first = await NextAsync();
+        await StartAsync("shop", stopTimeout);
+        await UntilCandidatesAsync(2);
+        return first;
+    }
+
+    private async Task StartAsync(string application, TimeSpan stopTimeout)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ApplicationName = application });
+        if (_hosts.Count % 2 == 0) builder.Services.AddLeaderHostedService<Billing>();
+        builder.Services.AddDEngineClient($"{_cluster.EndpointOf(1)},requestTimeout=60s").AddHealthChecks().AddDEngineHealthCheck();
+        if (_hosts.Count % 2 == 1) builder.Services.AddLeaderHostedService<Billing>();
+        builder.Services.AddSingleton(this).Configure<LeaderServiceOptions>(options => (options.StopTimeout, options.TimeToLive) = (stopTimeout, TimeSpan.FromHours(1)));
+        _hosts.Add(builder.Build());
+        await _hosts[^1].StartAsync();
+    }
+
+    private sealed class Billing(ElectedServiceTests test, Leadership leadership, IKeyValueClient store) : BackgroundService
+    {
+        private readonly TaskCompletionSource _cancelled = new(TaskCreationOptions.RunContinuationsAsynchronously), _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public IKeyValueClient Store => store;
+
+        public long FencingNumber => leadership.FencingNumber;
+
+        public Task Cancelled => _cancelled.Task;
+
+        public void End() => _ended.SetResult();
+
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            stoppingToken.Register(_cancelled.SetResult);
+            test._started.Writer.TryWrite(this);
+            await Task.WhenAny(_ended.Task, test._testIsOver.Task);
+        }
+    }
+}

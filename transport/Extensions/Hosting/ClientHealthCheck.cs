@@ -1,0 +1,42 @@
+using DEngine.Extensions;
+using DEngine.Protocol.Messages;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace DEngine.DependencyInjection;
+
+/// <summary>Healthy while a majority confirms a read, and no leader service hangs. It reads no key, so it needs a valid login but no permission.</summary>
+internal sealed class ClientHealthCheck(IKeyValueClient client, Elections? elections) : IHealthCheck
+{
+    /// <summary>The client's own timeout may be infinite.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(6);
+
+    public static ClientHealthCheck For(IServiceProvider provider) => new(provider.GetStore(), provider.GetService<Elections>());
+
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        await FindProblemAsync(cancellationToken).ConfigureAwait(false) is { } problem
+            ? new HealthCheckResult(context.Registration.FailureStatus, problem)
+            : HealthCheckResult.Healthy("the cluster serves");
+
+    /// <returns>Null: there is none.</returns>
+    public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
+    {
+        if (elections?.Hung is { } hung) return LeaderRuns.ProblemOfHung(hung);
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(Patience);
+        try
+        {
+            await client.CommitAsync(Txn.If(), ReadConsistency.Linearizable, patience.Token).ConfigureAwait(false);
+            return null;
+        }
+        catch (DEngineException error)
+        {
+            // A cluster that lacks transactions has answered all the same.
+            return error.Code == ErrorCodes.UpgradeRequired ? null : error.Message;
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return $"The cluster has not confirmed a read within {Patience.TotalSeconds} s.";
+        }
+    }
+}

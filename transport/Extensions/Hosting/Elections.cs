@@ -1,0 +1,85 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using DEngine.Extensions;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace DEngine.DependencyInjection;
+
+/// <summary>Runs each leader service of an application without a node while this instance has won its election. The loss of one needs no thread of the pool.</summary>
+internal sealed partial class Elections(IServiceProvider root)
+{
+    /// <summary>Longer than a node makes an address wait after failed logins.</summary>
+    private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromSeconds(6);
+
+    private readonly ConcurrentDictionary<string, bool> _hung = new();
+
+    /// <summary>A service that has not ended in time, and still runs; null: there is none.</summary>
+    public string? Hung => _hung.Keys.FirstOrDefault();
+
+    /// <exception cref="InvalidOperationException">The application has no client.</exception>
+    public async Task SuperviseAsync(LeaderRuns service, CancellationToken stoppingToken)
+    {
+        IKeyValueClient store = root.GetStore();
+        LeaderServiceOptions options = root.GetRequiredService<IOptions<LeaderServiceOptions>>().Value;
+        string folder = options.ElectionPrefix is { } given ? KeyNames.Folder(given) : KeyNames.Subfolder("leaders/", root.GetRequiredService<IHostEnvironment>().ApplicationName);
+        string election = KeyNames.Subfolder(folder, service.Type.ToString()).TrimEnd('/');
+        for (Exception? last = null; !stoppingToken.IsCancellationRequested;)
+        {
+            try
+            {
+                KeyLeadership won = await store.CampaignAsync(
+                    election, $"{Environment.MachineName} {Environment.ProcessId}", new KeyLockOptions { TimeToLive = options.TimeToLive }, stoppingToken).ConfigureAwait(false);
+                last = null;
+                await LeadAsync(service, won, options.StopTimeout, stoppingToken).ConfigureAwait(false);
+            }
+            catch (Exception error) when (error is DEngineException || stoppingToken.IsCancellationRequested)
+            {
+                if (stoppingToken.IsCancellationRequested) return;
+                bool mayPass = LockContender.MayPass(error) || error is KeyLockLostException;
+                if (error.GetType() != last?.GetType()) LogNotCampaigning(service.Log, mayPass ? LogLevel.Warning : LogLevel.Error, service.Type.Name, election, error.Message);
+                last = error;
+                await Task.Delay(mayPass ? LeaderRuns.PauseAfterFailure : PauseAfterRefusal, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    [LoggerMessage(610, LogLevel.Information, "{Service} starts here, with the fencing number {Number}")]
+    private static partial void LogLeads(ILogger logger, string service, long number);
+
+    [LoggerMessage(611, LogLevel.Warning, "{Service} is cancelled, because this instance has lost its election")]
+    private static partial void LogLost(ILogger logger, string service);
+
+    [LoggerMessage(EventId = 612, Message = "{Service} cannot run here until this instance can join the election \"{Election}\": {Reason}")]
+    private static partial void LogNotCampaigning(ILogger logger, LogLevel level, string service, string election, string reason);
+
+    [LoggerMessage(613, LogLevel.Error,
+        "The leader service {Service} has not ended {Seconds} s after its token was cancelled. Another instance may start it now, and this one is unhealthy until it "
+        + "ends. Restart this process; then pass the token to all that the service waits for, or raise LeaderServiceOptions.StopTimeout")]
+    private static partial void LogHangs(ILogger logger, string service, double seconds);
+
+    /// <summary>A stop resigns only when the service has ended, or has had its time. One that hangs keeps this instance out of the next election.</summary>
+    private async Task LeadAsync(LeaderRuns service, KeyLeadership won, TimeSpan stopTimeout, CancellationToken stoppingToken)
+    {
+        string name = service.Type.Name;
+        Task ended;
+        await using (ConfiguredAsyncDisposable resigning = won.ConfigureAwait(false))
+        {
+            LogLeads(service.Log, name, won.FencingNumber);
+            var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            using CancellationTokenRegistration losing = won.Lost.Register(() => over.TrySetResult()), stopping = stoppingToken.Register(() => over.TrySetResult());
+            ended = service.RunUntilAsync(over.Task, new Fence(won.FencingNumber, won)).AsTask();
+            await over.Task.ConfigureAwait(false);
+            if (won.Lost.IsCancellationRequested) LogLost(service.Log, name);
+            await ended.WaitAsync(stopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (ended.IsCompleted) return;
+        _hung[name] = true;
+        LogHangs(service.Log, name, stopTimeout.TotalSeconds);
+        await ended.ConfigureAwait(false);
+        _hung.TryRemove(name, out _);
+    }
+}

@@ -1,0 +1,83 @@
+using System.Diagnostics.CodeAnalysis;
+using DEngine.Threads;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.DependencyInjection;
+
+/// <summary>Hands a service to whatever decides who leads.</summary>
+internal sealed class LeaderHostedService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService> : BackgroundService
+    where TService : BackgroundService
+{
+    private readonly Func<LeaderRuns, CancellationToken, Task> _supervise;
+    private readonly LeaderRuns _runs;
+
+    public LeaderHostedService(IServiceProvider provider, ILogger<TService> log)
+    {
+        _supervise = provider.GetService<IEmbeddedNode>() is { } node ? node.SuperviseAsync : provider.GetRequiredService<Elections>().SuperviseAsync;
+        _runs = new LeaderRuns(typeof(TService), static scope => ActivatorUtilities.CreateInstance<TService>(scope), provider, log);
+    }
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => _supervise(_runs, stoppingToken);
+}
+
+/// <summary>Runs a service for one tenure. It gets a task of its own, and its cancellation callbacks a thread of their own, so neither can stop its supervisor.</summary>
+internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, BackgroundService> create, IServiceProvider root, ILogger log)
+{
+    public static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
+
+    public Type Type => type;
+
+    public ILogger Log => log;
+
+    public static string ProblemOfHung(string service) =>
+        $"The leader service {service} has not ended after its token was cancelled, and cannot run on this node until it does. Restart this process.";
+
+    /// <summary>Completes when the tenure is over, and the service and its cancellation callbacks have ended.</summary>
+    public async Call<bool> RunUntilAsync(Task tenure, Fence fence)
+    {
+        using var stopping = new CancellationTokenSource();
+        Task running = Task.Run(() => RunAsync(fence, stopping.Token));
+        await Call.After(tenure);
+        return await Call.After(Task.WhenAll(OwnThread.RunAsync(stopping.Cancel), running));
+    }
+
+    [LoggerMessage(88, LogLevel.Error, "{Service} has failed; it starts again in a second if this node still leads")]
+    private static partial void LogFailed(ILogger logger, Exception failure, string service);
+
+    private async Task RunAsync(Fence fence, CancellationToken tenure)
+    {
+        while (!tenure.IsCancellationRequested)
+        {
+            try
+            {
+                await RunOnceAsync(fence, tenure).ConfigureAwait(false);
+                return;
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                bool isCancelled = tenure.IsCancellationRequested && (failure is OperationCanceledException or { InnerException: OperationCanceledException });
+                if (!isCancelled) LogFailed(log, failure, type.Name);
+                await Task.Delay(PauseAfterFailure, tenure).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    private async Task RunOnceAsync(Fence fence, CancellationToken tenure)
+    {
+        using IDisposable fenced = root.GetRequiredService<ServiceFences>().Enter(fence);
+        AsyncServiceScope scope = root.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            scope.ServiceProvider.GetRequiredService<Leadership>().FencingNumber = fence.Number;
+            using BackgroundService service = create(scope.ServiceProvider);
+            tenure.ThrowIfCancellationRequested();
+            await service.StartAsync(tenure).ConfigureAwait(false);
+            Task executing = service.ExecuteTask ?? Task.CompletedTask;
+            await executing.WaitAsync(tenure).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await service.StopAsync(CancellationToken.None).ConfigureAwait(false);
+            await executing.ConfigureAwait(false);
+        }
+    }
+}
