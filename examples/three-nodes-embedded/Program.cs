@@ -13,6 +13,8 @@ builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
 
 // Services stop in reverse order, so a leader hands over before the drain begins, even without a signal.
 builder.Services.AddHostedService<Drain>();
+
+// For a cluster that runs elsewhere, only this line changes: AddDEngineClient("HOST:PORT").
 builder.Services.AddDEngine(flags.ConfigPath).AddDEngineHttpApi();
 builder.WebHost.ConfigureKestrel(kestrel =>
 {

@@ -52,5 +52,8 @@ public sealed class RoutesTests(ServedNode node) : IClassFixture<ServedNode>
     {
         Assert.Equal(200, (await node.Post("/put", "\uFEFF{\"key\":\"marked\",\"value\":\"v\"}")).Code);
         Assert.Equal("v", (await node.Get("/get?key=marked")).Field("value").GetString());
+        Assert.Equal(200, (await node.Post("/put", Encoding.Unicode.GetBytes("\uFEFF{\"key\":\"marked\",\"value\":\"ä\"}"))).Code);
+        Assert.Equal("ä", (await node.Get("/get?key=marked")).Field("value").GetString());
+        Assert.Contains("UTF-16", (await node.Post("/put", [0xFF, 0xFE, 0x7B])).Body, StringComparison.Ordinal);
     }
 }

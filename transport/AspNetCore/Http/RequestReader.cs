@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using DEngine.Protocol.KeyValue;
@@ -115,11 +116,19 @@ internal static class RequestReader
         return body;
     }
 
-    /// <summary>Editors on Windows begin a file with a byte order mark.</summary>
+    /// <summary>Editors on Windows begin a file with a byte order mark, and Windows PowerShell saves it as UTF-16.</summary>
     public static ReadOnlySequence<byte> WithoutMark(ReadOnlySequence<byte> json)
     {
         SequenceReader<byte> start = new(json);
-        return start.IsNext("\uFEFF"u8, advancePast: true) ? start.UnreadSequence : json;
+        if (start.IsNext("\uFEFF"u8, advancePast: true)) return start.UnreadSequence;
+        try
+        {
+            return start.IsNext([0xFF, 0xFE]) || start.IsNext([0xFE, 0xFF]) ? new(TextMark.ToUtf8(json.ToArray()).ToArray()) : json;
+        }
+        catch (DecoderFallbackException)
+        {
+            throw Invalid("the body begins like UTF-16, and is none; send UTF-8");
+        }
     }
 
     /// <summary>The refusal for what the JSON reader has thrown.</summary>

@@ -1,0 +1,32 @@
+using DEngine.DependencyInjection;
+using DEngine.Server.Metrics;
+
+namespace DEngine.Server.Http;
+
+/// <summary>The paths of <see cref="Routes.Monitoring"/> for an application without a node. Its instances are alike, so each that is ready takes writes and reads.</summary>
+internal sealed class ClientMonitoring(ClientHealthCheck check, CancellationToken stopping)
+{
+    public Dictionary<string, Func<HttpContext, Task>> Handlers => new()
+    {
+        ["/metrics"] = MetricsAsync,
+        ["/healthz"] = context => WriteStatusAsync(context, "alive"),
+        ["/readyz"] = ReadyAsync,
+        ["/primary"] = ReadyAsync,
+        ["/replica"] = ReadyAsync,
+    };
+
+    private static Task MetricsAsync(HttpContext context)
+    {
+        PrometheusText page = new();
+        ProcessMetrics.WriteTo(page);
+        return ApiResponse.WriteTextAsync(context, PrometheusText.ContentType, page.ToUtf8());
+    }
+
+    private static Task WriteStatusAsync(HttpContext context, string status) => ApiResponse.WriteAsync(context, status, static (json, status) => json.WriteString("status"u8, status));
+
+    private async Task ReadyAsync(HttpContext context)
+    {
+        string? problem = stopping.IsCancellationRequested ? "this instance is stopping" : await check.FindProblemAsync(context.RequestAborted).ConfigureAwait(false);
+        await (problem is null ? WriteStatusAsync(context, "ready") : ApiResponse.WriteErrorAsync(context, ApiError.NotReady(problem))).ConfigureAwait(false);
+    }
+}

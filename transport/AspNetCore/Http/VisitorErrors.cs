@@ -1,0 +1,42 @@
+namespace DEngine.Server.Http;
+
+/// <summary>Gives the log all of an error, and an application's visitor what concerns its own request.</summary>
+internal sealed partial class VisitorErrors(ILogger logger, bool showsDetails)
+{
+    public async Task InvokeAsync(HttpContext context, RequestDelegate next)
+    {
+        try
+        {
+            await next(context).ConfigureAwait(false);
+        }
+        catch (DEngineException error) when (!context.Response.HasStarted)
+        {
+            ApiError answer = AnswerTo(error);
+            LogLevel level = answer.Status == StatusCodes.Status500InternalServerError ? LogLevel.Error : error is InvalidRequestException { IsConfidential: false } ? LogLevel.Information : LogLevel.Warning;
+            LogAnswered(logger, level, error, context.Request.Method, context.Request.Path.ToUriComponent(), answer.Status);
+            await ApiResponse.WriteErrorAsync(context, answer).ConfigureAwait(false);
+        }
+    }
+
+    private static string Told(int status) => status switch
+    {
+        StatusCodes.Status429TooManyRequests => "Too many requests are waiting. Try again in a moment.",
+        StatusCodes.Status503ServiceUnavailable => "The service is not available at the moment. Try again later.",
+        StatusCodes.Status504GatewayTimeout => "No answer came in time: the change may or may not have been made.",
+        StatusCodes.Status507InsufficientStorage => "There is no room to store this.",
+        _ => "The request could not be carried out. The application's log says why.",
+    };
+
+    [LoggerMessage(EventId = 620, Message = "{Method} {Path} is answered {Status}")]
+    private static partial void LogAnswered(ILogger logger, LogLevel level, Exception exception, string method, string path, int status);
+
+    private ApiError AnswerTo(DEngineException error)
+    {
+        ApiError whole = ApiError.From(error);
+
+        // The visitor would take these for a fault of its own login.
+        if (whole.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden) whole = new ApiError(StatusCodes.Status500InternalServerError, "internal", whole.Message);
+        bool isVisitors = error is InvalidRequestException { IsConfidential: false } && whole.Status is StatusCodes.Status400BadRequest or StatusCodes.Status413PayloadTooLarge;
+        return showsDetails || isVisitors ? whole : whole with { Message = Told(whole.Status), Leader = null };
+    }
+}
