@@ -46,8 +46,25 @@ for name in Caching Configuration DataProtection DistributedLock Orleans; do
   sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Extensions/$name/README.md" | build "readme-$name" "DEngine.Extensions.$name"
   for file in README.md LICENSE "lib/net10.0/DEngine.Extensions.$name.xml"; do must test -s "cache/dengine.extensions.${name,,}/$version/$file"; done
 done
+sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Aspire/Client/README.md" | build Web DEngine.Aspire.Client
 must test ! -e cache/dengine.core
 say "the READMEs' programs build, and bring no engine"
+
+# The app host of that README, with the server that its package brings.
+mkdir apphost
+sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Aspire/Hosting/README.md" \
+  | sed "s/nodes: 3/&, port: ${ports}21/; s/(\"web\")/&.WithHttpEndpoint(${ports}24, isProxied: false)/; s/CreateBuilder(args)/CreateBuilder(new DistributedApplicationOptions { DisableDashboard = true })/" >apphost/Program.cs
+cat >apphost/apphost.csproj <<XML
+$(head -n 1 "$root/examples/aspire/AppHost/AppHost.csproj")
+  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><NuGetAudit>false</NuGetAudit></PropertyGroup>
+  <ItemGroup><PackageReference Include="DEngine.Aspire.Hosting" Version="$version" /><ProjectReference Include="../Web/Web.csproj" /></ItemGroup>
+</Project>
+XML
+dotnet build apphost -c Release --nologo -v quiet >build.log 2>&1 || fail "the app host cannot be built"
+apphost/bin/Release/net10.0/apphost >apphost.log 2>&1 &
+soon answers 1 -X POST "localhost:${ports}24/visit"
+kill $! && wait $!
+say "an app host runs three nodes from the package alone"
 
 build web-farm DEngine.AspNetCore DEngine.Extensions.{Caching,Configuration,DataProtection,DistributedLock} <"$root/examples/web-farm/Program.cs"
 for file in appsettings.json instance.sh; do sed "s/127.0.0.1:808/$web/; s/127.0.0.1:908/$node/" "$root/examples/web-farm/$file" >"web-farm/$file"; done

@@ -9,6 +9,9 @@ public sealed partial class DocumentationTests
     private const string InvariantsPage = "docs/invariants.md";
     private const string BugsPage = "docs/known-bugs.md";
 
+    /// <summary>Its files are the reader's.</summary>
+    private const string TutorialPage = "docs/tutorial.md";
+
     [Fact]
     public void Every_invariant_cited_in_code_is_on_the_page()
     {
@@ -98,7 +101,7 @@ public sealed partial class DocumentationTests
     public void So_does_one_that_is_named_from_within_its_project()
     {
         Findings.MustBeExcepted(
-            from page in Repository.Files("*.md").Where(page => page.StartsWith("docs/", StringComparison.Ordinal))
+            from page in Repository.Files("*.md").Where(page => page.StartsWith("docs/", StringComparison.Ordinal) && page != TutorialPage)
             from match in ShortPath().Matches(Repository.Read(page))
             let path = match.Groups["path"].Value
             where !Repository.Sources.Any(source => source.Path.EndsWith($"/{path}", StringComparison.Ordinal))

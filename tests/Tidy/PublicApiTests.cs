@@ -14,7 +14,7 @@ public sealed class PublicApiTests
         "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster",
         "DEngine.Testing", "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd", "DEngine.Simulation",
         "DEngine.Extensions.Caching", "DEngine.Extensions.Configuration", "DEngine.Extensions.DataProtection",
-        "DEngine.Extensions.DistributedLock", "DEngine.Extensions.Orleans",
+        "DEngine.Extensions.DistributedLock", "DEngine.Extensions.Hosting", "DEngine.Extensions.Orleans", "DEngine.Aspire.Client", "DEngine.Aspire.Hosting",
     ];
 
     public static TheoryData<string> Libraries => [.. Names];

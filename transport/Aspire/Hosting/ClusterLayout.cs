@@ -1,0 +1,99 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Aspire.Hosting;
+
+namespace DEngine.Aspire;
+
+/// <summary>The ports and the directory of a cluster. Members remember each other's addresses, so a directory that is kept also keeps its ports.</summary>
+internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : IDisposable
+{
+    public const string Host = "127.0.0.1";
+
+    /// <summary>Below the ports of outgoing connections, so that none of those has a node's port when it comes back.</summary>
+    private const int PortMin = 30_000, PortMax = 32_767;
+
+    private const string PortsFile = "ports";
+
+    private readonly Lock _gate = new();
+    private string? _keptDirectory;
+    private DirectoryInfo? _temporary;
+
+    public IReadOnlyList<int> Ports { get; private set; } = firstPort is { } first ? [.. Enumerable.Range(first, nodes)] : FreePorts(nodes);
+
+    /// <exception cref="DistributedApplicationException">The directory is that of a cluster with other nodes or ports.</exception>
+    public void KeepIn(string directory)
+    {
+        _keptDirectory = directory;
+        string file = Path.Combine(directory, PortsFile);
+        if (!File.Exists(file)) return;
+        int[] kept = [.. File.ReadLines(file).Select(static line => int.TryParse(line, CultureInfo.InvariantCulture, out int port) ? port : 0).Where(static port => port > 0)];
+        if (kept.Length != nodes || (firstPort is not null && !kept.SequenceEqual(Ports)))
+        {
+            throw new DistributedApplicationException(
+                $"{directory} has the data of a cluster of {kept.Length} on the ports {string.Join(", ", kept)}, so \"{name}\" cannot use it with other nodes or ports. "
+                + "Give AddDEngine those, or delete the directory.");
+        }
+
+        Ports = kept;
+    }
+
+    /// <returns>The path of the file.</returns>
+    public string WriteConfiguration(int node)
+    {
+        lock (_gate)
+        {
+            string directory = _keptDirectory ?? (_temporary ??= Directory.CreateTempSubdirectory("dengine-aspire-")).FullName;
+            Directory.CreateDirectory(directory);
+            if (!File.Exists(Path.Combine(directory, PortsFile))) File.WriteAllLines(Path.Combine(directory, PortsFile), Ports.Select(static port => port.ToString(CultureInfo.InvariantCulture)));
+            string path = Path.Combine(directory, $"n{node}.toml");
+            File.WriteAllText(path, $"""
+                # The app host writes this file at each start.
+                [cluster]
+                node_id = {node}
+                listen_address = "{Host}:{Ports[node - 1]}"
+                initial_cluster = [{string.Join(", ", Ports.Select(static (port, at) => $"{{ id = {at + 1}, address = \"{Host}:{port}\" }}"))}]
+                db_root_dir = {Quoted(Path.Combine(directory, "db"))}
+                log_dir = {Quoted(Path.Combine(directory, "logs"))}
+
+                """);
+            return path;
+        }
+    }
+
+    /// <summary>Deletes a temporary directory.</summary>
+    public void Dispose()
+    {
+        try
+        {
+            _temporary?.Delete(recursive: true);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // A node that is still stopping has a file open, and the system cleans its temporary directory in time.
+        }
+    }
+
+    private static string Quoted(string text) => $"\"{string.Concat(text.Select(static letter => letter is '"' or '\\' or < ' ' ? $"\\u{(int)letter:X4}" : $"{letter}"))}\"";
+
+    private static int[] FreePorts(int count)
+    {
+        int start = Random.Shared.Next(PortMax - PortMin);
+        int[] free = [.. Enumerable.Range(start, PortMax - PortMin).Select(static at => PortMin + (at % (PortMax - PortMin))).Where(IsFree).Take(count)];
+        return free.Length == count ? free : throw new DistributedApplicationException($"No ports between {PortMin} and {PortMax} are free. Give AddDEngine a port.");
+    }
+
+    private static bool IsFree(int port)
+    {
+        using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            probe.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+}
