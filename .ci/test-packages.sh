@@ -12,10 +12,10 @@ hostings=("$@")
 [ $# -gt 0 ] || hostings=(8.0.0)
 # The program with a state machine is built beside this one.
 newest_hosting=11.0.0
-libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Etcd DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
+libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Etcd DEngine.Extensions.Hosting DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
   DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
 # test-extensions.sh uses these.
-extensions=(DEngine.Extensions.{Caching,Configuration,DataProtection,DistributedLock,Orleans})
+extensions=(DEngine.Extensions.{Caching,Configuration,DataProtection,DistributedLock,Orleans} DEngine.Aspire.{Client,Hosting})
 work=$(mktemp -d)
 server=""
 trap 'if [ -n "$server" ]; then kill "$server" 2>/dev/null || true; wait "$server" 2>/dev/null || true; fi; rm -rf "$work"' EXIT
@@ -43,7 +43,7 @@ version=${version#DEngine.Core.}
 # Our packages share internals, so they pin each other. Of all others an application may take later versions.
 for package in "${libraries[@]}" "${extensions[@]}"; do
   dependencies=$(unzip -p "$work/packages/$package.$version.nupkg" "$package.nuspec" | sed -n '/<dependency /p')
-  [ "$package" = DEngine.Protocol ] || grep -q 'id="DEngine' <<<"$dependencies" || fail "$package depends on none of our packages"
+  [[ $package = DEngine.Protocol || $package = DEngine.Aspire.Hosting ]] || grep -q 'id="DEngine' <<<"$dependencies" || fail "$package depends on none of our packages"
   ! grep 'id="DEngine' <<<"$dependencies" | grep -vF "version=\"[$version]\"" || fail "$package does not pin our packages to $version"
   ! grep -v 'id="DEngine' <<<"$dependencies" | grep -E 'version="[[(]' || fail "$package shuts applications out of later versions"
 done
@@ -88,6 +88,16 @@ program client transport/Client/README.md Microsoft.NET.Sdk "DEngine.Client=$ver
 came=$(cd "$NUGET_PACKAGES" && echo *)
 [ "$came" = "dengine.client dengine.protocol" ] || fail "DEngine.Client brings more than itself: $came"
 
+program hosted transport/Extensions/Hosting/README.md Microsoft.NET.Sdk.Web "DEngine.Extensions.Hosting=$version"
+[ ! -e "$NUGET_PACKAGES/dengine.core" ] || fail "DEngine.Extensions.Hosting brings the engine"
+
+# The warnings reach an application through the packages that bring the client. In C# 12, like the program below.
+cp "$root/.ci/misread-calls.cs" "$work/hosted/Program.cs"
+dotnet build "$work/hosted" --no-restore --nologo -v quiet -p:TreatWarningsAsErrors=false -p:LangVersion=12 >"$work/warned" 2>&1 || { cat "$work/warned"; fail "misread-calls.cs does not compile"; }
+diff <(awk '$NF ~ /^DENGINE/ { print NR, $NF }' "$root/.ci/misread-calls.cs") <(sed -nE 's/.*Program\.cs\(([0-9]+),.*: warning ([A-Z0-9]+):.*/\1 \2/p' "$work/warned" | sort -nu) \
+  || fail "misread-calls.cs gets other warnings than it names"
+echo "packages: the client in a host, and its warnings: ok"
+
 for hosting in "${hostings[@]}"; do
   # C# 12 ignores OverloadResolutionPriority, as F# does: no call may depend on it.
   language=12 program "beside-$hosting" README.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$hosting"
@@ -112,6 +122,8 @@ echo "packages: a state machine of one's own: ok"
 
 program web docs/embedding.md Microsoft.NET.Sdk.Web "DEngine.AspNetCore=$version" "DEngine.Etcd=$version"
 
+"$root/.ci/test-tutorial.sh" "$work/packages"
+
 for library in "${libraries[@]}"; do
   unpacked=$NUGET_PACKAGES/${library,,}/$version
   for file in README.md LICENSE "lib/net10.0/*.dll" "lib/net10.0/*.xml"; do
@@ -119,11 +131,11 @@ for library in "${libraries[@]}"; do
   done
 done
 
-# Publishes an application that embeds a node, and runs it on both kinds of storage: published NAME PROPERTY
-published() {
-  local name=$1 directory=$work/$1 storage
+# publish NAME PROPERTY PROGRAM PACKAGE
+publish() {
+  local name=$1 directory=$work/$1
   mkdir "$directory"
-  cp "$root/.ci/trimmed-program.cs" "$directory/Program.cs"
+  cp "$root/.ci/$3" "$directory/Program.cs"
   cat >"$directory/$name.csproj" <<XML
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
@@ -131,19 +143,25 @@ published() {
     <NuGetAudit>false</NuGetAudit><$2>true</$2><TrimmerSingleWarn>false</TrimmerSingleWarn>
   </PropertyGroup>
   <ItemGroup>
-    <PackageReference Include="DEngine" Version="$version" />
+    <PackageReference Include="$4" Version="$version" />
     <PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.0" />
   </ItemGroup>
 </Project>
 XML
   cat >"$directory/appsettings.json" <<JSON
 {
-  "ConnectionStrings": { "Store": "127.0.0.1:$port,requestTimeout=30s" },
+  "ConnectionStrings": { "Store": "127.0.0.1:$port,requestTimeout=30s", "dengine": "127.0.0.1:$port,requestTimeout=30s" },
   "DEngine": { "Cluster": { "ListenAddress": "127.0.0.1:$port", "InitialCluster": [{ "Id": 1, "Address": "127.0.0.1:$port", "Role": 1 }] } }
 }
 JSON
   dotnet publish "$directory" --use-current-runtime --nologo -v quiet -o "$directory/out" >"$directory/built" 2>&1 \
     || { cat "$directory/built"; fail "the $name application cannot be published"; }
+}
+
+# Publishes an application that embeds a node, and runs it on both kinds of storage: published NAME PROPERTY
+published() {
+  local name=$1 directory=$work/$1 storage
+  publish "$1" "$2" trimmed-program.cs DEngine
   # FASTER and its XML serializer have warnings of their own.
   ! grep 'warning IL' "$directory/built" | grep -Ev 'IL[0-9]+: (FASTER|System\.Runtime\.Serialization)\.' || fail "the $name application has warnings beyond FASTER's"
   for storage in "" "DENGINE__STORAGE__LOG=faster DENGINE__STORAGE__STATE_MACHINE=faster"; do
@@ -182,6 +200,12 @@ stop_node() {
 dotnet tool install DEngine.Server --version "$version" --tool-path "$work/tools" --configfile "$work/nuget.config" >/dev/null
 node tool "$work/tools/dengine" start --config "$work/n1.toml"
 [ "$("$work/tools/dengine" get greeting --endpoints "127.0.0.1:$port")" = hello ] || fail "dengine get does not find what the client has put"
+if [ "${NATIVE:-}" != no ]; then
+  publish remote PublishAot client-program.cs DEngine.Extensions.Hosting
+  ! grep warning "$work/remote/built" || fail "the native client has warnings"
+  (cd "$work/remote" && timeout 60 out/remote) >"$work/remote/said" 2>&1 && grep -qx 'Ada: 37, Healthy' "$work/remote/said" || { cat "$work/remote/said"; fail "the native client failed"; }
+  echo "packages: a native client: ok"
+fi
 stop_node tool
 echo "packages: client and tool: ok"
 
