@@ -46,6 +46,18 @@ public sealed partial class JsonTests(CoordinationNode node) : IClassFixture<Coo
         Assert.Equal((1, 2, 1, 2), (twins.Id, twins.ID, (int)tree["Id"]!, (int)tree["ID"]!));
     }
 
+    [Fact]
+    public async Task A_node_inside_a_type_keeps_its_names_and_a_name_that_would_be_missed_there_is_an_error()
+    {
+        await _store.PutAsync(_key, """[{"Body":{"id":1,"ID":2},}]""");
+        JsonObject body = (await _store.GetJsonAsync<Letter[]>(_key))!.Value[0].Body;
+        Assert.Equal((1, 2), ((int)body["id"]!, (int)body["ID"]!));
+
+        await _store.PutAsync(_key, """[{"body":{}}]""");
+        Assert.Contains("\"body\" for \"Body\"", (await Assert.ThrowsAsync<JsonException>(() => _store.GetJsonAsync<Letter[]>(_key).AsTask())).Message, StringComparison.Ordinal);
+        Assert.NotNull((await _store.GetJsonAsync<Letter[]>(_key, JsonSerializerOptions.Web))!.Value[0].Body);
+    }
+
     [Theory]
     [InlineData("[1]")]
     [InlineData("Ada")]
@@ -70,6 +82,8 @@ public sealed partial class JsonTests(CoordinationNode node) : IClassFixture<Coo
     }
 
     internal sealed record Person(string Name, int Age);
+
+    internal sealed record Letter(JsonObject Body);
 
     internal sealed class Twins
     {

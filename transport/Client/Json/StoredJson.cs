@@ -1,8 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Tls;
 
@@ -11,7 +9,7 @@ namespace DEngine;
 /// <summary>Reads a value as programs and people write JSON. A reader that minded the case of names would give an empty object for camelCase, and no error.</summary>
 internal static class StoredJson
 {
-    private static readonly ConditionalWeakTable<JsonTypeInfo, JsonTypeInfo> LenientTypes = [];
+    private static readonly ConditionalWeakTable<JsonTypeInfo, JsonReading> Readings = [];
 
     public static T Read<T>(in KeyValueEntry entry, JsonTypeInfo<T> type)
     {
@@ -19,7 +17,11 @@ internal static class StoredJson
         if (entry.Value.IsEmpty) throw Unreadable<T>(entry, new JsonException("It is empty, as it also is in the event of a deletion and in a read of keys only."));
         try
         {
-            return JsonSerializer.Deserialize(AsUtf8(entry.Value.Span), (JsonTypeInfo<T>)LenientTypes.GetValue(type, Lenient))!;
+            ReadOnlySpan<byte> json = AsUtf8(entry.Value.Span);
+            JsonReading reading = Readings.GetValue(type, JsonReading.Of);
+            T value = JsonSerializer.Deserialize(json, (JsonTypeInfo<T>)reading.Type)!;
+            reading.CheckNames(json);
+            return value;
         }
         catch (JsonException error)
         {
@@ -41,31 +43,6 @@ internal static class StoredJson
         catch (DecoderFallbackException)
         {
             throw new JsonException("It begins like UTF-16, and is none.");
-        }
-    }
-
-    private static JsonTypeInfo Lenient(JsonTypeInfo type)
-    {
-        JsonSerializerOptions given = type.Options;
-        try
-        {
-            // A contract that the caller has made or changed by hand cannot be made again from its options.
-            if (!given.IsReadOnly || !given.TryGetTypeInfo(type.Type, out JsonTypeInfo? own) || own != type) return type;
-            var lenient = new JsonSerializerOptions(given)
-            {
-                // A node keeps the names as they are, and may have two that differ only in case.
-                PropertyNameCaseInsensitive = given.PropertyNameCaseInsensitive || !typeof(JsonNode).IsAssignableFrom(type.Type),
-                NumberHandling = given.NumberHandling | JsonNumberHandling.AllowReadingFromString,
-                ReadCommentHandling = JsonCommentHandling.Skip,
-                AllowTrailingCommas = true,
-            };
-            lenient.MakeReadOnly();
-            return lenient.GetTypeInfo(type.Type);
-        }
-        catch (Exception error) when (error is InvalidOperationException or NotSupportedException)
-        {
-            // Two of its properties differ only in case.
-            return type;
         }
     }
 }
