@@ -21,6 +21,7 @@ class Birthday(IKeyValueClient store, KeyView<Person> people, HealthCheckService
 {
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        await people.ChangesAsync(stoppingToken).FirstAsync(state => state.ContainsKey("ada"), stoppingToken);
         await store.UpdateJsonAsync("people/ada", ada => ada! with { Age = ada.Age + 1 }, AppJson.Default.Person, stoppingToken);
         KeyViewState<Person> seen = await people.ChangesAsync(stoppingToken).FirstAsync(state => state["ada"].Age > 36, stoppingToken);
         Console.WriteLine($"{seen["ada"].Name}: {seen["ada"].Age}, {(await health.CheckHealthAsync(stoppingToken)).Status}");

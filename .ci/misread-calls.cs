@@ -11,7 +11,7 @@ await store.GetRangeAsync(bytes); // DENGINE001
 await store.DeleteRangeAsync("a"); // DENGINE001
 await store.DeleteAllAsync(name); // DENGINE001
 store.WatchAsync(folder); // DENGINE001
-await store.CommitAsync(Txn.Do(Txn.Delete(name + "/"))); // DENGINE001
+await store.CommitAsync(Txn.Do([Txn.Delete(name + "/")])); // DENGINE001
 await store.Auth.GrantPermissionAsync("role", "a/", KeyAccess.Read); // DENGINE001
 await store.CompareAndSwapAsync(bytes, old is null ? null : old.Value.Value, bytes); // DENGINE002
 await store.CompareAndSwapAsync("a", old is { } entry ? entry.Value : null, bytes); // DENGINE002
@@ -21,7 +21,7 @@ await store.CompareAndSwapAsync(bytes, expected, bytes);
 store.ScanAllAsync(KeyRange.Prefix("a/"), new() { Limit = 1 });
 await store.DeleteRangeAsync(KeyRange.Key("a/"));
 store.WatchAsync("a/b", token);
-await store.CommitAsync(Txn.If(Txn.Absent(name)).Then(Txn.Delete("a")));
+await store.CommitAsync(Txn.If([Txn.Absent(name)]).Then([Txn.Delete("a")]));
 await store.CompareAndSwapAsync(bytes, old?.Value, bytes);
 await store.CompareAndSwapAsync(bytes, old is null ? null : bytes, bytes);
 await store.CompareAndSwapAsync("a", old is null ? null : name, "b");

@@ -11,9 +11,11 @@ using Microsoft.Extensions.Options;
 namespace DEngine.Hosting.Tests.Engine;
 
 /// <summary>An application whose cluster runs elsewhere.</summary>
-public sealed class RemoteHostTests
+public sealed class RemoteHostTests : IDisposable
 {
     private readonly RecordingLoggers _loggers = new();
+
+    public void Dispose() => _loggers.Dispose();
 
     [Fact]
     public async Task Health_and_log_follow_the_cluster()
@@ -53,6 +55,18 @@ public sealed class RemoteHostTests
         Reload(host, Login(cluster, "root"));
         await store.PutAsync("other", "1");
         Assert.DoesNotContain(_loggers.LinesOf("DEngine.Client"), line => line.Contains("Restart", StringComparison.Ordinal));
+
+        Reload(host, "127.0.0.1:1,user=stranger,password=of another cluster");
+        await UntilLoggedAsync("Restart");
+        await store.PutAsync("other", "2");
+    }
+
+    [Fact]
+    public async Task A_view_of_a_node_that_its_host_has_not_started_is_refused()
+    {
+        await using var cluster = new EngineCluster(1);
+        using IHost host = Build(services => services.AddDEngine(options => options.Cluster = cluster.OptionsOf(1).Cluster));
+        await Assert.ThrowsAsync<NotReadyException>(() => host.Services.GetRequiredService<IKeyValueClient>().OpenJsonViewAsync<int>("n/").AsTask().WaitAsync(EngineCluster.Patience));
     }
 
     [Fact]
@@ -85,11 +99,12 @@ public sealed class RemoteHostTests
             services => services.AddDEngineClient().AddDEngineRegistration("n/own", "7").AddDEngineJsonView<int>("n/").AddDEngineJsonView<int>("m/"),
             ("dengine", $"{cluster.EndpointOf(1)},requestTimeout=500"));
         Task starting = host.StartAsync();
-        await UntilLoggedAsync("The registration of \"n/own\" has a problem");
+        await UntilLoggedAsync("The view of \"n/\" has a problem");
         await cluster.StartNodeAsync(1);
         await starting.WaitAsync(EngineCluster.Patience);
 
-        Assert.Equal(7, host.Services.GetRequiredKeyedService<KeyView<int>>("n/").Current["own"]);
+        KeyValueEntry own = (await cluster.Any.Client.GetAsync("n/own"))!.Value;
+        Assert.Equal(7, (await host.Services.GetRequiredKeyedService<KeyView<int>>("n/").WaitForAsync(own.Revision).AsTask().WaitAsync(EngineCluster.Patience))["own"]);
         Assert.Contains("FromKeyedServices", Assert.Throws<InvalidOperationException>(host.Services.GetRequiredService<KeyView<int>>).Message, StringComparison.Ordinal);
         await cluster.Any.Client.PutAsync("m/bad", "no number");
         await UntilLoggedAsync("m/bad");

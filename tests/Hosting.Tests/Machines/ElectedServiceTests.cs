@@ -4,6 +4,7 @@ using DEngine.Hosting.Tests.Engine;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace DEngine.Hosting.Tests.Machines;
 
@@ -60,6 +61,7 @@ public sealed class ElectedServiceTests : IAsyncLifetime
         ];
         foreach (Func<Task> write in writes) await Assert.ThrowsAsync<NoLeaderException>(write);
         Assert.Null(await first.Store.GetAsync("owner"));
+        await (await first.Store.LockAsync("lock").AsTask().WaitAsync(EngineCluster.Patience)).DisposeAsync();
         await _hosts[0].Services.GetRequiredService<IKeyValueClient>().PutAsync("not of the service", "");
 
         await first.Cancelled.WaitAsync(EngineCluster.Patience);
@@ -69,6 +71,26 @@ public sealed class ElectedServiceTests : IAsyncLifetime
         first.End();
         await UntilHealthAsync(HealthStatus.Healthy);
         await UntilCandidatesAsync(2);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_log_warns_of_a_client_that_gets_no_fence(bool isOwn)
+    {
+        var loggers = new RecordingLoggers();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(this).AddSingleton<ILoggerFactory>(loggers).AddLeaderHostedService<Billing>().AddDEngineClient(_cluster.EndpointOf(1));
+        if (isOwn) builder.Services.AddSingleton<IKeyValueClient>(provider => provider.GetRequiredService<DEngineClient>());
+        bool hasWarned = false;
+        loggers.OnLine = line => _ = line.Contains("not fenced", StringComparison.Ordinal) && (hasWarned = true);
+        _hosts.Add(builder.Build());
+        await _hosts[0].StartAsync();
+
+        Billing service = await NextAsync();
+        Assert.Equal(isOwn, hasWarned);
+        _hosts[0].Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        await service.Cancelled.WaitAsync(EngineCluster.Patience);
     }
 
     [Fact]

@@ -14,7 +14,7 @@ internal readonly struct StoreCaller(IKeyValueClient client)
         CallAsync((store, token) => store.CommitAsync(transaction, consistency, token), cancellationToken);
 
     public Call<T> CallAsync<T>(Func<IKeyValueClient, CancellationToken, ValueTask<T>> call, CancellationToken cancellationToken) =>
-        client is IStoreClient ? Call.Of(call(client, cancellationToken)) : CallDecoratorAsync(client, call, cancellationToken);
+        client is IStoreClient own ? Call.Of(call(own.Unfenced ?? client, cancellationToken)) : CallDecoratorAsync(client, call, cancellationToken);
 
     /// <summary>Waits for the deletion of a key that existed at a revision.</summary>
     public Call<bool> UntilDeletedAsync(KeyRange key, long createRevision, long seenAt, CancellationToken cancellationToken)

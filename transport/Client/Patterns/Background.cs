@@ -58,6 +58,19 @@ internal sealed class Background
     private static bool IsOvertaken(Exception error) =>
         error is DEngineException { Code: ErrorCodes.Compacted or ErrorCodes.HistoryChanged or ErrorCodes.FutureRevision or ErrorCodes.LeaseNotFound };
 
+    private static bool HasStopped(IKeyValueClient client)
+    {
+        try
+        {
+            return StoreCalls.ChannelOf(client) is { HasStopped: true };
+        }
+        catch (NotReadyException)
+        {
+            // Its host has not started the node yet.
+            return false;
+        }
+    }
+
     private async Task RunAsync(IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed, bool isPatient)
     {
         // It is no part of the trace of the request that happened to start it.
@@ -73,7 +86,7 @@ internal sealed class Background
             {
                 if (_stopping.IsCancellationRequested) break;
                 onFailed(error);
-                bool isOver = error is ObjectDisposedException || StoreCalls.ChannelOf(client) is { HasStopped: true };
+                bool isOver = error is ObjectDisposedException || HasStopped(client);
                 if (isOver || !(IsOvertaken(error) || (isPatient && LockContender.MayPass(error)))) isOver |= _started.TrySetException(error);
                 if (isOver) break;
             }

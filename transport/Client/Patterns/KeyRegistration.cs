@@ -31,6 +31,8 @@ public sealed class KeyRegistration : IAsyncDisposable
 {
     internal static readonly TimeSpan TimeToLiveDefault = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan RefusedWatchPause = TimeSpan.FromMinutes(1);
+
     private readonly IKeyValueClient _client;
     private readonly byte[] _key, _value;
     private readonly TimeSpan _timeToLive;
@@ -38,6 +40,9 @@ public sealed class KeyRegistration : IAsyncDisposable
     private readonly Background _keeping = new();
     private readonly Lazy<Task> _disposal;
     private KeyLease? _lease;
+
+    /// <summary>The lease under which the key was last put; 0: it has not been.</summary>
+    private long _putLease;
     private volatile Exception? _error;
 
     internal KeyRegistration(IKeyValueClient client, StoreBytes key, StoreBytes value, TimeSpan timeToLive, Action<Exception>? onError)
@@ -47,7 +52,7 @@ public sealed class KeyRegistration : IAsyncDisposable
         _disposal = new Lazy<Task>(LeaveAsync);
     }
 
-    /// <summary>Why the key could not be put again, or watched; null once it has been put. The registration keeps trying.</summary>
+    /// <summary>Why the key could not be put again; null once it has been put. The registration keeps trying.</summary>
     public Exception? Error => _error;
 
     /// <summary>Deletes the key, unless another process has put it. Never throws, and waits 5 s at most: during an outage the key expires instead.</summary>
@@ -74,7 +79,7 @@ public sealed class KeyRegistration : IAsyncDisposable
         long revision;
         try
         {
-            revision = await _client.PutAsync(_key, _value, new PutOptions { Lease = lease.Id }, cancellationToken).ConfigureAwait(false);
+            revision = await PutAsync(lease, cancellationToken).ConfigureAwait(false);
         }
         catch (LeaseNotFoundException)
         {
@@ -105,17 +110,47 @@ public sealed class KeyRegistration : IAsyncDisposable
         return _lease = await _client.LeaseAsync(_timeToLive, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task UntilDeletedAsync(long putAt, CancellationToken cancellationToken)
+    /// <summary>The first put takes the key from any earlier process. A later one leaves it to another that has taken it since.</summary>
+    /// <returns>A revision at which the key exists.</returns>
+    private async Task<long> PutAsync(KeyLease lease, CancellationToken cancellationToken)
     {
-        try
+        TxnOperation put = Txn.Put(_key, _value, new PutOptions { Lease = lease.Id });
+        if (_putLease != 0)
         {
-            await _client.WatchAsync(KeyRange.Key(_key), new KeyWatchOptions { FromRevision = putAt + 1, SkipPuts = true }, cancellationToken)
-                .FirstAsync(cancellationToken).ConfigureAwait(false);
+            try
+            {
+                KeyRange key = KeyRange.Key(_key);
+                Txn again = Txn.If(Txn.Absent(key)).Then(put).Else(Txn.If(Txn.Lease(key).Is(_putLease)).Then(put));
+                TxnResult result = await _client.CommitAsync(again, cancellationToken).ConfigureAwait(false);
+                if (result.Succeeded || result.Responses[0].Nested!.Succeeded) _putLease = lease.Id;
+                return result.Revision;
+            }
+            catch (PermissionDeniedException)
+            {
+                // A condition needs the right to read.
+            }
         }
-        catch (PermissionDeniedException)
+
+        long revision = (await _client.CommitAsync(Txn.Do(put), cancellationToken).ConfigureAwait(false)).Revision;
+        _putLease = lease.Id;
+        return revision;
+    }
+
+    private async Task UntilDeletedAsync(long seenAt, CancellationToken cancellationToken)
+    {
+        while (true)
         {
-            // A role that may only write learns of nothing but the end of its lease.
-            await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
+            try
+            {
+                await _client.WatchAsync(KeyRange.Key(_key), new KeyWatchOptions { FromRevision = seenAt + 1, SkipPuts = true }, cancellationToken)
+                    .FirstAsync(cancellationToken).ConfigureAwait(false);
+                return;
+            }
+            catch (PermissionDeniedException)
+            {
+                // A role that may only write learns of nothing but the end of its lease, until it may read.
+                await Task.Delay(RefusedWatchPause, cancellationToken).ConfigureAwait(false);
+            }
         }
     }
 

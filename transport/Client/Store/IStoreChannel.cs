@@ -38,4 +38,7 @@ internal interface IStoreChannel
 internal interface IStoreClient
 {
     StoreCalls Calls { get; }
+
+    /// <summary>What locks and leases use in its place, if it refuses writes that they would repeat for as long as their lease lives.</summary>
+    IKeyValueClient? Unfenced => null;
 }

@@ -63,7 +63,10 @@ internal sealed partial class ClientRegistration : IDisposable
             try
             {
                 DEngineClientOptions now = _source.Read();
-                if (now.User is { } user && (user, now.Password) != (_options.User, _options.Password))
+
+                // The login of another cluster is not for this one's nodes.
+                bool isSameCluster = (now.ClusterId, now.UseTls) == (_options.ClusterId, _options.UseTls) && now.Endpoints.Intersect(_options.Endpoints).Any();
+                if (isSameCluster && now.User is { } user && (user, now.Password) != (_options.User, _options.Password))
                 {
                     Client.ChangeLogin(user, now.Password ?? "");
                     _options = _options with { User = user, Password = now.Password };

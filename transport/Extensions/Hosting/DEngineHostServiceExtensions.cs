@@ -82,7 +82,7 @@ public static class DEngineHostServiceExtensions
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static IServiceCollection AddDEngineJsonView<T>(this IServiceCollection services, string prefix) => services.AddDEngineView(prefix, static entry => entry.Json<T>());
 
-    /// <summary>Keeps a key in the store while the application runs: see <see cref="KeyRegistration"/>. The host's start waits for the first put.</summary>
+    /// <summary>Keeps a <see cref="KeyRegistration"/> from when all services and the web server have started until they begin to stop.</summary>
     /// <param name="services">The application's.</param>
     /// <param name="key">Of this instance alone.</param>
     /// <param name="value">Such as its address.</param>

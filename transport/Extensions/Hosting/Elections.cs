@@ -20,12 +20,16 @@ internal sealed partial class Elections(IServiceProvider root)
     public string? Hung => _hung.Keys.FirstOrDefault();
 
     /// <exception cref="InvalidOperationException">The application has no client.</exception>
-    public async Task SuperviseAsync(LeaderRuns service, CancellationToken stoppingToken)
+    public async Task SuperviseAsync(LeaderRuns service, CancellationToken hostStopping)
     {
+        // A signal announces the stop before the web server drains, which may take long.
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(hostStopping, root.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default);
+        CancellationToken stoppingToken = stopping.Token;
         IKeyValueClient store = root.GetStore();
         LeaderServiceOptions options = root.GetRequiredService<IOptions<LeaderServiceOptions>>().Value;
         string folder = options.ElectionPrefix is { } given ? KeyNames.Folder(given) : KeyNames.Subfolder("leaders/", root.GetRequiredService<IHostEnvironment>().ApplicationName);
         string election = KeyNames.Subfolder(folder, service.Type.ToString()).TrimEnd('/');
+        if (!root.GetRequiredService<ServiceFences>().Reaches(new Fence(0))) LogUnfenced(service.Log, service.Type.Name);
         for (Exception? last = null; !stoppingToken.IsCancellationRequested;)
         {
             try
@@ -59,6 +63,11 @@ internal sealed partial class Elections(IServiceProvider root)
         "The leader service {Service} has not ended {Seconds} s after its token was cancelled. Another instance may start it now, and this one is unhealthy until it "
         + "ends. Restart this process; then pass the token to all that the service waits for, or raise LeaderServiceOptions.StopTimeout")]
     private static partial void LogHangs(ILogger logger, string service, double seconds);
+
+    [LoggerMessage(614, LogLevel.Warning,
+        "The writes of {Service} are not fenced, so it can still write when another instance leads. Register the client by AddDEngineClient, and add decorators after "
+        + "AddLeaderHostedService, as transient services")]
+    private static partial void LogUnfenced(ILogger logger, string service);
 
     /// <summary>A stop resigns only when the service has ended, or has had its time. One that hangs keeps this instance out of the next election.</summary>
     private async Task LeadAsync(LeaderRuns service, KeyLeadership won, TimeSpan stopTimeout, CancellationToken stoppingToken)

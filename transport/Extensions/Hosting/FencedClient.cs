@@ -18,6 +18,8 @@ internal sealed class FencedClient(DEngineClient client, KeyLeadership? election
 
     public StoreCalls Calls => StoreCalls.Of(client);
 
+    public IKeyValueClient Unfenced => client;
+
     /// <summary>Puts this class in the place of <see cref="Shared"/>, once the application has both a client and a leader service, and no node.</summary>
     public static IServiceCollection Arrange(IServiceCollection services)
     {

@@ -6,8 +6,10 @@ namespace DEngine.DependencyInjection;
 
 /// <summary>Starts a view or a registration with the host.</summary>
 /// <param name="start">Waits for the cluster.</param>
-/// <param name="stop">Null: it lasts until the services are disposed of.</param>
-internal sealed partial class HostedPattern(Func<CancellationToken, Task> start, Func<ValueTask>? stop) : IHostedService, IAsyncDisposable, IDisposable
+/// <param name="stop">
+/// Of a registration, which lasts only while all other services run, so that it names no closed port. Null: it is a view, which those services need.
+/// </param>
+internal sealed partial class HostedPattern(Func<CancellationToken, Task> start, Func<ValueTask>? stop) : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
     public static Action<Exception> LogOf(IServiceProvider provider, string subject)
     {
@@ -25,10 +27,18 @@ internal sealed partial class HostedPattern(Func<CancellationToken, Task> start,
         };
     }
 
-    public Task StartAsync(CancellationToken cancellationToken) => start(cancellationToken);
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public async Task StopAsync(CancellationToken cancellationToken) =>
+    public Task StartAsync(CancellationToken cancellationToken) => stop is null ? start(cancellationToken) : Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => stop is null ? Task.CompletedTask : start(cancellationToken);
+
+    public async Task StoppingAsync(CancellationToken cancellationToken) =>
         await DisposeAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>For a host whose start has failed, which stops nothing.</summary>
     public ValueTask DisposeAsync() => stop?.Invoke() ?? default;

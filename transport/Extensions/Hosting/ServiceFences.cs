@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+
 namespace DEngine.DependencyInjection;
 
 /// <summary>What a leader's service may write under.</summary>
@@ -18,16 +20,32 @@ internal sealed class ServiceFences(IServiceProvider root)
     public IDisposable Enter(Fence fence) => _current.Value = new Run(fence);
 
     /// <summary>The fence for a client that <paramref name="provider"/> resolves now; null: none.</summary>
-    public Fence? For(IServiceProvider provider) => provider != root && _current.Value is { HasEnded: false } run ? run.Fence : null;
+    public Fence? For(IServiceProvider provider) => provider != root && _current.Value is { HasEnded: false } run ? run.Use() : null;
+
+    /// <summary>Whether the application's client gets a fence, also from behind a decorator.</summary>
+    public bool Reaches(Fence fence)
+    {
+        using var probe = new Run(fence);
+        _current.Value = probe;
+        using IServiceScope scope = root.CreateScope();
+        _ = scope.ServiceProvider.GetService<IKeyValueClient>();
+        return probe.IsUsed;
+    }
 
     /// <summary>A timer or task that the service happened to start carries its flow for good, so a run has to be ended for all of them.</summary>
     private sealed class Run(Fence fence) : IDisposable
     {
         private volatile bool _hasEnded;
 
-        public Fence Fence => fence;
-
         public bool HasEnded => _hasEnded;
+
+        public bool IsUsed { get; private set; }
+
+        public Fence Use()
+        {
+            IsUsed = true;
+            return fence;
+        }
 
         public void Dispose() => _hasEnded = true;
     }
