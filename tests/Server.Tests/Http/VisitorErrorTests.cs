@@ -47,6 +47,7 @@ public sealed class VisitorErrorTests
         await cluster.StopNodeAsync(1);
         await AssertHiddenAsync("/banner", 503, cluster.Endpoints[0]);
         Assert.Equal((200, 503), ((await GetAsync("/healthz")).Code, (await GetAsync("/primary")).Code));
+        Assert.DoesNotContain(cluster.Endpoints[0], (await GetAsync("/readyz")).Body, StringComparison.Ordinal);
 
         async Task AssertHiddenAsync(string path, int status, string detail)
         {

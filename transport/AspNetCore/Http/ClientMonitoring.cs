@@ -26,7 +26,10 @@ internal sealed class ClientMonitoring(ClientHealthCheck check, CancellationToke
 
     private async Task ReadyAsync(HttpContext context)
     {
-        string? problem = stopping.IsCancellationRequested ? "this instance is stopping" : await check.FindProblemAsync(context.RequestAborted).ConfigureAwait(false);
+        // The cause names addresses and users, and these paths may be open to visitors.
+        string? problem = stopping.IsCancellationRequested ? "this instance is stopping"
+            : await check.FindProblemAsync(context.RequestAborted).ConfigureAwait(false) is null ? null
+            : "the cluster does not serve this instance, or a leader service hangs; the application's log says why";
         await (problem is null ? WriteStatusAsync(context, "ready") : ApiResponse.WriteErrorAsync(context, ApiError.NotReady(problem))).ConfigureAwait(false);
     }
 }

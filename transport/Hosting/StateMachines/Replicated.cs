@@ -35,7 +35,7 @@ internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine 
             bool isByLeader = refused is InvalidRequestException;
             if (await engine.ExplainRefusalAsync(buffer.Span.ToArray(), isByLeader, cancellationToken).ConfigureAwait(false) is not { } why) throw;
             if (why.IsHalt) throw new StateMachineHaltedException(why.Reason);
-            if (isByLeader) throw new InvalidRequestException(why.Reason);
+            if (isByLeader) throw new InvalidRequestException(why.Reason) { IsConfidential = true };
             throw;
         }
 

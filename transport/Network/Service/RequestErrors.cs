@@ -43,7 +43,8 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
         return outcome switch
         {
             OperationOutcome.Applied or OperationOutcome.Malformed =>
-                new InvalidRequestException($"The leader lacks {target}, or cannot read this command for it. Run the same version of the application on every node."),
+                new InvalidRequestException($"The leader lacks {target}, or cannot read this command for it. Run the same version of the application on every node.")
+                { IsConfidential = true },
             OperationOutcome.NoLeader when cancellationToken.IsCancellationRequested =>
                 new OperationCanceledException("The write was cancelled before a leader took it: it has not happened, and will not.", cancellationToken),
             OperationOutcome.NoLeader when fence != 0 => new NoLeaderException(
