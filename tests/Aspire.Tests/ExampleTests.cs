@@ -75,6 +75,16 @@ public sealed class ExampleTests : IDisposable
         }
     }
 
+    [Fact]
+    public void A_published_application_gets_a_parameter_in_place_of_the_nodes()
+    {
+        IDistributedApplicationBuilder builder = DistributedApplication.CreateBuilder(["--operation", "publish"]);
+        DEngineResource store = builder.AddDEngine("store", nodes: 3).Resource;
+
+        Assert.Equal("{store-connection.value}", store.ConnectionStringExpression.ValueExpression);
+        Assert.Empty(builder.Resources.OfType<ExecutableResource>());
+    }
+
     private async Task<string> FindLeaderAsync(DistributedApplication app)
     {
         for (int at = 0; ; at = (at + 1) % Nodes.Length)

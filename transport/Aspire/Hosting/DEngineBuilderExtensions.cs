@@ -12,7 +12,7 @@ public static class DEngineBuilderExtensions
 
     /// <summary>
     /// Adds a cluster whose nodes are processes on this machine, with the server that this package brings. Its data lasts for one run, unless it has a
-    /// <see cref="WithDataDirectory">directory</see>. When the application is published, the resource is a connection string that you give.
+    /// <see cref="WithDataDirectory">directory</see>. When the application is published, its connection string is the parameter NAME-connection.
     /// </summary>
     /// <param name="builder">The app host's.</param>
     /// <param name="name">Of the resource, and of its connection string.</param>
@@ -30,8 +30,12 @@ public static class DEngineBuilderExtensions
         IResourceBuilder<DEngineResource> cluster = builder.AddResource(resource);
         if (builder.ExecutionContext.IsPublishMode)
         {
-            ParameterResourceBuilderExtensions.ConfigureConnectionStringManifestPublisher(cluster);
-            return cluster;
+            resource.Published = builder.AddParameter($"{name}-connection", secret: true).Resource;
+            return cluster.WithManifestPublishingCallback(context =>
+            {
+                context.Writer.WriteString("type", "value.v0");
+                context.WriteConnectionString(resource);
+            });
         }
 
         for (int node = 1; node <= nodes; node++) resource.NodeBuilders.Add(AddNode(cluster, node));

@@ -18,6 +18,7 @@ public sealed class DEngineResource : Resource, IResourceWithConnectionString
     {
         get
         {
+            if (Published is not null) return ReferenceExpression.Create($"{Published}");
             var endpoints = new ReferenceExpressionBuilder();
             foreach (ExecutableResource node in Nodes)
             {
@@ -28,6 +29,9 @@ public sealed class DEngineResource : Resource, IResourceWithConnectionString
             return endpoints.Build();
         }
     }
+
+    /// <summary>Stands in for the nodes when the application is published.</summary>
+    internal ParameterResource? Published { get; set; }
 
     internal ClusterLayout Layout { get; }
 
