@@ -17,6 +17,8 @@ await store.CompareAndSwapAsync(bytes, old is null ? null : old.Value.Value, byt
 await store.CompareAndSwapAsync("a", old is { } entry ? entry.Value : null, bytes); // DENGINE002
 var expected = old switch { { } some => some.Value, _ => null }; // DENGINE002
 await store.CompareAndSwapAsync(bytes, expected, bytes);
+await store.PutJsonAsync("a", await store.GetJsonAsync<Uri>("a")); // DENGINE003
+Txn.PutJson("a", Task.FromResult(1)); // DENGINE003
 
 store.ScanAllAsync(KeyRange.Prefix("a/"), new() { Limit = 1 });
 await store.DeleteRangeAsync(KeyRange.Key("a/"));

@@ -1,0 +1,39 @@
+using System.Collections.Immutable;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Diagnostics;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace DEngine.Analyzers;
+
+/// <summary>Any object can be written as JSON, also the entry or the task around the one that was meant. The next read then gives an empty object.</summary>
+[DiagnosticAnalyzer(LanguageNames.CSharp)]
+public sealed class WrappedJsonAnalyzer : DiagnosticAnalyzer
+{
+    private static readonly DiagnosticDescriptor Rule = new(
+        "DENGINE003",
+        "This writes a wrapper as JSON",
+        "This writes the {0} itself as JSON, not the value in it. {1}.",
+        "Usage",
+        DiagnosticSeverity.Warning,
+        isEnabledByDefault: true);
+
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics => ImmutableArray.Create(Rule);
+
+    public override void Initialize(AnalysisContext context)
+    {
+        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
+        context.EnableConcurrentExecution();
+        context.RegisterOperationAction(Analyze, OperationKind.Invocation);
+    }
+
+    private static void Analyze(OperationAnalysisContext context)
+    {
+        IMethodSymbol method = ((IInvocationOperation)context.Operation).TargetMethod;
+        if (method is not { TypeArguments.Length: 1, Name: "PutJsonAsync" or "PutJson" or "CompareAndSwapJsonAsync" or "UpdateJsonAsync" or "Json" } || !method.IsOfDEngine()) return;
+        ITypeSymbol written = method.TypeArguments[0];
+        string? remedy = written.Name == "JsonEntry" && written.IsOfDEngine() ? "Pass its Value"
+            : written is { Name: "Task" or "ValueTask", ContainingNamespace.Name: "Tasks" } ? "Await it first"
+            : null;
+        if (remedy is not null) context.ReportDiagnostic(Diagnostic.Create(Rule, context.Operation.Syntax.GetLocation(), written.Name, remedy));
+    }
+}
