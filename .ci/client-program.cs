@@ -8,7 +8,7 @@ using Microsoft.Extensions.Hosting;
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
 builder.Services.AddDEngineClient().AddHealthChecks().AddDEngineHealthCheck();
 builder.Services.AddDEngineRegistration("people/ada", """{"name":"Ada","age":36}""");
-builder.Services.AddDEngineView("people/", entry => entry.Json(AppJson.Default.Person));
+builder.Services.AddDEngineJsonView("people/", AppJson.Default.Person);
 builder.Services.AddLeaderHostedService<Birthday>();
 await builder.Build().RunAsync();
 

@@ -15,7 +15,7 @@ Console.CancelKeyPress += (_, press) =>
 
 try
 {
-    // For a node inside this process, only this line changes: the store is then the Client of an EmbeddedEngine.
+    // For a node inside this process, only this line changes: var store = (await EmbeddedEngine.StartAsync("n1.toml")).Client;
     await using var store = DEngineClient.Connect(Environment.GetEnvironmentVariable("DENGINE_ENDPOINTS") ?? "127.0.0.1:9081");
     await using KeyRegistration own = await store.RegisterAsync($"services/web/{name}", address, TimeSpan.FromSeconds(5), stopping.Token);
     await using KeyView<string> instances = await store.OpenViewAsync("services/web/", entry => entry.ValueText, stopping.Token);

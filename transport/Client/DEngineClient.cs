@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using DEngine.Connection;
 using DEngine.Protocol.Client;
@@ -102,6 +103,11 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     /// <inheritdoc cref="IKeyValueClient.PutAsync(StoreBytes, StoreBytes, PutOptions, CancellationToken)"/>
     public ValueTask<long> PutAsync(StoreBytes key, StoreBytes value, PutOptions? options, CancellationToken cancellationToken = default) =>
         ((IKeyValueClient)this).PutAsync(key, value, options, cancellationToken);
+
+    /// <inheritdoc cref="IKeyValueClient.PutJsonAsync"/>
+    [RequiresUnreferencedCode(JsonTypes.NeedsReflection), RequiresDynamicCode(JsonTypes.NeedsReflection)]
+    public ValueTask<long> PutJsonAsync<T>(StoreBytes key, T value, PutOptions? options, CancellationToken cancellationToken = default) =>
+        PutAsync(key, StoreBytes.Json(value), options, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default)

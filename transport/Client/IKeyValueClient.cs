@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Protocol.Messages;
 
 namespace DEngine;
@@ -28,6 +29,12 @@ public partial interface IKeyValueClient
     // A member, so that the compiler takes "new() { Lease = id }" for options, and not for the token of an extension method.
     sealed ValueTask<long> PutAsync(StoreBytes key, StoreBytes value, PutOptions? options, CancellationToken cancellationToken = default) =>
         options is null || options == PutOptions.Default ? PutAsync(key.Memory, value.Memory, cancellationToken) : StoreExtensions.PutAsync(this, key, value, options, cancellationToken);
+
+    /// <summary>The same with a value as JSON.</summary>
+    /// <inheritdoc cref="PutAsync(StoreBytes, StoreBytes, PutOptions, CancellationToken)"/>
+    [RequiresUnreferencedCode(JsonTypes.NeedsReflection), RequiresDynamicCode(JsonTypes.NeedsReflection)]
+    sealed ValueTask<long> PutJsonAsync<T>(StoreBytes key, T value, PutOptions? options, CancellationToken cancellationToken = default) =>
+        PutAsync(key, StoreBytes.Json(value), options, cancellationToken);
 
     /// <summary>Reads a key.</summary>
     /// <param name="key">1 byte to the configured limit.</param>

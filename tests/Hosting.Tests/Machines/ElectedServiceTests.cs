@@ -94,6 +94,15 @@ public sealed class ElectedServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Without_a_client_the_start_fails_and_names_the_call()
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddLeaderHostedService<Billing>();
+        using IHost host = builder.Build();
+        Assert.Contains("AddDEngineClient", (await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync())).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Another_application_has_its_own_election()
     {
         await StartTwoAsync(EngineCluster.Patience);

@@ -32,6 +32,7 @@ public sealed class PatternTests
         long lease = (await store.GetAsync("key"))!.Value.Lease;
         long revision = await store.UpdateAsync("key", entry => entry?.ValueText + "x");
         await Assert.ThrowsAsync<JsonException>(() => store.UpdateJsonAsync<int>("key", count => count + 1).AsTask());
+        await Assert.ThrowsAsync<InvalidOperationException>(() => store.UpdateJsonAsync<string?>("absent", _ => null).AsTask());
 
         Assert.True(await store.GetAsync("key") is { ValueText: "1x" } kept && (kept.Lease, kept.Revision) == (lease, revision));
     }
@@ -68,8 +69,33 @@ public sealed class PatternTests
         Assert.Equal(["1"], spoilt.Keys);
         Assert.Equal(["2", "\\xFF"], spoilt.Unreadable.Keys);
         Assert.Contains("n/2", spoilt.Unreadable["2"].Message, StringComparison.Ordinal);
+        await using KeyView<Uri> links = await store.OpenJsonViewAsync<Uri>("links/", JsonSerializerOptions.Web);
+        Assert.Equal(["none"], (await links.WaitForAsync(await store.PutAsync("links/none", "null"))).Unreadable.Keys);
         KeyViewState<int> mended = await view.WaitForAsync(await store.PutJsonAsync("n/2", 22));
         Assert.Equal((22, 1), (mended["2"], mended.Unreadable.Count));
+    }
+
+    [Fact]
+    public async Task A_wait_for_a_write_that_changed_nothing_under_the_prefix_needs_no_event_and_one_for_a_deletion_does()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        IKeyValueClient store = cluster.Any.Client;
+        await store.PutAsync("n/a", "1");
+        var heard = new TaskCompletionSource();
+        var deaf = new MeddlingClient(store);
+        deaf.Watch = (keys, options, token) => store.WatchAsync(keys, options, token).Where(async (_, position, _) =>
+        {
+            if (position > 0) await heard.Task.WaitAsync(token);
+            return true;
+        });
+        await using KeyView<int> view = await deaf.OpenJsonViewAsync<int>("n/");
+
+        Assert.Equal(1, (await view.WaitForAsync(await store.PutAsync("other", "1")).AsTask().WaitAsync(EngineCluster.Patience))["a"]);
+        Task<KeyViewState<int>> deleted = view.WaitForAsync((await store.DeleteAsync("n/a")).Revision).AsTask();
+        await store.PutAsync("hourglass", "", TimeSpan.FromMilliseconds(200));
+        await EngineCluster.UntilAsync(async () => await store.GetAsync("hourglass") is null);
+        heard.SetResult();
+        Assert.Empty(await deleted.WaitAsync(EngineCluster.Patience));
     }
 
     [Fact]
@@ -129,7 +155,9 @@ public sealed class PatternTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient store = cluster.Any.Client;
-        KeyRegistration first = await store.RegisterAsync("own", "first", Hour);
+        KeyRegistration first = await store.RegisterAsync("own", "starting", Hour);
+        await first.SetValueAsync("first");
+        Assert.Equal("first", (await store.GetAsync("own"))?.ValueText);
         await store.DeleteAsync("own");
         await store.RevokeLeaseAsync((await UntilAsync("first")).Lease);
         await UntilAsync("first");

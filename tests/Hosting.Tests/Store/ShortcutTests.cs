@@ -35,9 +35,10 @@ public sealed class ShortcutTests(CoordinationNode node) : IClassFixture<Coordin
     {
         long lease = (await _store.GrantLeaseAsync(Hour, _token)).Id;
         await _store.PutAsync(_key + "1", "v", new() { Lease = lease });
-        await _store.PutJsonAsync(_key + "2", 7, new PutOptions { Lease = lease });
+        await _store.PutJsonAsync(_key + "2", 7, new() { Lease = lease });
         await _store.PutJsonAsync(_key + "3", 7, Hour);
-        await _store.PutIfAbsentAsync(_key + "4", "v", Hour);
+        await using KeyLease kept = await _store.LeaseAsync(Hour);
+        await _store.PutIfAbsentAsync(_key + "4", "v"u8, kept);
         await _store.CompareAndSwapAsync(_key + "5", null, "v", Hour);
         await _store.CompareAndSwapJsonAsync(_key + "6", null, 7, Hour);
         await _store.UpdateJsonAsync<int>(_key + "7", count => count + 1, Hour);

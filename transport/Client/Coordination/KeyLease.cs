@@ -61,6 +61,9 @@ public sealed class KeyLease : IAsyncDisposable
     /// <inheritdoc cref="IStoreChannel.HasStopped"/>
     internal bool HasNodeStopped => _channel is { HasStopped: true };
 
+    /// <summary>Lets a write take the lease in place of its options.</summary>
+    public static implicit operator PutOptions(KeyLease lease) => new() { Lease = (lease ?? throw new ArgumentNullException(nameof(lease))).Id };
+
     /// <summary>Revokes the lease, which deletes its keys. Never throws, and waits 5 s at most. During an outage the revocation goes on in the background.</summary>
     public ValueTask DisposeAsync() => new(_disposal.Value);
 

@@ -27,19 +27,23 @@ public static class KeyRegistrationExtensions
 /// A key that is put again whenever it has gone: after an outage longer than its time to live, a restore, or a deletion. If another process puts the same key,
 /// that value stays until it is deleted. Any thread.
 /// </summary>
-public sealed class KeyRegistration : IAsyncDisposable
+public sealed class KeyRegistration : IAsyncDisposable, IDisposable
 {
     internal static readonly TimeSpan TimeToLiveDefault = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan RefusedWatchPause = TimeSpan.FromMinutes(1);
 
     private readonly IKeyValueClient _client;
-    private readonly byte[] _key, _value;
+    private readonly byte[] _key;
     private readonly TimeSpan _timeToLive;
     private readonly Action<Exception>? _onError;
     private readonly Background _keeping = new();
     private readonly Lazy<Task> _disposal;
-    private KeyLease? _lease;
+
+    /// <summary>One put at a time, so that an older value cannot overtake a newer one.</summary>
+    private readonly SemaphoreSlim _putting = new(1);
+    private byte[] _value;
+    private volatile KeyLease? _lease;
 
     /// <summary>The lease under which the key was last put; 0: it has not been.</summary>
     private long _putLease;
@@ -57,6 +61,17 @@ public sealed class KeyRegistration : IAsyncDisposable
 
     /// <summary>Deletes the key, unless another process has put it. Never throws, and waits 5 s at most: during an outage the key expires instead.</summary>
     public ValueTask DisposeAsync() => new(_disposal.Value);
+
+    /// <summary>The same as <see cref="DisposeAsync"/>, and blocks until it is done.</summary>
+    public void Dispose() => _disposal.Value.GetAwaiter().GetResult();
+
+    /// <summary>Changes the value, also for when the key is put again. A plain put of the key would take it off its lease, and it would stay for good.</summary>
+    /// <exception cref="DEngineException">The store may still have the old value; asking again is always safe.</exception>
+    public async ValueTask SetValueAsync(StoreBytes value, CancellationToken cancellationToken = default)
+    {
+        ObjectDisposedException.ThrowIf(_disposal.IsValueCreated, this);
+        await PutAsync(_lease!, value.Memory.ToArray(), cancellationToken).ConfigureAwait(false);
+    }
 
     /// <inheritdoc cref="Background.StartAsync"/>
     internal async Task StartAsync(bool isPatient, CancellationToken cancellationToken)
@@ -79,7 +94,7 @@ public sealed class KeyRegistration : IAsyncDisposable
         long revision;
         try
         {
-            revision = await PutAsync(lease, cancellationToken).ConfigureAwait(false);
+            revision = await PutAsync(lease, newValue: null, cancellationToken).ConfigureAwait(false);
         }
         catch (LeaseNotFoundException)
         {
@@ -110,11 +125,26 @@ public sealed class KeyRegistration : IAsyncDisposable
         return _lease = await _client.LeaseAsync(_timeToLive, cancellationToken).ConfigureAwait(false);
     }
 
+    private async Task<long> PutAsync(KeyLease lease, byte[]? newValue, CancellationToken cancellationToken)
+    {
+        await _putting.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            long revision = await PutInTurnAsync(lease, newValue ?? _value, cancellationToken).ConfigureAwait(false);
+            _value = newValue ?? _value;
+            return revision;
+        }
+        finally
+        {
+            _putting.Release();
+        }
+    }
+
     /// <summary>The first put takes the key from any earlier process. A later one leaves it to another that has taken it since.</summary>
     /// <returns>A revision at which the key exists.</returns>
-    private async Task<long> PutAsync(KeyLease lease, CancellationToken cancellationToken)
+    private async Task<long> PutInTurnAsync(KeyLease lease, byte[] value, CancellationToken cancellationToken)
     {
-        TxnOperation put = Txn.Put(_key, _value, new PutOptions { Lease = lease.Id });
+        TxnOperation put = Txn.Put(_key, value, new PutOptions { Lease = lease.Id });
         if (_putLease != 0)
         {
             try

@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
@@ -13,7 +15,7 @@ public static class KeyViewExtensions
     /// <summary>Reads all keys under a prefix, and keeps them current in memory until the view is disposed of.</summary>
     /// <param name="client">The store.</param>
     /// <param name="prefix">Of the keys, such as "services/web/".</param>
-    /// <param name="read">Makes a value of an entry, such as <c>entry => entry.ValueText</c>. If it throws, that key is <see cref="KeyViewState{T}.Unreadable"/>.</param>
+    /// <param name="read">Makes a value of an entry, such as <c>entry => entry.ValueText</c>. If it throws or gives null, that key is <see cref="KeyViewState{T}.Unreadable"/>.</param>
     /// <param name="cancellationToken">Stops the waiting. It has no effect on the view afterwards.</param>
     /// <exception cref="DEngineException">The first read has failed; asking again is always safe.</exception>
     public static async ValueTask<KeyView<T>> OpenViewAsync<T>(
@@ -27,7 +29,16 @@ public static class KeyViewExtensions
     /// <summary>The same as <see cref="OpenViewAsync"/>, for values that are JSON.</summary>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<KeyView<T>> OpenJsonViewAsync<T>(this IKeyValueClient client, string prefix, CancellationToken cancellationToken = default) =>
-        client.OpenViewAsync(prefix, static entry => entry.Json<T>(), cancellationToken);
+        client.OpenJsonViewAsync(prefix, Of<T>(), cancellationToken);
+
+    /// <inheritdoc cref="OpenJsonViewAsync{T}(IKeyValueClient, string, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<KeyView<T>> OpenJsonViewAsync<T>(this IKeyValueClient client, string prefix, JsonSerializerOptions json, CancellationToken cancellationToken = default) =>
+        client.OpenJsonViewAsync(prefix, Of<T>(json), cancellationToken);
+
+    /// <inheritdoc cref="OpenJsonViewAsync{T}(IKeyValueClient, string, CancellationToken)"/>
+    public static ValueTask<KeyView<T>> OpenJsonViewAsync<T>(this IKeyValueClient client, string prefix, JsonTypeInfo<T> type, CancellationToken cancellationToken = default) =>
+        client.OpenViewAsync(prefix, entry => entry.Json(type), cancellationToken);
 }
 
 /// <summary>
@@ -36,6 +47,11 @@ public static class KeyViewExtensions
 /// </summary>
 public sealed class KeyView<T> : IAsyncDisposable, IDisposable
 {
+    /// <summary>The event of a write under the prefix has mostly come by then.</summary>
+    private static readonly TimeSpan EventPatience = TimeSpan.FromMilliseconds(50);
+
+    private static readonly TimeSpan AskingInterval = TimeSpan.FromSeconds(1);
+
     private readonly IKeyValueClient _client;
     private readonly KeyRange _keys;
     private readonly Func<KeyValueEntry, T> _read;
@@ -77,16 +93,27 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     }
 
     /// <summary>Waits until the view has a write, so that its caller reads what it has written.</summary>
-    /// <param name="revision">What a write under the prefix has returned.</param>
+    /// <param name="revision">What a write has returned.</param>
     /// <param name="cancellationToken">Stops the waiting, which has no other limit.</param>
     /// <exception cref="ObjectDisposedException">The view or its client has been disposed of.</exception>
     public async ValueTask<KeyViewState<T>> WaitForAsync(long revision, CancellationToken cancellationToken = default)
     {
+        Task? patience = null;
         while (true)
         {
             Task changed = Volatile.Read(ref _changed).Task;
-            if (_current is { } state && state.Revision >= revision) return state;
-            ObjectDisposedException.ThrowIf(!await _following.UntilAsync(changed, cancellationToken).ConfigureAwait(false), this);
+            KeyViewState<T>? state = _current;
+            if (state?.Revision >= revision) return state;
+
+            // A write that changed nothing here has no event, and progress comes only now and then.
+            if (patience is { IsCompleted: true })
+            {
+                if (state is not null && await IsUnchangedAtAsync(state, revision, cancellationToken).ConfigureAwait(false)) return Apply(state, [], revision);
+                patience = Task.Delay(AskingInterval, CancellationToken.None);
+            }
+
+            patience ??= Task.Delay(EventPatience, CancellationToken.None);
+            ObjectDisposedException.ThrowIf(!await _following.UntilAsync(Task.WhenAny(changed, patience), cancellationToken).ConfigureAwait(false), this);
         }
     }
 
@@ -120,6 +147,21 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         {
             state = Apply(state, batch.Events, Math.Max(state.Revision, batch.Revision));
             if (!batch.More) Publish(state);
+        }
+    }
+
+    /// <summary>No key is newer than the state, and none has gone. False also if the store cannot say.</summary>
+    private async Task<bool> IsUnchangedAtAsync(KeyViewState<T> state, long revision, CancellationToken cancellationToken)
+    {
+        var newer = new RangeOptions { Revision = revision, MinRevision = state.Revision + 1, Limit = 1, KeysOnly = true, WithCount = true };
+        try
+        {
+            RangeResult page = await _client.GetRangeAsync(_keys, newer, cancellationToken).ConfigureAwait(false);
+            return page.Entries.Count == 0 && page.Count == state.Count + state.Unreadable.Count && _error is null;
+        }
+        catch (DEngineException)
+        {
+            return false;
         }
     }
 

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Unicode;
+using DEngine.Tls;
 
 namespace DEngine;
 
@@ -62,7 +63,8 @@ public sealed class KeyViewState<T> : IReadOnlyDictionary<string, T>
             if (type == KeyEventType.Delete) continue;
             try
             {
-                values[name] = isText ? read(entry) : throw new FormatException($"The key that ends in {name} is no UTF-8.");
+                if (!isText) throw new FormatException($"The key that ends in {name} is no UTF-8.");
+                values[name] = read(entry) ?? throw new FormatException($"The value of the key \"{CertificateChecks.Show(entry.KeyText)}\" is null.");
             }
             catch (Exception error) when (error is not OutOfMemoryException)
             {

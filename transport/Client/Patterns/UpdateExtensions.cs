@@ -50,9 +50,13 @@ public static class UpdateExtensions
     {
         ArgumentNullException.ThrowIfNull(update);
         T written = default!;
-        await client.UpdateAsync(key, present => StoreBytes.Json(written = update(present is { } entry ? entry.Json(type) : default), type), options, cancellationToken)
-            .ConfigureAwait(false);
+        await client.UpdateAsync(key, Next, options, cancellationToken).ConfigureAwait(false);
         return written;
+
+        StoreBytes Next(KeyValueEntry? present) => StoreBytes.Json(
+            written = update(present is { } entry ? entry.Json(type) : default)
+                ?? throw new InvalidOperationException("The function of an update has returned null, and nothing was written. To remove the key, delete it."),
+            type);
     }
 
     /// <inheritdoc cref="UpdateJsonAsync{T}(IKeyValueClient, StoreBytes, Func{T, T}, JsonTypeInfo{T}, PutOptions, CancellationToken)"/>

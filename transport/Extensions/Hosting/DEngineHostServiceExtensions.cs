@@ -1,19 +1,20 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using DEngine;
 using DEngine.DependencyInjection;
 using DEngine.Extensions;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using static DEngine.JsonTypes;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>What works alike on the embedded node of <c>AddDEngine</c> and on the cluster of <c>AddDEngineClient</c>.</summary>
 public static class DEngineHostServiceExtensions
 {
-    private const string NeedsReflection = "In a trimmed application, call AddDEngineView with entry => entry.Json(typeInfo).";
-
     /// <summary>Adds a check that is healthy while the embedded node is ready, or while the client can make a linearizable read.</summary>
     /// <param name="builder">The application's.</param>
     /// <param name="name">Of the check.</param>
@@ -80,7 +81,15 @@ public static class DEngineHostServiceExtensions
 
     /// <summary>The same as <see cref="AddDEngineView"/>, for values that are JSON.</summary>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
-    public static IServiceCollection AddDEngineJsonView<T>(this IServiceCollection services, string prefix) => services.AddDEngineView(prefix, static entry => entry.Json<T>());
+    public static IServiceCollection AddDEngineJsonView<T>(this IServiceCollection services, string prefix) => services.AddDEngineJsonView(prefix, Of<T>());
+
+    /// <inheritdoc cref="AddDEngineJsonView{T}(IServiceCollection, string)"/>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static IServiceCollection AddDEngineJsonView<T>(this IServiceCollection services, string prefix, JsonSerializerOptions json) => services.AddDEngineJsonView(prefix, Of<T>(json));
+
+    /// <inheritdoc cref="AddDEngineJsonView{T}(IServiceCollection, string)"/>
+    public static IServiceCollection AddDEngineJsonView<T>(this IServiceCollection services, string prefix, JsonTypeInfo<T> type) =>
+        services.AddDEngineView(prefix, entry => entry.Json(type));
 
     /// <summary>Keeps a <see cref="KeyRegistration"/> from when all services and the web server have started until they begin to stop.</summary>
     /// <param name="services">The application's.</param>

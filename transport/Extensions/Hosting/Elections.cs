@@ -19,7 +19,6 @@ internal sealed partial class Elections(IServiceProvider root)
     /// <summary>A service that has not ended in time, and still runs; null: there is none.</summary>
     public string? Hung => _hung.Keys.FirstOrDefault();
 
-    /// <exception cref="InvalidOperationException">The application has no client.</exception>
     public async Task SuperviseAsync(LeaderRuns service, CancellationToken hostStopping)
     {
         // A signal announces the stop before the web server drains, which may take long.
@@ -34,6 +33,7 @@ internal sealed partial class Elections(IServiceProvider root)
         {
             try
             {
+                if (last is null) LogCampaigns(service.Log, service.Type.Name, election);
                 KeyLeadership won = await store.CampaignAsync(
                     election, $"{Environment.MachineName} {Environment.ProcessId}", new KeyLockOptions { TimeToLive = options.TimeToLive }, stoppingToken).ConfigureAwait(false);
                 last = null;
@@ -43,12 +43,19 @@ internal sealed partial class Elections(IServiceProvider root)
             {
                 if (stoppingToken.IsCancellationRequested) return;
                 bool mayPass = LockContender.MayPass(error) || error is KeyLockLostException;
-                if (error.GetType() != last?.GetType()) LogNotCampaigning(service.Log, mayPass ? LogLevel.Warning : LogLevel.Error, service.Type.Name, election, error.Message);
+                string reason = error is KeyLockLostException ? "its place in the queue has expired" : error.Message;
+                if (error.GetType() != last?.GetType()) LogNotCampaigning(service.Log, mayPass ? LogLevel.Warning : LogLevel.Error, service.Type.Name, election, reason);
                 last = error;
                 await Task.Delay(mayPass ? LeaderRuns.PauseAfterFailure : PauseAfterRefusal, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
+
+    [LoggerMessage(608, LogLevel.Information, "{Service} waits for its turn in the election \"{Election}\"")]
+    private static partial void LogCampaigns(ILogger logger, string service, string election);
+
+    [LoggerMessage(609, LogLevel.Information, "{Service} has ended here, and another instance may start it")]
+    private static partial void LogEnded(ILogger logger, string service);
 
     [LoggerMessage(610, LogLevel.Information, "{Service} starts here, with the fencing number {Number}")]
     private static partial void LogLeads(ILogger logger, string service, long number);
@@ -56,7 +63,7 @@ internal sealed partial class Elections(IServiceProvider root)
     [LoggerMessage(611, LogLevel.Warning, "{Service} is cancelled, because this instance has lost its election")]
     private static partial void LogLost(ILogger logger, string service);
 
-    [LoggerMessage(EventId = 612, Message = "{Service} cannot run here until this instance can join the election \"{Election}\": {Reason}")]
+    [LoggerMessage(EventId = 612, Message = "{Service} cannot run here for now, and this instance keeps trying to join the election \"{Election}\": {Reason}")]
     private static partial void LogNotCampaigning(ILogger logger, LogLevel level, string service, string election, string reason);
 
     [LoggerMessage(613, LogLevel.Error,
@@ -85,10 +92,14 @@ internal sealed partial class Elections(IServiceProvider root)
             await ended.WaitAsync(stopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        if (ended.IsCompleted) return;
-        _hung[name] = true;
-        LogHangs(service.Log, name, stopTimeout.TotalSeconds);
-        await ended.ConfigureAwait(false);
-        _hung.TryRemove(name, out _);
+        if (!ended.IsCompleted)
+        {
+            _hung[name] = true;
+            LogHangs(service.Log, name, stopTimeout.TotalSeconds);
+            await ended.ConfigureAwait(false);
+            _hung.TryRemove(name, out _);
+        }
+
+        LogEnded(service.Log, name);
     }
 }

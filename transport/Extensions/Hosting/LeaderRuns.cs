@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using DEngine.Extensions;
 using DEngine.Threads;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -15,7 +16,10 @@ internal sealed class LeaderHostedService<[DynamicallyAccessedMembers(Dynamicall
 
     public LeaderHostedService(IServiceProvider provider, ILogger<TService> log)
     {
-        _supervise = provider.GetService<IEmbeddedNode>() is { } node ? node.SuperviseAsync : provider.GetRequiredService<Elections>().SuperviseAsync;
+        // Here a missing client ends the start. Later it would only stop the host.
+        IEmbeddedNode? node = provider.GetService<IEmbeddedNode>();
+        if (node is null) _ = provider.GetStore();
+        _supervise = node is not null ? node.SuperviseAsync : provider.GetRequiredService<Elections>().SuperviseAsync;
         _runs = new LeaderRuns(typeof(TService), static scope => ActivatorUtilities.CreateInstance<TService>(scope), provider, log);
     }
 
@@ -32,7 +36,7 @@ internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, Backg
     public ILogger Log => log;
 
     public static string ProblemOfHung(string service) =>
-        $"The leader service {service} has not ended after its token was cancelled, and cannot run on this node until it does. Restart this process.";
+        $"The leader service {service} has not ended after its token was cancelled, and cannot run here until it does. Restart this process.";
 
     /// <summary>Completes when the tenure is over, and the service and its cancellation callbacks have ended.</summary>
     public async Call<bool> RunUntilAsync(Task tenure, Fence fence)
@@ -43,7 +47,7 @@ internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, Backg
         return await Call.After(Task.WhenAll(OwnThread.RunAsync(stopping.Cancel), running));
     }
 
-    [LoggerMessage(88, LogLevel.Error, "{Service} has failed; it starts again in a second if this node still leads")]
+    [LoggerMessage(88, LogLevel.Error, "{Service} has failed; it starts again in a second if this instance still leads")]
     private static partial void LogFailed(ILogger logger, Exception failure, string service);
 
     private async Task RunAsync(Fence fence, CancellationToken tenure)

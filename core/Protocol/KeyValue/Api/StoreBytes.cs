@@ -23,6 +23,9 @@ public readonly struct StoreBytes(ReadOnlyMemory<byte> memory)
 
     public static implicit operator StoreBytes(Memory<byte> bytes) => new(bytes);
 
+    /// <summary>Copied, as for <c>"text"u8</c>.</summary>
+    public static implicit operator StoreBytes(ReadOnlySpan<byte> bytes) => new(bytes.ToArray());
+
     /// <summary>A value as JSON, for any call that takes bytes.</summary>
     public static StoreBytes Json<T>(T value, JsonTypeInfo<T> type) => new(JsonSerializer.SerializeToUtf8Bytes(value, type));
 
