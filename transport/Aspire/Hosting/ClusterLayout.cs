@@ -17,7 +17,7 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
 
     private readonly Lock _gate = new();
     private string? _keptDirectory;
-    private DirectoryInfo? _temporary;
+    private RunDirectory? _temporary;
 
     public IReadOnlyList<int> Ports { get; private set; } = firstPort is { } first ? [.. Enumerable.Range(first, nodes)] : FreePorts(nodes);
 
@@ -43,7 +43,7 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
     {
         lock (_gate)
         {
-            string directory = _keptDirectory ?? (_temporary ??= Directory.CreateTempSubdirectory("dengine-aspire-")).FullName;
+            string directory = _keptDirectory ?? (_temporary ??= new RunDirectory()).Path;
             Directory.CreateDirectory(directory);
             if (!File.Exists(Path.Combine(directory, PortsFile))) File.WriteAllLines(Path.Combine(directory, PortsFile), Ports.Select(static port => port.ToString(CultureInfo.InvariantCulture)));
             string path = Path.Combine(directory, $"n{node}.toml");
@@ -61,18 +61,7 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
         }
     }
 
-    /// <summary>Deletes a temporary directory.</summary>
-    public void Dispose()
-    {
-        try
-        {
-            _temporary?.Delete(recursive: true);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            // A node that is still stopping has a file open, and the system cleans its temporary directory in time.
-        }
-    }
+    public void Dispose() => _temporary?.Dispose();
 
     private static string Quoted(string text) => $"\"{string.Concat(text.Select(static letter => letter is '"' or '\\' or < ' ' ? $"\\u{(int)letter:X4}" : $"{letter}"))}\"";
 

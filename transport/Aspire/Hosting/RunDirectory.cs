@@ -1,0 +1,40 @@
+namespace DEngine.Aspire;
+
+/// <summary>A temporary directory for the data of one run. An app host often ends without disposing of anything, so each run also deletes those of ended ones.</summary>
+internal sealed class RunDirectory : IDisposable
+{
+    private const string Prefix = "dengine-aspire-", OwnerFile = "owner";
+
+    /// <summary>The system keeps it locked for as long as this process lives.</summary>
+    private readonly FileStream _owner;
+
+    public RunDirectory()
+    {
+        foreach (string other in Directory.EnumerateDirectories(System.IO.Path.GetTempPath(), $"{Prefix}*")) DeleteUnlessOwned(other);
+        Path = Directory.CreateTempSubdirectory(Prefix).FullName;
+        _owner = OpenOwner(Path, FileMode.CreateNew);
+    }
+
+    public string Path { get; }
+
+    public void Dispose()
+    {
+        _owner.Dispose();
+        DeleteUnlessOwned(Path);
+    }
+
+    private static FileStream OpenOwner(string directory, FileMode mode) => new(System.IO.Path.Combine(directory, OwnerFile), mode, FileAccess.ReadWrite, FileShare.None);
+
+    private static void DeleteUnlessOwned(string directory)
+    {
+        try
+        {
+            OpenOwner(directory, FileMode.Open).Dispose();
+            Directory.Delete(directory, recursive: true);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // It is another app host's, or a node that is still stopping has a file open.
+        }
+    }
+}
