@@ -5,6 +5,17 @@ namespace DEngine.Hosting.Tests.Engine;
 /// <summary>A node that cannot serve says so at once, says the same wherever it is asked, and says what to do.</summary>
 public sealed class ReadinessTests
 {
+    [Fact]
+    public async Task Two_nodes_of_a_new_cluster_of_three_name_the_one_that_they_wait_for()
+    {
+        await using var cluster = new EngineCluster(3) { RequestTimeout = TimeSpan.FromMilliseconds(200) };
+        await Task.WhenAll(cluster.StartNodeAsync(1), cluster.StartNodeAsync(2));
+        const string Cause = "needs every voter, and this node has no connection to node 3.";
+
+        await EngineCluster.UntilAsync(async () => (await cluster.Any.GetReadinessAsync()).Reason!.Contains(Cause, StringComparison.Ordinal));
+        Assert.Contains(Cause, (await Assert.ThrowsAsync<NoLeaderException>(() => cluster.Any.Client.GetAsync("a").AsTask())).Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Callers used to wait for their whole time, and were told that too few nodes were up.</summary>
     [Fact]
     public async Task A_node_on_an_older_image_of_its_directory_refuses_at_once_and_says_what_to_do()

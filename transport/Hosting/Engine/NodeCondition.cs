@@ -77,7 +77,7 @@ internal sealed class NodeCondition(
         : "";
 
     private string NoLeader => refusal() is { } refused ? $"No leader is known. {refused}"
-        : OfMajority is { } few ? $"No leader is known. {few}"
+        : (OfForming ?? OfMajority) is { } few ? $"No leader is known. {few}"
         : "No leader is known: an election is under way, fewer than a majority of the voters are up, or too many of them lack data and say so themselves.";
 
     private string? WhyNobodyCanLead => metrics.IsMajorityLost && IsRecovering && leader() is null
@@ -94,10 +94,15 @@ internal sealed class NodeCondition(
         {
             Membership members = counters.Members;
             if (members.IsQuorum(Reaches)) return null;
-            string away = string.Join(", ", members.Voters.ToArray().Where(voter => !Reaches(voter)).Select(voter => voter.Value));
-            return $"This node has no connection to node {away}: fewer than a majority of the voters are in reach. Writes need {members.Majority} of {members.Voters.Length}.";
+            return $"This node has no connection to node {Away(members)}: fewer than a majority of the voters are in reach. Writes need {members.Majority} of {members.Voters.Length}.";
         }
     }
+
+    private string? OfForming => counters.Members is { History.IsNone: true } members && members.IsVoter(new NodeId(node)) && Away(members) is [_, ..] away
+        ? $"The first start of a cluster needs every voter, and this node has no connection to node {away}. Start it, or correct initial_cluster."
+        : null;
+
+    private string Away(Membership members) => string.Join(", ", members.Voters.ToArray().Where(voter => !Reaches(voter)).Select(voter => voter.Value));
 
     private string? Advised(string? text) => text is null ? null : Advise(text);
 
