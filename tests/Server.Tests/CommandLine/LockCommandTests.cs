@@ -130,6 +130,16 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
+    public async Task The_command_does_not_outlive_a_kill_of_dengine_in_its_first_moment()
+    {
+        // The command sends the kill itself: no other process could be as early.
+        Process holder = Shell("echo $$ >worker; kill -s KILL $PPID; exec sleep 600");
+        await RealCluster.UntilAsync(() => Task.FromResult(holder.HasExited));
+
+        await RealCluster.UntilAsync(() => Task.FromResult(StateOf("worker") is null));
+    }
+
+    [Fact]
     public async Task A_command_with_a_process_group_of_its_own_ends_when_the_callers_group_is_killed()
     {
         Process holder = Start(["setsid", .. Lock(), "timeout", "600", "sh", "-c", TwoProcesses]);

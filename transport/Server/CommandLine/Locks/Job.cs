@@ -30,15 +30,19 @@ internal sealed class Job : IDisposable
     private readonly ProcessTree _tree;
     private readonly HashSet<int> _passed = [];
 
+    /// <remarks><paramref name="start"/> gets a mark for the command's environment, by which the guards find it.</remarks>
     /// <exception cref="System.ComponentModel.Win32Exception">The command cannot be run.</exception>
-    public Job(Func<Process> start, IKeyValueClient client, KeyLease lease, KeyLock held, SignalQueue signals)
+    public Job(Func<string, Process> start, IKeyValueClient client, KeyLease lease, KeyLock held, SignalQueue signals)
     {
         (_client, _lease, _signals) = (client, lease, signals);
         if (!OperatingSystem.IsWindows()) signals.Catch([.. Signals.Suspending, Signals.Continue]);
         (_guard, _outerGuard) = (new JobGuard(), new JobGuard(leavesGroup: true));
+        string mark = $"{Guid.NewGuid():N}";
+        _guard.Expect(mark);
+        _outerGuard.Expect(mark);
         try
         {
-            _tree = new ProcessTree(start);
+            _tree = new ProcessTree(() => start(mark));
         }
         catch
         {

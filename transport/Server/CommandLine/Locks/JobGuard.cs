@@ -30,7 +30,8 @@ internal sealed class JobGuard : IDisposable
         for signal; do trap "woken=1; echo $signal" "$signal"; done
         while woken=; order=; read -r order rest || [ "$woken" ]; do
           case $order in
-            roots) roots=$rest ;;
+            expect) mark=$rest ;;
+            roots) roots=$rest mark= ;;
             arm) { trap '' "$@"; sleep "$rest"; end_job; } >/dev/null & timer=$! ;;
             disarm) end "$timer"; wait "$timer"; timer= ;;
             '') continue ;;
@@ -38,6 +39,10 @@ internal sealed class JobGuard : IDisposable
           echo .
         done
         trap '' "$@"
+        if [ "$mark" ]; then
+          roots=$(grep -lF "$mark" /proc/[0-9]*/environ | cut -d / -f 3)
+          kill -s STOP $roots
+        fi
         roots="$roots $timer"
         end_job
         """;
@@ -71,6 +76,9 @@ internal sealed class JobGuard : IDisposable
         // Its traps are set when it answers.
         Order("report");
     }
+
+    /// <summary>Until <see cref="Watch"/>, the job is what has this text in its environment: a command runs before its id can be told.</summary>
+    public void Expect(string mark) => Order($"expect {mark}");
 
     /// <summary>Names the processes to kill, with their descendants.</summary>
     public void Watch(int[] roots)
