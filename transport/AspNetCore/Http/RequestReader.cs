@@ -82,6 +82,12 @@ internal static class RequestReader
                 reader.AdvanceTo(read.Buffer.End);
             }
         }
+        catch (BadHttpRequestException)
+        {
+            // A body that is too slow ends on the one thread that keeps the time of all connections, which thousands of answers would hold up.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            throw;
+        }
         finally
         {
             limits.Memory.Release(ref held);
