@@ -41,7 +41,10 @@ platform_here() {
 
 platform_windows() {
   install_packages wine wine64
-  export WINEPREFIX=$work/wine WINEDEBUG=-all
+  # Not in the checkout: Wine links drive Z: to the root, and `dotnet format` would follow that link through the whole machine.
+  WINEPREFIX=$(mktemp -d)
+  export WINEPREFIX WINEDEBUG=-all
+  trap 'wineserver --wait; rm -rf "$WINEPREFIX"' EXIT
   unpack win-x64
   publish_check win-x64 -r win-x64 --self-contained
   wine wineboot --init >/dev/null 2>&1
