@@ -1,4 +1,6 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using DEngine;
 using DEngine.Configuration;
 using DEngine.Configuration.Section;
@@ -7,12 +9,17 @@ using DEngine.Core.StateMachine.Named;
 using DEngine.DependencyInjection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+
+[assembly: TypeForwardedTo(typeof(LeaderServiceOptions))]
+[assembly: TypeForwardedTo(typeof(Leadership))]
 
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Puts an engine into an application.</summary>
-public static partial class DEngineServiceCollectionExtensions
+public static class DEngineServiceCollectionExtensions
 {
     /// <summary>What the trimmer must keep of a type that the engine creates from the application's services.</summary>
     private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
@@ -109,4 +116,29 @@ public static partial class DEngineServiceCollectionExtensions
         services.AddTransient(HostedClient.For);
         return services;
     }
+
+    // Programs compiled for 0.1.0 and 0.2.0 call these. The extension methods are in DEngine.Extensions.Hosting, and two of one signature would be ambiguous.
+
+    /// <inheritdoc cref="DEngineClientServiceExtensions.AddDEngineClient(IServiceCollection, string)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static IServiceCollection AddDEngineClient(IServiceCollection services, string connectionString) => services.AddDEngineClient(connectionString);
+
+    /// <inheritdoc cref="DEngineClientServiceExtensions.AddDEngineClient(IServiceCollection, DEngineClientOptions)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static IServiceCollection AddDEngineClient(IServiceCollection services, DEngineClientOptions options) => services.AddDEngineClient(options);
+
+    /// <inheritdoc cref="DEngineClientServiceExtensions.AddDEngineClient(IServiceCollection, IConfiguration)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static IServiceCollection AddDEngineClient(IServiceCollection services, IConfiguration configuration) => services.AddDEngineClient(configuration);
+
+    /// <inheritdoc cref="DEngineHostServiceExtensions.AddLeaderHostedService"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static IServiceCollection AddLeaderHostedService<[DynamicallyAccessedMembers(Constructors)] TService>(IServiceCollection services)
+        where TService : BackgroundService => services.AddLeaderHostedService<TService>();
+
+    /// <inheritdoc cref="DEngineHostServiceExtensions.AddDEngineHealthCheck"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static IHealthChecksBuilder AddDEngineHealthCheck(
+        IHealthChecksBuilder builder, string name = "dengine", HealthStatus? failureStatus = null, IEnumerable<string>? tags = null) =>
+        builder.AddDEngineHealthCheck(name, failureStatus, tags);
 }
