@@ -1,5 +1,7 @@
+using DEngine.Core.StateMachine.Access;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Hosting.Tests.Store;
+using DEngine.Network.Access;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -80,13 +82,13 @@ public sealed class PasswordTests
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         await cluster.Any.TokenOfAsync("root");
-        using var hangUp = new CancellationTokenSource();
+        Account root = cluster.Any.Access.State.FindUser("root")!;
 
-        await Task.WhenAny(Enumerable.Range(0, 100).Select(guess => cluster.Any.IssueTokenAsync("root", $"guess {guess}", SecuredCluster.Origin, hangUp.Token)));
-        Task right = cluster.Any.TokenOfAsync("root");
-        await hangUp.CancelAsync();
+        // Asked directly, so that the order is this one: on their way through an engine, the right password may overtake the guesses.
+        var logins = new PasswordLogins(cluster.Any.Service.Loop);
+        foreach (int guess in Enumerable.Range(0, 100)) _ = logins.VerifyAsync(root, "root", $"guess {guess}", SecuredCluster.Origin, new CancellationToken(canceled: true));
 
-        await Assert.ThrowsAsync<OverloadedException>(() => right);
+        await Assert.ThrowsAsync<OverloadedException>(() => logins.VerifyAsync(root, "root", SecuredCluster.PasswordOf("root"), SecuredCluster.Origin, CancellationToken.None));
     }
 
     [Fact]
