@@ -129,11 +129,13 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         Assert.DoesNotContain("too late", Said, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task The_command_does_not_outlive_a_kill_of_dengine_in_its_first_moment()
+    [Theory]
+    [InlineData("echo $$ >worker; kill -s KILL $PPID; exec sleep 600")]
+    [InlineData("kill -s STOP $PPID; echo $$ >worker; exec env -i /bin/sh -c 'kill -s KILL $PPID; exec sleep 600'")]
+    public async Task The_command_does_not_outlive_a_kill_of_dengine_in_its_first_moment(string script)
     {
         // The command sends the kill itself: no other process could be as early.
-        Process holder = Shell("echo $$ >worker; kill -s KILL $PPID; exec sleep 600");
+        Process holder = Shell(script);
         await RealCluster.UntilAsync(() => Task.FromResult(holder.HasExited));
 
         await RealCluster.UntilAsync(() => Task.FromResult(StateOf("worker") is null));

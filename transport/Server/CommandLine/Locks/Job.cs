@@ -30,19 +30,18 @@ internal sealed class Job : IDisposable
     private readonly ProcessTree _tree;
     private readonly HashSet<int> _passed = [];
 
-    /// <remarks><paramref name="start"/> gets a mark for the command's environment, by which the guards find it.</remarks>
     /// <exception cref="System.ComponentModel.Win32Exception">The command cannot be run.</exception>
-    public Job(Func<string, Process> start, IKeyValueClient client, KeyLease lease, KeyLock held, SignalQueue signals)
+    public Job(Func<Process> start, IKeyValueClient client, KeyLease lease, KeyLock held, SignalQueue signals)
     {
         (_client, _lease, _signals) = (client, lease, signals);
         if (!OperatingSystem.IsWindows()) signals.Catch([.. Signals.Suspending, Signals.Continue]);
         (_guard, _outerGuard) = (new JobGuard(), new JobGuard(leavesGroup: true));
-        string mark = $"{Guid.NewGuid():N}";
+        var mark = new JobMark();
         _guard.Expect(mark);
         _outerGuard.Expect(mark);
         try
         {
-            _tree = new ProcessTree(() => start(mark));
+            _tree = new ProcessTree(() => mark.StartMarked(start));
         }
         catch
         {

@@ -40,7 +40,7 @@ internal sealed class JobGuard : IDisposable
         done
         trap '' "$@"
         if [ "$mark" ]; then
-          roots=$(grep -lF "$mark" /proc/[0-9]*/environ | cut -d / -f 3)
+          roots=$(grep -lF "$mark" /proc/[0-9]*/limits | cut -d / -f 3)
           kill -s STOP $roots
         fi
         roots="$roots $timer"
@@ -77,8 +77,8 @@ internal sealed class JobGuard : IDisposable
         Order("report");
     }
 
-    /// <summary>Until <see cref="Watch"/>, the job is what has this text in its environment: a command runs before its id can be told.</summary>
-    public void Expect(string mark) => Order($"expect {mark}");
+    /// <summary>Until <see cref="Watch"/>, the job is what has this mark: a command runs before its id can be told.</summary>
+    public void Expect(JobMark mark) => Order($"expect {mark.Number}");
 
     /// <summary>Names the processes to kill, with their descendants.</summary>
     public void Watch(int[] roots)

@@ -18,12 +18,11 @@ internal static class JobStart
     private const UnixFileMode Executable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     /// <exception cref="Win32Exception">It cannot be run.</exception>
-    public static Process Start(string[] words, KeyLock held, string mark, bool keepsPassword)
+    public static Process Start(string[] words, KeyLock held, bool keepsPassword)
     {
         ProcessStartInfo start = new(FindInPath(words[0]) ?? words[0], words[1..]);
         start.Environment["DENGINE_LOCK_KEY"] = held.Key;
         start.Environment["DENGINE_LOCK_FENCING_NUMBER"] = held.FencingNumber.ToString(CultureInfo.InvariantCulture);
-        start.Environment["DENGINE_LOCK_JOB"] = mark;
         if (!keepsPassword)
         {
             LoginArguments.RemovePassword(start.Environment);

@@ -135,7 +135,7 @@ internal sealed class LockCommand(Terminal terminal)
         Job job;
         try
         {
-            job = new Job(mark => JobStart.Start(words, held, mark, parsed.GetValue(_keepPassword)), client, lease, held, signals);
+            job = new Job(() => JobStart.Start(words, held, parsed.GetValue(_keepPassword)), client, lease, held, signals);
         }
         catch (Win32Exception e)
         {
