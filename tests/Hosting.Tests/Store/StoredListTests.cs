@@ -1,5 +1,9 @@
+using DEngine.Configuration;
+using DEngine.Core.Service;
 using DEngine.Hosting.Tests.Engine;
+using DEngine.Network.Access;
 using DEngine.Network.Answers;
+using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Hosting.Tests.Store;
@@ -23,5 +27,31 @@ public sealed class StoredListTests
 
         Assert.Throws<RevisionCompactedException>(
             () => StoredPage.Of(restored.Service, new RangeQuery(KeyRange.All, new RangeOptions { Revision = asked }), new AnswerRoom(1 << 20)));
+    }
+
+    /// <summary>A native frame is made again for each piece that a slow client takes, and has to be the same each time.</summary>
+    [Theory]
+    [InlineData(StateMachineKind.Paged)]
+    [InlineData(StateMachineKind.Memory)]
+    [InlineData(StateMachineKind.Faster)]
+    public async Task A_native_answer_that_is_under_way_outlasts_a_compaction(StateMachineKind kind)
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Storage.StateMachine = kind);
+        (IKeyValueClient store, StoreService service) = (cluster.Any.Client, cluster.Any.Service);
+        string[] values = [new('a', 100_000), new('b', 100_000), new('c', 100_000)];
+        foreach (string value in values) await store.PutAsync(value[..1], value);
+        var query = new StoreQuery.Ranges([new RangeQuery(KeyRange.All, RangeOptions.Default)]);
+        var room = new AnswerRoom(16 << 20);
+        var range = new RereadableAnswer(service, room, service.Read(Caller.Trusted, StoreRequest.Of(query)).Answer!, query);
+        var get = RereadableAnswer.Of(service, room, (await store.GetAsync("a"))!.Value);
+
+        await store.PutAsync("a", "new");
+        await store.DeleteAsync("b");
+        await store.CompactAsync(await store.PutAsync("ab", "new"));
+        await store.PutAsync("later", "1");
+
+        Assert.Equal(values, range.Read().Pages[0].Entries.Select(entry => entry.ValueText));
+        Assert.Equal(values[0], get.Read().Pages[0].Entries[0].ValueText);
+        foreach (StoredList list in range.Lists.Concat(get.Lists)) list.Release();
     }
 }
