@@ -76,6 +76,32 @@ public sealed class ExampleTests : IDisposable
     }
 
     [Fact]
+    public async Task A_run_deletes_the_temporary_data_of_ended_runs_and_of_no_other()
+    {
+        string ended = MakeDirectory("owner"), running = MakeDirectory("owner"), foreign = MakeDirectory("notes");
+        using (File.Open(Path.Combine(running, "owner"), FileMode.Open, FileAccess.ReadWrite, FileShare.None))
+        {
+            await using IDistributedApplicationTestingBuilder builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(_patience.Token);
+            builder.Resources.Clear();
+            builder.AddDEngine("next");
+            await using DistributedApplication app = await builder.BuildAsync(_patience.Token);
+            await app.StartAsync(_patience.Token);
+            await app.ResourceNotifications.WaitForResourceHealthyAsync("next", _patience.Token);
+        }
+
+        Assert.Equal((false, true, true), (Directory.Exists(ended), Directory.Exists(running), Directory.Exists(foreign)));
+        Directory.Delete(running, recursive: true);
+        Directory.Delete(foreign, recursive: true);
+
+        static string MakeDirectory(string file)
+        {
+            string directory = Directory.CreateTempSubdirectory("dengine-aspire-").FullName;
+            File.WriteAllText(Path.Combine(directory, file), "");
+            return directory;
+        }
+    }
+
+    [Fact]
     public void A_published_application_gets_a_parameter_in_place_of_the_nodes()
     {
         IDistributedApplicationBuilder builder = DistributedApplication.CreateBuilder(["--operation", "publish"]);
