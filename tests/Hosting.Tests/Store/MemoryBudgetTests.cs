@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
+using DEngine.Hosting.Tests.Access;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Protocol.Messages;
 
@@ -51,7 +52,7 @@ public sealed class MemoryBudgetTests
         EmbeddedEngine leader = await cluster.LeaderAsync();
         int small = (int)cluster.Running.First(engine => engine != leader).NodeId;
         await cluster.StopNodeAsync(small);
-        await using DEngineClient remote = DEngineClient.Connect(cluster.EndpointOf(6 - small - (int)leader.NodeId));
+        await using DEngineClient remote = cluster.Connect(user: null, node: 6 - small - (int)leader.NodeId);
         for (int key = 0; key < 70; key++) await remote.PutAsync($"k{key}", Value);
 
         await cluster.StartNodeAsync(small, InMemory);

@@ -59,6 +59,10 @@ public sealed class PagedStoreTests
         for (int round = 1; round <= 4; round++) await FillAsync(store, round, key => key % 10 != 0);
         await done.CancelAsync();
         await reading;
+
+        // Up to 16 MiB of dead values are left alone. How much history there is depends on the writer's speed, so it goes first, and more than that after it.
+        for (int key = Keys; key < 400; key++) await store.PutAsync($"k{key}", ValueOf(key, round: 0));
+        await store.CompactAsync(await store.PutAsync("last", "0"));
         await store.DeleteRangeAsync(KeyRange.All);
         await store.CompactAsync(await store.PutAsync("last", "1"));
 
@@ -117,7 +121,8 @@ public sealed class PagedStoreTests
     [Fact]
     public async Task A_follower_that_was_away_gets_entries_and_no_snapshot()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, Small);
+        // A new leader has no backlog.
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, (Action<DEngineOptions>)Small + EngineCluster.Steady);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         int away = (int)cluster.Running.First(engine => engine != leader).NodeId;
         await FillAsync(leader.Client, round: 0);
