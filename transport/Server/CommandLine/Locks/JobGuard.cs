@@ -14,7 +14,7 @@ internal sealed class JobGuard : IDisposable
 {
     /// <summary>
     /// Its arguments are the signals to report. It answers each order with a dot, behind the signals that it has had. A signal makes <c>read</c> fail as
-    /// the end of the input does, hence <c>woken</c>.
+    /// the end of the input does, hence <c>woken</c>. The dying parent has the mark too, and is left out, for the guards are among its children.
     /// </summary>
     private const string Script = """
         end() {
@@ -40,7 +40,7 @@ internal sealed class JobGuard : IDisposable
         done
         trap '' "$@"
         if [ "$mark" ]; then
-          roots=$(grep -lF "$mark" /proc/[0-9]*/limits | cut -d / -f 3)
+          roots=$(grep -lF "$mark" /proc/[0-9]*/limits | cut -d / -f 3 | grep -vx "$PPID")
           kill -s STOP $roots
         fi
         roots="$roots $timer"
