@@ -132,10 +132,11 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [Theory]
     [InlineData("echo $$ >worker; kill -s KILL $PPID; exec sleep 600")]
     [InlineData("kill -s STOP $PPID; echo $$ >worker; exec env -i /bin/sh -c 'kill -s KILL $PPID; exec sleep 600'")]
-    public async Task The_command_does_not_outlive_a_kill_of_dengine_in_its_first_moment(string script)
+    [InlineData("kill -s STOP $PPID; echo $$ >worker; kill -s KILL $PPID; exec sleep 600", "prlimit", "--locks=1000")]
+    public async Task The_command_does_not_outlive_a_kill_of_dengine_in_its_first_moment(string script, params string[] around)
     {
         // The command sends the kill itself: no other process could be as early.
-        Process holder = Shell(script);
+        Process holder = Start([.. around, .. Lock(), "sh", "-c", script]);
         await RealCluster.UntilAsync(() => Task.FromResult(holder.HasExited));
 
         await RealCluster.UntilAsync(() => Task.FromResult(StateOf("worker") is null));
