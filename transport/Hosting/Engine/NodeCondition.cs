@@ -1,5 +1,6 @@
 using DEngine.Core.Identity;
 using DEngine.Core.Members;
+using DEngine.Core.Nodes;
 using DEngine.Network.Service;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -8,8 +9,8 @@ using DEngine.Runtime.EventLoop;
 namespace DEngine.Engine;
 
 /// <summary>
-/// Why a node does not serve, in the words that callers, health checks and operators are given: the one place that decides it. By what the loop has
-/// published, so any thread may ask, and the answer is as of some recent pass.
+/// Why a node does not serve, in the words that callers, health checks and operators are given. <see cref="NodeHealth"/> decides the advice from what
+/// the loop has published, so any thread may ask, and the answer is as of some recent pass.
 /// </summary>
 internal sealed class NodeCondition(
     uint node, LoopCounters counters, EngineMetrics metrics, Func<LeaderInfo?> leader, Func<string?> refusal, Func<string?> missing,
@@ -27,11 +28,15 @@ internal sealed class NodeCondition(
         $"stop the node, say `dengine reset` with its configuration, start it, and say `dengine replace {node}`. Where no leader can be elected, reset nothing and see docs/recovery.md";
 
     /// <summary>Why all but eventual reads is refused at once: waiting here does not help, and another node may serve. Null: requests are taken.</summary>
-    public string? WhyRefused => Advised(WhatIsWrong ?? OfWitness);
+    public string? WhyRefused => Advised(WhatIsWrong(Health) ?? OfWitness);
 
     /// <summary>Why requests would be refused or kept waiting, as far as this node can know alone. Null: its leader has to be asked.</summary>
-    public string? WhyNotReady =>
-        Advised(WhatIsWrong ?? (IsRecovering ? Recovering : OfDisk ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() : NoLeader)));
+    public string? WhyNotReady => Advised(Health switch
+    {
+        { Advice: Advice.AwaitLeader } => Recovering,
+        { Advice: Advice.MakeRoom } => DiskFull,
+        var health => WhatIsWrong(health) ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() : NoLeader),
+    });
 
     /// <summary>Why a node that leads may still take no write; null: it knows no reason.</summary>
     public string? WhyNotWritten => counters[NodeNumber.PagesDamaged] == 0 ? null
@@ -62,11 +67,27 @@ internal sealed class NodeCondition(
         static string Ids(EngineMember[] members) => string.Join(", ", members.Select(member => member.Id));
     }
 
-    private string? WhatIsWrong => counters[NodeNumber.DoubtIndex] is > 0 and var doubt ? Doubt(doubt) : OfStanding(counters.Standing) ?? WhyNobodyCanLead;
+    private NodeHealth Health => new()
+    {
+        IsInDoubt = counters[NodeNumber.DoubtIndex] > 0,
+        Standing = counters.Standing,
+        IsRecovering = counters.Recovery != RecoveryReason.None,
+        IsMajorityLost = metrics.IsMajorityLost,
+        KnowsLeader = leader() is not null,
+        IsDiskFull = metrics.IsStorageFull,
+    };
+
+    /// <summary>The troubles that keep a node from serving until an operator acts.</summary>
+    private string? WhatIsWrong(NodeHealth health) => health.Advice switch
+    {
+        Advice.StartAllNodes => Doubt(counters[NodeNumber.DoubtIndex]),
+        Advice.Replace or Advice.ResetAndReplace or Advice.Join => OfStanding(health.Standing),
+        Advice.RestoreMajority => MajorityLost,
+        Advice.None or Advice.AwaitLeader or Advice.MakeRoom => null,
+        _ => throw new InvariantViolationException($"unknown advice {health.Advice}"),
+    };
 
     private string? OfWitness => counters[NodeNumber.Witness] == 0 ? null : "This node is a witness: it votes, and has no data. Ask another node.";
-
-    private bool IsRecovering => counters.Recovery != RecoveryReason.None;
 
     private string Recovering =>
         $"This node lacks part of what it has acknowledged ({(counters.Recovery == RecoveryReason.Damaged ? "its log or a snapshot was damaged or lost" : "it was not synced when the power went or the disk failed")}), "
@@ -80,13 +101,12 @@ internal sealed class NodeCondition(
         : (OfForming ?? OfMajority) is { } few ? $"No leader is known. {few}"
         : "No leader is known: an election is under way, fewer than a majority of the voters are up, or too many of them lack data and say so themselves.";
 
-    private string? WhyNobodyCanLead => metrics.IsMajorityLost && IsRecovering && leader() is null
-        ? "A majority of the voters lacks part of what it has acknowledged, and no node can lead yet. Start every node that is down: each gives the others what it can read. "
-            + "If one cannot come back, or if all run and it stays like this, `dengine accept-loss --endpoints HOST:PORT --yes`, said to a majority one by one, has them go on with "
-            + "what there is; acknowledged writes may be lost then, so copy the data directories first." + Missing
-        : null;
+    private string MajorityLost =>
+        "A majority of the voters lacks part of what it has acknowledged, and no node can lead yet. Start every node that is down: each gives the others what it can read. "
+        + "If one cannot come back, or if all run and it stays like this, `dengine accept-loss --endpoints HOST:PORT --yes`, said to a majority one by one, has them go on with "
+        + "what there is; acknowledged writes may be lost then, so copy the data directories first." + Missing;
 
-    private string? OfDisk => metrics.IsStorageFull ? "The disk of this node is full. Make room in its data directory; it needs no restart." : null;
+    private static string DiskFull => "The disk of this node is full. Make room in its data directory; it needs no restart.";
 
     private string? OfMajority
     {
