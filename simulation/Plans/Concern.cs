@@ -203,4 +203,7 @@ internal enum Concern
 
     /// <summary>In which runs the store has pages; and by node and life, which starts have none.</summary>
     Pages = 3800,
+
+    /// <summary>The plan of a run with a hardship, the lengths of its values, and where the hardship strikes.</summary>
+    Hardship = 3900,
 }

@@ -15,6 +15,9 @@ public sealed record DiskPlan
 
     public required TimeSpan LatencyMax { get; init; }
 
+    /// <summary>What each read adds to a step of the snapshots' thread, which also reads pages for the loop and for peers.</summary>
+    internal TimeSpan ReadLatency { get; init; }
+
     /// <summary>That a job takes ten times as long.</summary>
     public required double Stall { get; init; }
 

@@ -48,6 +48,9 @@ public sealed record NetworkPlan
     /// <summary>The peers of a process that ends find its connections reset, unless its machine loses power. Otherwise it only falls silent.</summary>
     internal bool ResetsPeers { get; init; }
 
+    /// <summary>Heartbeats and their answers have a connection of their own, as between real nodes, so they do not wait behind other frames.</summary>
+    internal bool HeartbeatsOvertake { get; init; }
+
     internal static NetworkPlan Draw(ref DeterministicRandom random, long scale)
     {
         TimeSpan max = TimeSpan.FromMilliseconds(scale) * (0.2 + (2 * random.NextDouble()));

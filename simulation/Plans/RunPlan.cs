@@ -69,6 +69,9 @@ public sealed record RunPlan
     /// <summary>Only the newest program has pages.</summary>
     internal PagePlan Pages { get; init; }
 
+    /// <summary>Takes the place of the phases in which everything heals. It needs a client.</summary>
+    internal Hardship Hardship { get; init; }
+
     /// <summary>Of the tree of each store.</summary>
     internal NodeFill TreeFill { get; init; } = NodeFill.Default;
 

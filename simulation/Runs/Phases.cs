@@ -6,6 +6,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Checking;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Excuses;
+using DEngine.Simulation.Hardships;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
@@ -29,6 +30,7 @@ internal static class Phases
     public static Ending Finish(SimulatedWorld world, RunPlan plan)
     {
         world.Settle();
+        if (plan.Hardship != Hardship.None && plan.Workload.ClientCount > 0) return new HardshipRun(world, plan).Run();
         string stuck = Recover(world, plan);
         if (stuck.Length == 0) return world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, DescribeLoss(world)) : Ending.Passed;
 
@@ -250,7 +252,7 @@ internal static class Phases
     }
 
     /// <summary>Nodes that have applied as far are in the same state.</summary>
-    private static void CompareDigests(SimulatedWorld world)
+    public static void CompareDigests(SimulatedWorld world)
     {
         MachineOperator.CompareReplicas(world);
         var digests = new Dictionary<LogPosition, (NodeId Node, ulong Digest)>();

@@ -62,6 +62,9 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
     /// <summary>The word for what came of it; null: it is under way.</summary>
     public string? Outcome { get; set; }
 
+    /// <summary>What a write was told; null: nothing yet.</summary>
+    public OperationOutcome? Answer { get; set; }
+
     /// <summary>What a read was told; null: the key is absent.</summary>
     public string? ValueRead { get; set; }
 

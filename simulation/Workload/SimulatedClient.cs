@@ -373,6 +373,7 @@ internal sealed class SimulatedClient : ISessionPort
     private void Complete(ClientOperation operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         TimeSpan now = _world.Queue.Now;
+        operation.Answer = outcome;
         if (outcome == OperationOutcome.StorageFull && RefusalCause.IsMemory(reply))
         {
             MemoryChecker.OnRefused(operation.Command);

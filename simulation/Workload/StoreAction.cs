@@ -24,4 +24,7 @@ internal enum StoreAction : byte
 
     /// <summary>Changes users or roles, or turns authentication on or off.</summary>
     Access,
+
+    /// <summary>Compacts to the newest revision.</summary>
+    CompactAll,
 }

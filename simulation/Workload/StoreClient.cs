@@ -37,6 +37,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
             StoreAction.Lease => draw.LeaseCommand(),
             StoreAction.Lock => LockCommand(draw, step),
             StoreAction.Compact => new StoreCommand.Compact(draw.Revision()),
+            StoreAction.CompactAll => new StoreCommand.Compact(Math.Max(1, world.States.At(world.States.LastIndex).Store.Revision)),
             _ => null,
         };
         return _sent is null ? [] : _sent.Encode().Fill(0, 0, 0)[SessionEnvelope.HeaderSize..].ToArray();

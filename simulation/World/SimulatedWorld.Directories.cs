@@ -108,6 +108,14 @@ internal sealed partial class SimulatedWorld
         else Checker.OnReplaced(node.Position, directory.Shadow);
     }
 
+    /// <summary>The process ends and starts again, when the run is being judged. In between, something may be done to its directory.</summary>
+    public void Restart(SimulatedNode node, Action? meanwhile = null)
+    {
+        node.Crash(Unsynced.Stays);
+        meanwhile?.Invoke();
+        StartLater(node, TimeSpan.Zero);
+    }
+
     private void StartLater(SimulatedNode node, TimeSpan down) =>
         Queue.After(IsSettled ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
 

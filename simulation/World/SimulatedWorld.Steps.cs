@@ -374,7 +374,7 @@ internal sealed partial class SimulatedWorld
         _faults++;
         node.Crash(unsynced);
         if (node.IsBroken || node.Aftermath == Aftermath.Down) return;
-        Queue.After(IsSettled && !staysDownWhenSettled ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
+        Queue.After(IsSettled && !staysDownWhenSettled && !node.Faults.AreReadsFailing ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
     }
 
     /// <summary>A process has stopped in order; it starts again after a while.</summary>

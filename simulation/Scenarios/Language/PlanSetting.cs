@@ -29,6 +29,9 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
     private static readonly ScrubLimits DefaultScrub = new(1_000_000, TimeSpan.FromMilliseconds(100), 4096);
 
+    /// <summary>Indexed by <see cref="Hardship"/>.</summary>
+    private static readonly string[] HardshipWords = ["no", "lost-disk", "full-disks", "missing-pages", "failing-reads"];
+
     public static IReadOnlyList<PlanSetting> All { get; } =
     [
         new("seed", p => $"{p.Seed}", (p, w) => p with { Seed = (ulong)w.Number("seed", 0, long.MaxValue) }),
@@ -113,8 +116,10 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Time("latest", p => p.Network.LateMax, (p, t) => p with { Network = p.Network with { LateMax = t } }),
         Count("bandwidth", p => (int)p.Network.BytesPerSecond, (p, n) => p with { Network = p.Network with { BytesPerSecond = n } }, 0),
         new("resets", p => p.Network.ResetsPeers ? "yes" : "no", (p, w) => p with { Network = p.Network with { ResetsPeers = YesNo(w) } }),
+        new("heartbeats-overtake", p => p.Network.HeartbeatsOvertake ? "yes" : "no", (p, w) => p with { Network = p.Network with { HeartbeatsOvertake = YesNo(w) } }),
         new("keeps-order", p => p.Network.KeepsOrder ? "yes" : "no", (p, w) => p with { Network = p.Network with { KeepsOrder = YesNo(w) } }),
         Range("disk-latency", p => (p.Disk.LatencyMin, p.Disk.LatencyMax), (p, min, max) => p with { Disk = p.Disk with { LatencyMin = min, LatencyMax = max } }),
+        Time("read-latency", p => p.Disk.ReadLatency, (p, t) => p with { Disk = p.Disk with { ReadLatency = t } }),
         new("disk-stalls", p => Text(p.Disk.Stall), (p, w) => p with { Disk = p.Disk with { Stall = w.Fraction("share", 1) } }),
         Count("segment", p => p.Disk.SegmentBytes, (p, n) => p with { Disk = p.Disk with { SegmentBytes = n } }, 4096, 1 << 26),
         new("disk-bytes", p => p.Disk.CapacityBytes == long.MaxValue ? "0" : $"{p.Disk.CapacityBytes}",
@@ -139,6 +144,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("wild-clocks", p => p.Clocks.IsBounded ? "no" : "yes", (p, w) => p with { Clocks = p.Clocks with { IsBounded = !YesNo(w) } }),
         Count("n1-timeouts", p => p.TimeoutsOfFirst, (p, n) => p with { TimeoutsOfFirst = n }, 1, 100),
         Time("first-start", p => p.FirstStartMax, (p, t) => p with { FirstStartMax = t }),
+        new("hardship", p => HardshipWords[(int)p.Hardship], (p, w) => p with { Hardship = ReadHardship(w) }),
         Time("longest-fault", p => p.Faults.DurationMax, (p, t) => p with { Faults = p.Faults with { DurationMax = t } }),
     ];
 
@@ -221,6 +227,10 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
     private static OwnMachine? ReadMachine(OwnMachine? given, Words words) => words.Skip("json") ? Warehouse.Own : words.Skip("releases") ? Meter.Releases
         : words.Skip("faults") ? Meter.Faults : words.Skip("application") ? given ?? ApplicationMachine.Missing : YesNo(words) ? given ?? Ledger.Own : null;
+
+    private static Hardship ReadHardship(Words words) => Array.FindIndex(HardshipWords, word => words.Skip(word)) is >= 0 and var found
+        ? (Hardship)found
+        : throw words.Wrong($"'{words.Peek}' is none of {string.Join(", ", HardshipWords)}");
 
     private static bool YesNo(Words words) => words.Skip("yes") || (words.Skip("no") ? false : throw words.Wrong($"'{words.Peek}' is neither yes nor no"));
 

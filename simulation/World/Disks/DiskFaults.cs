@@ -18,6 +18,7 @@ internal sealed class DiskFaults : IDiskFaults
     private Extent? _copy;
     private DiskFaultStep? _failure;
     private bool _hasRefused;
+    private (DiskFaultStep Step, bool SparesLog)? _failingReads;
 
     /// <summary>Told when a fault comes true, and of which operation; null: there is no listener.</summary>
     public Action<DiskFaultKind, DiskOperationKind>? Told { get; set; }
@@ -48,6 +49,17 @@ internal sealed class DiskFaults : IDiskFaults
     public bool HasRefused => _hasRefused;
 
     public void Arm(DiskFaultStep step) => _armed.Add(new Armed(step, step.Count));
+
+    public bool AreReadsFailing => _failingReads is not null;
+
+    /// <summary>Every read fails until <see cref="EndFailingReads"/>, in this process and the next ones. The bytes stay intact.</summary>
+    /// <param name="node">Whose disk this is.</param>
+    /// <param name="sparesLog">Only reads of pages and snapshots fail.</param>
+    /// <param name="down">How long a process that ends by it stays down.</param>
+    public void FailReads(int node, bool sparesLog, TimeSpan down) =>
+        _failingReads = (new DiskFaultStep(node, DiskFaultKind.IoError, DiskOperationKind.Read, 1, 0, down), sparesLog);
+
+    public void EndFailingReads() => (_failingReads, Fired) = (null, null);
 
     /// <summary>Nothing goes wrong from here on.</summary>
     public void Disarm()
@@ -93,6 +105,14 @@ internal sealed class DiskFaults : IDiskFaults
     {
         Note(operation);
         Misdirected?.Before(operation);
+        if (_failingReads is var (failing, sparesLog) && operation.Kind == DiskOperationKind.Read
+            && (!sparesLog || operation.File.StartsWith("snapshot-", StringComparison.Ordinal)))
+        {
+            (Fired, FailedReads) = (failing, FailedReads + 1);
+            Told?.Invoke(DiskFaultKind.IoError, operation.Kind);
+            return new DiskFault(DiskFaultKind.IoError);
+        }
+
         for (int i = 0; i < _armed.Count; i++)
         {
             Armed armed = _armed[i];

@@ -21,6 +21,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
     private SnapshotWork? _work;
     private bool _isAtStep;
     private long _steps;
+    private TimeSpan _readsUntil;
 
     /// <summary>The disk does nothing for snapshots until then.</summary>
     public TimeSpan HangsUntil { get; set; }
@@ -39,6 +40,12 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
 
     /// <summary>It has nothing to do, and the node has heard of everything.</summary>
     public bool IsIdle => !_work!.HasWork && _results.Count == 0;
+
+    /// <summary>The thread's clock within a step: each read moves it on.</summary>
+    private TimeSpan NowInStep => world.Queue.Now + (plan.Disk.ReadLatency * node.Faults.Reads.Count);
+
+    /// <summary>The last step has taken effect, but its result and the next step wait until its reads would have ended.</summary>
+    private TimeSpan TimeOfReadsLeft => _readsUntil > world.Queue.Now ? _readsUntil - world.Queue.Now : TimeSpan.Zero;
 
     public void Start(SnapshotWork work)
     {
@@ -80,6 +87,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
         {
             _isAtStep = false;
             SnapshotResult? result = _work!.Step();
+            _readsUntil = NowInStep;
             if (result is SnapshotResult.NotSaved) world.FaultWatcher?.OnDiskFault(world.Queue.Now, node, DiskFaultKind.Full, DiskOperationKind.Write);
             IsSaving &= result is not (SnapshotResult.Saved or SnapshotResult.NotSaved);
             if (result is SnapshotResult.Received received && received.Snapshot == Incoming) Incoming = default;
@@ -106,6 +114,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
     {
         _work = null;
         _results.Clear();
+        _readsUntil = TimeSpan.Zero;
         IsSaving = false;
         Incoming = default;
     }
@@ -117,7 +126,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
         // Late, but not so late that a leader takes its own disk for one that hangs, and hands over again and again (seed 4375).
         TimeSpan longest = TimeSpan.FromTicks(Math.Min((plan.Network.DelayMax * 4).Ticks, (plan.Node.Raft.ElectionTimeoutMin / 4).Ticks));
         TimeSpan delay = random.Chance(0.5) ? TimeSpan.Zero : random.Between(TimeSpan.Zero, longest);
-        world.Queue.After(delay, new SimulationEvent(EventKind.SnapshotResult, node.Position, node.Life));
+        world.Queue.After(TimeOfReadsLeft + delay, new SimulationEvent(EventKind.SnapshotResult, node.Position, node.Life));
     }
 
     private void ScheduleScrub()
@@ -131,6 +140,6 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
         _isAtStep = true;
         DeterministicRandom random = _draws.Of(Concern.SnapshotLatency, node.Position, ++_steps);
         TimeSpan latency = random.Between(plan.Disk.LatencyMin, plan.Disk.LatencyMax);
-        world.Queue.After(latency, new SimulationEvent(EventKind.SnapshotStep, node.Position, node.Life));
+        world.Queue.After(TimeOfReadsLeft + latency, new SimulationEvent(EventKind.SnapshotStep, node.Position, node.Life));
     }
 }

@@ -6,8 +6,8 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// What one step of the snapshots reads for a peer. Here every step takes the same time; on a real disk one that reads a large snapshot takes so long that the
-/// leader gives up on its disk.
+/// What one step of the snapshots reads for a peer. In most runs reading takes no time; on a real disk a step that reads a large snapshot takes so long
+/// that the leader gives up on its disk.
 /// </summary>
 internal sealed class StepReads
 {
@@ -17,11 +17,14 @@ internal sealed class StepReads
     private long _bytes;
     private int _longest;
 
-    public void BeginStep() => (_bytes, _longest) = (0, 0);
+    /// <summary>Reads since the step began.</summary>
+    public int Count { get; private set; }
+
+    public void BeginStep() => (_bytes, _longest, Count) = (0, 0, 0);
 
     public void Before(in DiskOperation operation)
     {
-        if (operation.Kind == DiskOperationKind.Read) (_bytes, _longest) = (_bytes + operation.Length, Math.Max(_longest, operation.Length));
+        if (operation.Kind == DiskOperationKind.Read) (_bytes, _longest, Count) = (_bytes + operation.Length, Math.Max(_longest, operation.Length), Count + 1);
     }
 
     /// <summary>A portion and the bytes themselves are checked, to the end of a chunk. A chunk's header is read twice, and may be all of it.</summary>

@@ -40,7 +40,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
     public RunScript? Recording { get; set; }
 
     /// <summary>A node sends a frame to another, from this directory.</summary>
-    public void Send(int from, int to, SenderDirectory sender, ReadOnlySpan<byte> frame)
+    public void Send(int from, int to, SenderDirectory sender, ReadOnlySpan<byte> frame, bool isAhead)
     {
         ref LinkState link = ref _links[from, to];
         FrameName name = NameOf(from, to, frame);
@@ -57,9 +57,10 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         _echoes[to].Add(name, sent);
         if (Rules.Applies(new Link(from, to), id, sent)) return;
         if (fate.Kind == FateKind.Corrupted) sent = Corrupted(sent, fate.Bit);
-        TimeSpan delay = DelayOf(name) + Transmission(ref link, frame.Length);
-        Schedule(name, id, delay + (fate.Kind == FateKind.Late ? fate.Extra : TimeSpan.Zero), sent, fate.Kind == FateKind.Corrupted);
-        if (fate.Kind == FateKind.Copied) Schedule(name, id, delay + fate.Extra, sent, isDamaged: false);
+        bool overtakes = isAhead && plan.Network.HeartbeatsOvertake;
+        TimeSpan delay = DelayOf(name) + (overtakes ? TimeSpan.Zero : Transmission(ref link, frame.Length));
+        Schedule(name, id, delay + (fate.Kind == FateKind.Late ? fate.Extra : TimeSpan.Zero), sent, fate.Kind == FateKind.Corrupted, overtakes);
+        if (fate.Kind == FateKind.Copied) Schedule(name, id, delay + fate.Extra, sent, isDamaged: false, overtakes);
     }
 
     /// <summary>A message between a client and a node, by positions; null: it gets lost, else how long it takes.</summary>
@@ -213,10 +214,10 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         return frame with { Bytes = bytes };
     }
 
-    private void Schedule(in FrameName name, long id, TimeSpan delay, SimulatedFrame frame, bool isDamaged)
+    private void Schedule(in FrameName name, long id, TimeSpan delay, SimulatedFrame frame, bool isDamaged, bool overtakes)
     {
         TimeSpan arrival = queue.Now + delay;
-        if (plan.Network.KeepsOrder)
+        if (plan.Network.KeepsOrder && !overtakes)
         {
             ref LinkState link = ref _links[name.From, name.To];
             if (arrival < link.LastArrival) arrival = link.LastArrival;

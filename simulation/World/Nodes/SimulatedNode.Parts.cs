@@ -2,6 +2,8 @@ using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Pages;
 using DEngine.Storage.Wal;
 using DEngine.Storage.Wal.Format;
 using DEngine.Testing.Disk;
@@ -16,6 +18,37 @@ internal sealed partial class SimulatedNode
 {
     /// <summary>What becomes garbage that imitates one flipped bit, and the bit, lie in a payload of at least so many bytes.</summary>
     private const int ImitatedBytesMin = 16;
+
+    private (string File, byte[] Bytes)? _pageAway;
+
+    /// <summary>The operator has a page that belongs in this directory.</summary>
+    public bool HasPageAway => _pageAway is not null;
+
+    /// <summary>Moves one of the pages that a checkpoint names out of the directory. The process is down.</summary>
+    public void MovePageAway(long which)
+    {
+        string[] named = [.. new NamedPages(Disk).All.Select(PageName.Of).Intersect(Disk.Shown())];
+        if (named.Length == 0) return;
+        string page = named[which % named.Length];
+        _pageAway = (page, Disk.Peek(page));
+        LoseEnd(page, 0, 0);
+    }
+
+    /// <summary>Copies that page back, over whatever has its name now. The process is down.</summary>
+    public void PutPageBack()
+    {
+        if (_pageAway is not var (page, bytes)) return;
+        (_pageAway, Disk.Faults) = (null, null);
+        Disk.Delete(page);
+        using (IDiskFile file = Disk.Create(page))
+        {
+            file.Write(0, bytes);
+            file.Sync();
+        }
+
+        Disk.SyncDirectory();
+        Disk.Faults = Faults;
+    }
 
     /// <summary>Loses a part of the directory; nothing, where there is none, or nothing would miss it.</summary>
     public void LosePart(DirectoryPart part, int bytes)

@@ -45,6 +45,18 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     private SimulatedFrame? _hears;
     private TimeSpan? _saidWitnessIsAheadAt;
+    private bool _isMajorityLost;
+
+    /// <summary>What a host would know of the running node.</summary>
+    public NodeHealth Health => new()
+    {
+        IsInDoubt = Running.DoubtIndex > 0,
+        Standing = Running.Raft.Standing,
+        IsRecovering = Running.Raft.IsRecovering,
+        IsMajorityLost = _isMajorityLost,
+        KnowsLeader = !Running.Raft.Leader.IsNone,
+        IsDiskFull = Running.IsStorageFull,
+    };
 
     public bool SaysWitnessIsAhead => _world.Queue.Now - _saidWitnessIsAheadAt < _plan.Node.Raft.ElectionTimeoutMax * 20;
 
@@ -323,11 +335,12 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void INetwork.Send(NodeId target, ReadOnlySpan<byte> frame)
     {
         if (FrameFormat.KindOf(frame) == MessageKind.HeartbeatResponse) throw new ViolationException($"LIM {Id} answers a heartbeat behind what else it sends");
-        SendAhead(target, frame);
+        Send(target, frame, isAhead: false);
     }
 
-    /// <summary>The same way: on most networks here any frame may overtake any other.</summary>
-    public void SendAhead(NodeId target, ReadOnlySpan<byte> frame)
+    void INetwork.SendAhead(NodeId target, ReadOnlySpan<byte> frame) => Send(target, frame, isAhead: true);
+
+    private void Send(NodeId target, ReadOnlySpan<byte> frame, bool isAhead)
     {
         CountEffect(PassEffect.Message);
         Home.Promises.OnSend(Running, Position, target, frame, Now);
@@ -335,7 +348,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _administration!.OnSent(target, frame);
         if (FrameFormat.KindOf(frame) == MessageKind.IdentityNotice)
             ClaimChecker.OnNotice(Running.Raft, _world.Nodes[(int)target.Value - 1], Heard.Read<IdentityNotice>(frame));
-        if (_world.Addresses.Reaches(Position, (int)target.Value - 1)) _world.Network.Send(Position, (int)target.Value - 1, _sendsFrom!, frame);
+        if (_world.Addresses.Reaches(Position, (int)target.Value - 1)) _world.Network.Send(Position, (int)target.Value - 1, _sendsFrom!, frame, isAhead);
         _world.Passes.OnFrame(Position);
         if (MomentOf((MessageKind)frame[FrameFormat.HeaderBytes]) is { } moment) _world.OnMoment(this, moment);
         Reach(PassPoint.Send);
@@ -401,6 +414,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 _world.OnRoleChange(this, change);
                 break;
             case RecoveryEvent recovery:
+                if (recovery.Stage != RecoveryStage.MembersMissing) _isMajorityLost = recovery.Stage is RecoveryStage.MajorityLost or RecoveryStage.HeldByLearner;
                 if (recovery.Stage is RecoveryStage.LossAccepted or RecoveryStage.LossOrdered) _world.Contents.Add(Quantity.AcceptedLosses);
                 if (recovery.Stage == RecoveryStage.Abandoned) _world.Contents.Add(Quantity.Abandonments);
                 Home.Recoveries.OnRecovery(Position, Id, _truth.IsOlderImage ? null : Running.Raft.Identity, Running.Raft.Log, recovery);

@@ -183,7 +183,7 @@ internal sealed partial class SimulatedNode
         _putOff.Clear();
         _greeted.Clear();
         _pumpScheduled = false;
-        _isDropDue = false;
+        _isDropDue = _isMajorityLost = false;
         _sendsFrom = null;
         _dropTicket = 0;
         _wakeAt = TimeSpan.MaxValue;

@@ -1,0 +1,43 @@
+using DEngine.Simulation.Hardships;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Runs;
+using DEngine.Simulation.Scenarios;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.Tests.Invariants;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Runs;
+
+public sealed class HardshipTests
+{
+    private const string Store = "forming yes, pages 512, keys 40, longest-value 400, snapshot-entries 10, retained-entries 0";
+
+    [Theory]
+    [InlineData("lost-disk")]
+    [InlineData("failing-reads")]
+    public void An_operator_who_follows_the_advice_gets_the_cluster_back(string hardship) =>
+        Assert.Equal("passed", Run($"hardship {hardship}", "finish").Describe());
+
+    [Fact]
+    public void A_node_that_does_not_come_back_is_found() =>
+        Red("OUT", "does not serve again", Run("hardship lost-disk", "finish leaving n3 Down").Reason);
+
+    [Fact]
+    public void A_transfer_that_sends_too_much_is_found() =>
+        Red("PRICE", "bytes were sent", Run("hardship lost-disk, snapshot-chunk 16", "finish").Reason);
+
+    [Fact]
+    public void A_value_that_is_gone_is_found()
+    {
+        var stage = new Stage();
+        var values = new KeptValues(stage.World, stage.Plan);
+        Assert.True(values.Put());
+        Assert.Null(values.FindUnreadable());
+
+        stage.World.Perform(new OperationStep(0, 1, ClientFunction.Delete, stage.World.Clients[0].Latest!.Key));
+        stage.World.RunUntil(Ms(1000));
+        Red("KEPT", "1 of 1 acknowledged values are gone", () => values.FindUnreadable());
+    }
+
+    private static RunResult Run(string settings, string lines) => ScenarioRunner.Run("hardship", $"{Store}, {settings}\nwait 1s\n{lines}").Run;
+}
