@@ -2,6 +2,7 @@
 """Writes the golden set of a release with that release's own program. Usage: make.py PATH/TO/dengine VERSION"""
 import base64
 import json
+import re
 import shutil
 import socket
 import subprocess
@@ -13,6 +14,18 @@ import urllib.request
 from pathlib import Path
 
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+# For each archive: its log, the state of `cluster` and `store`, and the state of `single`.
+KINDS = {"wal": ("wal", "memory", "faster"), "faster": ("faster", "faster", "memory"), "paged": ("wal", "paged", "paged")}
+
+
+def long(text):
+    """A page stores a value of more than 32 bytes apart from its key, and a shorter one beside it."""
+    return text.ljust(48, ".")
+
+
+def value_of(i):
+    return long(f"value {i}") if i % 3 else f"value {i}"
 
 
 def until(condition):
@@ -87,11 +100,11 @@ class Cluster:
             if i % 11 == 10:
                 path, body = "/delete", {"key": key}
             elif i % 7 == 6:
-                path, body = "/cas", {"key": key, "expected": f"value {i - 61}", "value": f"swapped {i}"}
+                path, body = "/cas", {"key": key, "expected": value_of(i - 61), "value": f"swapped {i}"}
             elif i % 50 == 3:
                 path, body = "/put", {"key": f"bytes/{i}", "value": base64.b64encode(bytes(range(256)) * 2).decode(), "encoding": "base64"}
             else:
-                path, body = "/put", {"key": key, "value": f"value {i}"}
+                path, body = "/put", {"key": key, "value": value_of(i)}
             until(lambda: self.ask(node, path, body))
 
     def record(self, name):
@@ -134,9 +147,10 @@ def describe_store(node, compacted):
             yield f"role {role}: {permission.get('permType', 'READ').lower()} {text(permission['key'])} to {text(permission['range_end'])}"
 
 
-def write_store(program, root, log):
+def write_store(program, root, kind):
     """One node with logins. Each kind of command is both in its snapshot and in the log behind that."""
-    with Cluster(program, root, "store", 1, log, "memory" if log == "wal" else "faster", snapshots=True) as node:
+    log, state, _ = KINDS[kind]
+    with Cluster(program, root, "store", 1, log, state, snapshots=True) as node:
         def ask(path, body=None):
             return node.ask(1, path, body)
 
@@ -151,27 +165,34 @@ def write_store(program, root, log):
             kept, revoked = (ask("/lease/grant", {"ttl_secs": 86400})["id"] for _ in range(2))
             first = ask("/put", {"key": "all/counter", "value": f"{name}-1"})["revision"]
             ask("/txn", {"compare": [{"key": "all/counter", "target": "value", "op": "=", "value": f"{name}-1"}], "success": [
-                {"put": {"key": "all/counter", "value": f"{name}-2"}}, {"put": {"key": f"{name}/leased", "value": "kept", "lease": kept}},
-                {"put": {"key": f"{name}/revoked", "value": "gone", "lease": revoked}}, {"put": {"key": f"{name}/old/1", "value": "gone"}}]})
+                {"put": {"key": "all/counter", "value": f"{name}-2"}}, {"put": {"key": f"{name}/leased", "value": long("kept"), "lease": kept}},
+                {"put": {"key": f"{name}/revoked", "value": long("gone"), "lease": revoked}}, {"put": {"key": f"{name}/old/1", "value": "gone"}}]})
+            ask("/put", {"key": "all/long", "value": long(name)})
             ask("/lease/keepalive", {"id": kept})
             ask("/lease/revoke", {"id": revoked})
             ask("/delete", {"prefix": f"{name}/old/"})
             return first
 
+        def fill_until_saved():
+            filled = ask("/cluster")["applied_index"]
+            until(lambda: ask("/put", {"key": "filler", "value": "x"}) and ask("/cluster")["snapshot_index"] > filled)
+
+        # With pages, the first page ends up with a version that is compacted, one that only history needs, and one that is current.
         login = []
-        until(lambda: ask("/put", {"key": "all/counter", "value": "compacted"}))
+        for key, value in (("all/long", "compacted"), ("all/long", "replaced later"), ("all/counter", "compacted"), ("all/unchanged", "current")):
+            until(lambda: ask("/put", {"key": key, "value": long(value)}))
+        fill_until_saved()
         administer("user add root:root-password", "auth enable")
         login = ["--user", "root:root-password"]
         node.headers["Authorization"] = ask("/login", {"user": "root", "password": "root-password"})["token"]
         compacted = change("early") + 1
         ask("/compact", {"revision": compacted - 1})
-        filled = ask("/cluster")["applied_index"]
-        until(lambda: ask("/put", {"key": "filler", "value": "x"}) and ask("/cluster")["snapshot_index"] > filled)
+        fill_until_saved()
 
-        # From here on all stays in the log.
+        # From here on all stays in the log. Snapshots stay enabled, because a node without them turns its checkpoint into a whole snapshot.
         node.kill(1)
         config = root / "store-1.toml"
-        config.write_text(config.read_text().replace("enable = true", "enable = false"))
+        config.write_text(re.sub(r"(max_log_entries_before_snapshot =) \d+", r"\1 100000", config.read_text()))
         node.start(1)
         until(lambda: ask("/put", {"key": "filler", "value": "restarted"}))
         change("late")
@@ -181,14 +202,15 @@ def write_store(program, root, log):
         ask("/put", {"key": "expiring", "value": "soon", "ttl_secs": 2})
 
 
-def write_set(program, root, log):
-    with Cluster(program, root, "single", 1, log, "faster" if log == "wal" else "memory", snapshots=False) as single:
+def write_set(program, root, kind):
+    log, state, single_state = KINDS[kind]
+    with Cluster(program, root, "single", 1, log, single_state, snapshots=single_state == "paged") as single:
         single.write(0, 80)
         single.record("single")
         single.processes[1].terminate()
         single.processes[1].wait()
 
-    with Cluster(program, root, "cluster", 4, log, "memory" if log == "wal" else "faster", snapshots=True) as cluster:
+    with Cluster(program, root, "cluster", 4, log, state, snapshots=True) as cluster:
         cluster.write(0, 90)
         cluster.record("backup")
         assert cluster.run("snapshot", "save", "backup.snap")
@@ -220,11 +242,11 @@ def anonymous(member):
 
 
 def main(program, release):
-    for log in ("wal", "faster"):
+    for kind in KINDS:
         with tempfile.TemporaryDirectory() as work:
-            write_set(str(Path(program).resolve()), Path(work), log)
-            write_store(str(Path(program).resolve()), Path(work), log)
-            with tarfile.open(Path(__file__).parent / f"{release}-{log}.tar.gz", "w:gz") as archive:
+            write_set(str(Path(program).resolve()), Path(work), kind)
+            write_store(str(Path(program).resolve()), Path(work), kind)
+            with tarfile.open(Path(__file__).parent / f"{release}-{kind}.tar.gz", "w:gz") as archive:
                 for name in ("single", "single.tsv", "cluster", "cluster.tsv", "backup.snap", "backup.tsv", "restored", "store", "store.snap", "store.txt"):
                     archive.add(Path(work) / name, name, filter=anonymous)
 

@@ -25,18 +25,32 @@ internal sealed class GoldenSet : IDisposable
         TarFile.ExtractToDirectory(archive, _directory.FullName, overwriteFiles: false);
     }
 
-    /// <summary>Release and log, such as 0.2.0-wal.</summary>
+    /// <summary>Release and kind, such as 0.2.0-wal.</summary>
     public static IEnumerable<string> Names => Directory.GetFiles(Folder(), "*" + Suffix).Select(path => Path.GetFileName(path)[..^Suffix.Length]).Order(StringComparer.Ordinal);
 
     public static bool IsFaster(string name) => name.EndsWith("-faster", StringComparison.Ordinal);
 
+    public static bool IsPaged(string name) => name.EndsWith("-paged", StringComparison.Ordinal);
+
+    /// <summary>The log of that archive. A paged archive runs with pages, and any other with the state that is asked for.</summary>
     public static void Configure(DEngineOptions options, string name, bool isStateOnFaster)
     {
         options.Storage.Log = IsFaster(name) ? LogStorageKind.Faster : LogStorageKind.Wal;
-        options.Storage.StateMachine = isStateOnFaster ? StateMachineKind.Faster : StateMachineKind.Memory;
+        options.Storage.StateMachine = IsPaged(name) ? StateMachineKind.Paged : isStateOnFaster ? StateMachineKind.Faster : StateMachineKind.Memory;
     }
 
     public string PathOf(string name) => Path.Combine(_directory.FullName, name);
+
+    /// <summary>The last index in the directory's newest snapshot, which must be a checkpoint.</summary>
+    public long NewestCheckpointOf(string directory)
+    {
+        byte[] bytes = File.ReadAllBytes(Directory.GetFiles(PathOf(directory), "*.snap").Max(StringComparer.Ordinal)!);
+        List<SnapshotSection> sections = [];
+        new SnapshotVerifier((in SnapshotChunkFound chunk, ReadOnlySpan<byte> _) => sections.Add(chunk.Section)).Add(bytes);
+        Assert.Contains(SnapshotSection.Pages, sections);
+        Assert.True(SnapshotFormat.TryReadHeader(bytes, out Protocol.Primitives.LogPosition last, out _));
+        return last.Index;
+    }
 
     /// <summary>Gives a node of the cluster the directory <c>set/node</c>.</summary>
     public void MoveTo(EngineCluster cluster, string set, int node)

@@ -9,6 +9,8 @@ public sealed class GoldenStoreTests
 {
     public static TheoryData<string> Sets => [.. GoldenSet.Names.Where(name => !name.StartsWith("0.1.0", StringComparison.Ordinal))];
 
+    public static TheoryData<string> PagedSets => [.. GoldenSet.Names.Where(GoldenSet.IsPaged)];
+
     [Theory]
     [MemberData(nameof(Sets))]
     public async Task A_killed_node_has_them_all_and_keeps_them_through_an_upgrade_a_snapshot_and_a_restart(string name)
@@ -36,6 +38,23 @@ public sealed class GoldenStoreTests
         await cluster.StopNodeAsync(1);
         await StartAsync(cluster);
         await AssertWholeAsync(golden, cluster);
+    }
+
+    /// <summary>A node that could not read its newest checkpoint might get the same state from an older one and the log.</summary>
+    [Theory]
+    [MemberData(nameof(PagedSets))]
+    public async Task A_node_with_pages_starts_from_its_newest_checkpoint(string name)
+    {
+        using var golden = new GoldenSet(name);
+        await using var cluster = new EngineCluster(1, options => GoldenSet.Configure(options, name, isStateOnFaster: false));
+        long newest = golden.NewestCheckpointOf("store/1");
+        golden.MoveTo(cluster, "store", 1);
+        EmbeddedEngine engine = await StartAsync(cluster);
+
+        await cluster.UntilLoggedAsync($"snapshot up to {newest},");
+        await EngineCluster.UntilAsync(async () => await engine.Client.GetAsync("expiring") is null);
+        await AssertWholeAsync(golden, cluster);
+        Assert.False(engine.Metrics.WasDamaged);
     }
 
     [Theory]
