@@ -80,7 +80,7 @@ test-etcd: build ## random requests beside a real etcd; etcdctl, client librarie
 test-kubernetes: ## a real kube-apiserver and controller manager on three nodes with mutual TLS, and a move from etcd and back; installs them
 	@.ci/release-check kubernetes
 
-test-update: ## updates real clusters of 0.1.0 and 0.2.0, which it builds from the history, and runs programs compiled for them
+test-update: ## updates real clusters of each release, which it builds from the history, and runs programs compiled for them
 	@.ci/release-check update
 
 test-platforms: ## storage and a cluster through kills: the build for Windows under Wine, and that for arm64 under qemu; installs them
@@ -136,7 +136,7 @@ bench: build ## load on three servers and on three embedded engines; then puts b
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- cluster dist/dengine
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- strategies
 
-bench-etcd: build ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots; RELEASE=0.2.0: beside that release
+bench-etcd: build ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots; RELEASE=0.3.0: beside that release
 	@$(if $(RELEASE),releases=$$(.ci/build-released.sh --bench $(RELEASE)) &&) \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- etcd dist/dengine artifacts/bench \
 		$(if $(RELEASE),--release "$$releases/$(RELEASE)-bench") $(ETCD_BENCH)

@@ -24,6 +24,11 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      # A release never changes, so it is built only when the list of releases or the SDK does.
+      - uses: actions/cache@v4
+        with:
+          path: artifacts/released
+          key: released-${{ runner.os }}-${{ hashFiles('.ci/build-released.sh', 'global.json') }}
       - run: .ci/run
 
   platforms:

@@ -129,7 +129,8 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     {
         for (int i = 0; !stop.IsCancellationRequested; i++)
         {
-            string key = $"{Prefix}{i}";
+            // The key is also the value, which a page stores apart from its key only above 32 bytes.
+            string key = $"{Prefix}{i}".PadRight(40, '-');
             if (await AskAsync(1 + (i % 3), "put", $$"""{"key":"{{key}}","value":"{{key}}"}""") is not null) _acknowledged.Enqueue(key);
             await Task.Delay(10, CancellationToken.None);
         }

@@ -40,8 +40,9 @@ public sealed class RollingUpdateTests
     }
 
     [ReleasedTheory]
-    [InlineData("0.2.0")]
-    public async Task A_cluster_is_updated_under_writes_and_keeps_its_logins_leases_locks_watches_and_history(string release)
+    [InlineData("0.2.0", "0.2")]
+    [InlineData("0.3.0", "0.3")]
+    public async Task A_cluster_is_updated_under_writes_and_keeps_its_logins_leases_locks_watches_and_history(string release, string level)
     {
         using var cluster = new MixedCluster(release, "[auth]\ntoken_ttl_secs = 3600");
         for (int node = 1; node <= 3; node++) cluster.StartReleased(node);
@@ -60,7 +61,7 @@ public sealed class RollingUpdateTests
 
         await cluster.UnderWritesAsync(async () =>
         {
-            await UpdateAndGoBackAsync(cluster, level: "0.2");
+            await UpdateAndGoBackAsync(cluster, level);
 
             // Today's leader writes these entries, and the released node applies them.
             await root.Auth.AddUserAsync("late", Password);
@@ -68,7 +69,7 @@ public sealed class RollingUpdateTests
             await AssertKeyExpiresAsync(worker, "jobs/mixed");
             await AssertEveryNodeKnowsAsync();
 
-            await UpgradeForGoodAsync(cluster, level: "0.2");
+            await (level == Newest ? UpgradeAndGoBackAsync(cluster) : UpgradeForGoodAsync(cluster, level));
         });
 
         await AssertEveryNodeKnowsAsync();
@@ -124,6 +125,21 @@ public sealed class RollingUpdateTests
         await cluster.UntilReadyAsync(3);
     }
 
+    [ReleasedTheory]
+    [InlineData("0.3.0")]
+    public async Task A_release_of_the_same_feature_level_restores_a_backup_of_a_new_cluster(string release)
+    {
+        using RealCluster source = await RealCluster.StartAsync(nodes: 1), restored = new(nodes: 1);
+        string backup = source.DataOf(1) + ".backup";
+        Assert.Equal(0, (await source.Run("snapshot", "save", backup)).ExitCode);
+
+        string program = ReleasedTheoryAttribute.ProgramOf(release);
+        using RealNode restore = RealNode.Run(program, "snapshot", "restore", backup, "--data-dir", restored.DataOf(1));
+        Assert.Equal(0, await restore.WaitForExitAsync());
+        restored.StartOther(1, program);
+        Assert.Equal("1", (await restored.Run("get", "first")).Out.Trim());
+    }
+
     /// <summary>Updates all nodes, and takes node 3 back to the release. Each version leads the other, and an upgrade changes nothing.</summary>
     private static async Task UpdateAndGoBackAsync(MixedCluster cluster, string level)
     {
@@ -132,8 +148,19 @@ public sealed class RollingUpdateTests
         await cluster.RunAsync("transfer", "3");
         await cluster.RestartAsync(2, isReleased: false);
         await cluster.RunAsync("transfer", "1");
-        Assert.Contains($"feature level {level}", await cluster.RunAsync("upgrade"), StringComparison.Ordinal);
+        string answer = await cluster.RunAsync("upgrade");
+        Assert.Contains($"feature level {level}", answer, StringComparison.Ordinal);
+        Assert.Equal(level != Newest, answer.Contains("update it", StringComparison.Ordinal));
+        if (level == Newest) return;
         await RealCluster.UntilAsync(() => Task.FromResult(cluster.Nodes.HasLogged(1, "node 3 runs a program") || cluster.Nodes.HasLogged(2, "node 3 runs a program")));
+    }
+
+    /// <summary>For a release of today's feature level: an upgrade with all nodes updated leaves the way back open.</summary>
+    private static async Task UpgradeAndGoBackAsync(MixedCluster cluster)
+    {
+        await cluster.RestartAsync(3, isReleased: false);
+        Assert.Contains($"feature level {Newest}", await cluster.RunAsync("upgrade"), StringComparison.Ordinal);
+        await cluster.RestartAsync(3, isReleased: true);
     }
 
     /// <summary>Updates node 3 again and upgrades. The release then refuses that node's directory, and leaves it as it is.</summary>
