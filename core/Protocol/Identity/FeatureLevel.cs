@@ -10,7 +10,7 @@ namespace DEngine.Protocol.Identity;
 /// <param name="Minor">Second number of the version.</param>
 public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable<FeatureLevel>
 {
-    /// <summary>Of this program: it reads everything up to this level. Raise it with the version when a format gets something new.</summary>
+    /// <summary>Of this program: it reads everything up to this level. Only a version that adds to a format raises it.</summary>
     public static FeatureLevel Newest => Third;
 
     /// <summary>The first that was published: every program knows it.</summary>
