@@ -4,8 +4,8 @@ using DEngine.Core.Snapshots;
 namespace DEngine.Core.EventLoop;
 
 /// <summary>
-/// The body of the snapshots' thread: does what the node asks, one step at a time, and reports what has come of it. It rests for as long as it works, and twice
-/// as long while it saves: a snapshot can wait, and other threads need processor and disk. It does not rest once the log is outgrowing the save.
+/// The body of the snapshots' thread: does what the node asks, one step at a time, and reports what has come of it. While the node applies entries it rests
+/// for as long as it works, because the writers need processor and disk. A save can always wait, and rests twice as long, until the log is outgrowing it.
 /// </summary>
 internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
 {
@@ -15,7 +15,12 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
     /// <summary>However long a step has taken.</summary>
     private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>A node that has applied nothing for so long has no writers to rest for.</summary>
+    private static readonly TimeSpan IdleTime = TimeSpan.FromMilliseconds(250);
+
     private TimeSpan _owed;
+    private long _appliedIndex;
+    private TimeSpan _idleAt;
 
     /// <summary>Returns after the step that a stop finds it at: a snapshot that is not whole is not needed.</summary>
     /// <exception cref="IOException">The device failed.</exception>
@@ -25,7 +30,7 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
         while (TakeSubmitted(timeToWait))
         {
             TimeSpan began = host.Now;
-            int rest = work.IsHurried ? 0 : work.IsSaving ? 2 : 1;
+            int rest = work.IsHurried ? 0 : work.IsSaving ? 2 : HasWriters(began) ? 1 : 0;
             if (work.Step() is { } result) host.OnResult(result);
             Rest((host.Now - began) * rest);
             if (work.NextScrubAt <= host.Now) Scrub();
@@ -34,6 +39,12 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
 
     /// <summary>Until there is something to do without a request.</summary>
     private TimeSpan TimeToWait() => work.HasWork ? TimeSpan.Zero : work.NextScrubAt is { } next ? next - host.Now : TimeSpan.MaxValue;
+
+    private bool HasWriters(TimeSpan now)
+    {
+        if (host.AppliedIndex is var applied && applied != _appliedIndex) (_appliedIndex, _idleAt) = (applied, now + IdleTime);
+        return now < _idleAt;
+    }
 
     private void Scrub()
     {
@@ -64,6 +75,9 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
 internal interface ISnapshotLoopHost
 {
     TimeSpan Now { get; }
+
+    /// <summary>The node's, as of a recent pass.</summary>
+    long AppliedIndex { get; }
 
     /// <inheritdoc cref="ILogLoopHost.Take"/>
     List<SnapshotRequest> Take(Func<TimeSpan> timeToWait, out bool isStopping);

@@ -9,9 +9,18 @@ namespace DEngine.Core.Snapshots;
 /// </summary>
 internal abstract class StateOffer(LogPosition last) : StoreJob
 {
+    private volatile int _steps;
+
     public override bool IsLong => true;
 
     public LogPosition Last => last;
+
+    /// <summary>Counts the steps that have given no bytes yet, of the first pass and of reads. Any thread.</summary>
+    public int Steps
+    {
+        get => _steps;
+        protected set => _steps = value;
+    }
 
     /// <summary>None: the first pass is under way, or has failed.</summary>
     public SnapshotId Id { get; protected set; }

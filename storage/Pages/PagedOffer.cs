@@ -20,7 +20,7 @@ namespace DEngine.Storage.Pages;
 /// <param name="name">Of the scratch file.</param>
 internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, PublishedRoot root, IDisposable pin, string name) : StateOffer(capture.Last)
 {
-    /// <summary>A peer's place keeps so many times the bytes of one read, more than a sender repeats after a loss. Going further back begins at the front.</summary>
+    /// <summary>A peer's place keeps so many times the bytes of its longest read, more than a sender repeats after a loss. Going further back begins at the front.</summary>
     private const int ReadsKept = 6;
 
     private readonly List<Part> _parts = [];
@@ -31,15 +31,17 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Publi
     private PublishedRoot? _root = root;
     private Pass? _first;
     private long _scratchBytes;
+    private int _longestRead;
 
     public override bool Step()
     {
         if (_root is null) return false;
+        Steps++;
         try
         {
             if (_capture is { } rest) return KeepParts(rest);
             Pass first = _first ??= new Pass(Chunks(_root));
-            if (first.TryReach(first.End + files.Options.PortionBytes, keptFrom: long.MaxValue)) return true;
+            if (first.Advance(first.Bytes.End + files.Options.PortionBytes, keptBytes: 0)) return true;
         }
         catch (Exception failure) when (failure is DiskFullException or StorageDamagedException or CaptureFailedException)
         {
@@ -53,12 +55,20 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Publi
     public override int Read(NodeId peer, long offset, Span<byte> bytes)
     {
         if (_root is null) return 0;
-        if (!_passes.TryGetValue(peer, out Pass? pass) || offset < pass.Start) _passes[peer] = pass = new Pass(Chunks(_root));
-        long keptFrom = offset - ((long)ReadsKept * bytes.Length), portionEnd = pass.End + files.Options.PortionBytes;
+        if (!_passes.TryGetValue(peer, out Pass? pass) || offset < pass.Bytes.Start) _passes[peer] = pass = new Pass(Chunks(_root));
+        _longestRead = Math.Max(_longestRead, bytes.Length);
+        long end = offset + bytes.Length, portionEnd = pass.Bytes.End + files.Options.PortionBytes;
         try
         {
-            if (!pass.TryReach(offset > portionEnd ? portionEnd : offset + bytes.Length, keptFrom)) return 0;
-            return offset > portionEnd ? ISnapshotStorage.ReadGoesOn : pass.CopyTo(offset, bytes);
+            if (!pass.Advance(offset > portionEnd ? portionEnd : end, (long)ReadsKept * _longestRead)) return 0;
+            if (pass.Bytes.End < end)
+            {
+                Steps++;
+                return ISnapshotStorage.ReadGoesOn;
+            }
+
+            pass.Bytes.CopyTo(offset, bytes);
+            return bytes.Length;
         }
         catch (StorageDamagedException)
         {
@@ -98,7 +108,8 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Publi
         return true;
     }
 
-    private IEnumerable<byte[]> Chunks(PublishedRoot state)
+    /// <summary>Each chunk is valid until the next one is asked for. An empty one stands for a step's reads of values.</summary>
+    private IEnumerable<ReadOnlyMemory<byte>> Chunks(PublishedRoot state)
     {
         var encoder = new SnapshotEncoder(Last, _level);
         ArrayBufferWriter<byte> output = new(), piece = new();
@@ -113,11 +124,11 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Publi
                 continue;
             }
 
-            using var store = new StoreCapture(state, files.Options.PieceBytes);
-            for (piece.ResetWrittenCount(); store.WriteNext(piece); piece.ResetWrittenCount())
+            using var store = new StoreCapture(state, files.Options.PieceBytes) { ReadAhead = new PageReadAhead(files, (PageVolume)state.Values, Readers) };
+            while (store.WriteNext(piece))
             {
-                encoder.Write(output, SnapshotSection.State, piece.WrittenSpan);
-                yield return Take(output);
+                if (!store.IsPaused) encoder.Write(output, SnapshotSection.State, Take(piece).Span);
+                yield return store.IsPaused ? default : Take(output);
             }
         }
 
@@ -126,51 +137,36 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Publi
         yield return Take(output);
     }
 
-    private static byte[] Take(ArrayBufferWriter<byte> output)
+    private static ReadOnlyMemory<byte> Take(ArrayBufferWriter<byte> output)
     {
-        byte[] chunk = output.WrittenSpan.ToArray();
+        ReadOnlyMemory<byte> written = output.WrittenMemory;
         output.ResetWrittenCount();
-        return chunk;
+        return written;
     }
 
     private byte[] ReadBack(Part part) => ScratchFile.TryRead(files.Disk, name, part.Offset, part.Length, part.Checksum) ?? throw new StorageDamagedException($"{name} is damaged");
 
     private readonly record struct Part(SnapshotSection Section, long Offset, int Length, uint Checksum);
 
-    /// <summary>One way through the bytes, and those from <see cref="Start"/> to <see cref="End"/>.</summary>
-    private sealed class Pass(IEnumerable<byte[]> chunks)
+    /// <summary>One way through the bytes.</summary>
+    private sealed class Pass(IEnumerable<ReadOnlyMemory<byte>> chunks)
     {
-        private readonly IEnumerator<byte[]> _chunks = chunks.GetEnumerator();
-        private readonly Queue<byte[]> _kept = new();
+        private readonly IEnumerator<ReadOnlyMemory<byte>> _chunks = chunks.GetEnumerator();
 
-        public long Start { get; private set; }
+        public ByteRing Bytes { get; } = new();
 
-        public long End { get; private set; }
-
-        /// <returns>False: the bytes end before that.</returns>
-        public bool TryReach(long end, long keptFrom)
+        /// <summary>Goes on to an offset, or until it has done a step's reads of values.</summary>
+        /// <returns>False: the bytes end before that offset.</returns>
+        public bool Advance(long end, long keptBytes)
         {
-            while (End < end && _chunks.MoveNext())
+            while (Bytes.End < end)
             {
-                _kept.Enqueue(_chunks.Current);
-                End += _chunks.Current.Length;
-                while (_kept.TryPeek(out byte[]? oldest) && Start + oldest.Length <= keptFrom) Start += _kept.Dequeue().Length;
+                if (!_chunks.MoveNext()) return false;
+                if (_chunks.Current.IsEmpty) break;
+                Bytes.Append(_chunks.Current.Span, keptBytes);
             }
 
-            return End >= end;
-        }
-
-        public int CopyTo(long offset, Span<byte> bytes)
-        {
-            long at = Start;
-            foreach (byte[] chunk in _kept)
-            {
-                (long from, long to) = (Math.Max(at, offset), Math.Min(at + chunk.Length, offset + bytes.Length));
-                if (from < to) chunk.AsSpan((int)(from - at), (int)(to - from)).CopyTo(bytes[(int)(from - offset)..]);
-                at += chunk.Length;
-            }
-
-            return bytes.Length;
+            return true;
         }
     }
 }

@@ -3,6 +3,8 @@ using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Core.Tests.Nodes.Scripted;
 using DEngine.Core.Tests.Snapshots.Work;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
 using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Snapshots;
@@ -28,12 +30,27 @@ public sealed class SnapshotPaceTests
         Assert.Equal(rests, thread.HasRested);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_transfer_rests_only_while_the_node_applies_entries(bool hasWriters)
+    {
+        using var files = new ScriptedSnapshotStorage();
+        var read = new SnapshotRequest.Read(new NodeId(2), 1, new SnapshotId(new LogPosition(1, 9), 100, 0), 0, 10);
+        var thread = new SlowThread([read]) { AppliedIndex = hasWriters ? 1 : 0 };
+        new SnapshotLoop(new SnapshotWork(files, 2, new ScriptedNode(Usual).Node.BeginRestore), thread).Run();
+        Assert.IsType<SnapshotResult.BytesRead>(thread.Result);
+        Assert.Equal(hasWriters, thread.HasRested);
+    }
+
     /// <summary>Each step takes a second.</summary>
     private sealed class SlowThread(List<SnapshotRequest> requests) : ISnapshotLoopHost
     {
         private int _seconds;
 
         public TimeSpan Now => TimeSpan.FromSeconds(_seconds++);
+
+        public long AppliedIndex { get; init; }
 
         public SnapshotResult? Result { get; private set; }
 

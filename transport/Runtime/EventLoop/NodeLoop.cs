@@ -71,7 +71,10 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         ISnapshotStorage snapshots = ports.Snapshots;
         _snapshots = new SnapshotWorker(
             now => new SnapshotWork(snapshots, options.SnapshotsRetained, () => _node!.BeginRestore(), options.Scrub, now),
-            $"dengine-snapshots-{start.Id.Value}", result => _body!.PostSnapshot(result), Fail, ports.OnScrubbed);
+            $"dengine-snapshots-{start.Id.Value}", result => _body!.PostSnapshot(result), Fail, ports.OnScrubbed)
+        {
+            ReadAppliedIndex = () => Counters[NodeNumber.AppliedIndex],
+        };
         var replies = new ReplyTable();
         _stalls = new StallWatcher(start.Options.Raft.ElectionTimeoutMin / 2, GC.GetTotalPauseDuration, stall => OnStall?.Invoke(stall));
         var node = new NodePorts(ports.Network, _disk, _snapshots, replies, ports.Observer, new PublishedPermit())

@@ -13,12 +13,15 @@ internal sealed class FetchWorker
 {
     private readonly Submissions<ValueFetch, RealThreads> _submissions = new();
     private readonly Thread _thread;
+    private readonly ParallelReaders _readers;
+    private volatile bool _isStopping;
 
     /// <param name="name">Of the thread, which starts at once.</param>
     /// <param name="onResult">On the worker's thread.</param>
     /// <param name="onFailed">The same; the thread ends then.</param>
     public FetchWorker(string name, Action<SnapshotResult> onResult, Action<Exception> onFailed)
     {
+        _readers = new ParallelReaders(name);
         _thread = NodeThread.Create(name, () => Run(onResult, onFailed));
         _thread.Start();
     }
@@ -27,6 +30,7 @@ internal sealed class FetchWorker
 
     public void Stop()
     {
+        _isStopping = true;
         _submissions.Stop();
         if (Thread.CurrentThread != _thread) _thread.Join();
     }
@@ -39,7 +43,13 @@ internal sealed class FetchWorker
             {
                 foreach (ValueFetch fetch in taken)
                 {
-                    _ = fetch.Step();
+                    fetch.Readers = _readers;
+                    while (fetch.Step())
+                    {
+                        if (_isStopping) return;
+                        onResult(new SnapshotResult.ReadGoesOn());
+                    }
+
                     onResult(new SnapshotResult.ForStore(fetch));
                 }
             }

@@ -20,6 +20,7 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
     private readonly long _origin = Stopwatch.GetTimestamp();
     private readonly Submissions<SnapshotRequest, RealThreads> _submissions = new();
     private readonly Thread _thread;
+    private readonly ParallelReaders _readers;
     private FetchWorker? _fetches;
 
     /// <param name="work">Made with the instant of the start. Used by this worker's thread alone until it has stopped.</param>
@@ -35,15 +36,22 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
         _onResult = onResult;
         _onFailed = onFailed;
         _thread = NodeThread.Create(name, Run);
+        _readers = new ParallelReaders($"{name}-pages");
     }
 
     public TimeSpan Now => Stopwatch.GetElapsedTime(_origin);
+
+    /// <summary>Gives the node's applied index, on the worker's thread.</summary>
+    public Func<long>? ReadAppliedIndex { get; init; }
+
+    long ISnapshotLoopHost.AppliedIndex => ReadAppliedIndex?.Invoke() ?? 0;
 
     public void Start() => _thread.Start();
 
     /// <inheritdoc/>
     public void Submit(SnapshotRequest request)
     {
+        if (request is SnapshotRequest.ForStore { Job: var job }) job.Readers = _readers;
         if (request is SnapshotRequest.ForStore { Job: ValueFetch fetch }) (_fetches ??= new FetchWorker($"{_thread.Name}-reads", _onResult, _onFailed)).Submit(fetch);
         else _submissions.Submit(request);
     }

@@ -37,12 +37,19 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
     private IEnumerator<Item>? _items;
     private ulong _written;
     private bool _isMarkDue;
+    private int _bytesInPiece;
 
     /// <summary>Begins each piece of feature level 0.2: as the length of a key it would be -2.</summary>
     public static ReadOnlySpan<byte> Mark => [0xFE, 0xFF, 0xFF, 0xFF];
 
     /// <summary>A piece of its own, in place of what is in pages.</summary>
     public static ReadOnlySpan<byte> PagesMark => [0xFD, 0xFF, 0xFF, 0xFF];
+
+    /// <summary>Null: each value is read when it is written.</summary>
+    public IReadAhead? ReadAhead { get; init; }
+
+    /// <summary>The last <see cref="WriteNext"/> has done a step of <see cref="ReadAhead"/> and has not ended its piece. The next call needs the same output.</summary>
+    public bool IsPaused { get; private set; }
 
     /// <summary>Writes a version as an item, behind its kind.</summary>
     public static void WriteVersion(FieldWriter fields, StoreItem kind, KeyValueRecord whole)
@@ -62,9 +69,16 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
         }
 
         _items ??= Items().GetEnumerator();
-        int bytes = 0;
+        int bytes = IsPaused ? _bytesInPiece : 0;
+        IsPaused = false;
         while (bytes < pieceBytes && _items.MoveNext())
         {
+            if (_items.Current.IsPause)
+            {
+                (IsPaused, _bytesInPiece) = (true, bytes);
+                return true;
+            }
+
             // The header precedes it, so the piece is not empty.
             _isMarkDue = _items.Current.Kind == StoreItem.Pages;
             if (_isMarkDue) break;
@@ -81,7 +95,7 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
     private IEnumerable<Item> Items()
     {
         if (root.Header.HasHistory) yield return new Item(StoreItem.Header);
-        foreach (Item version in isCheckpoint ? [new Item(StoreItem.Pages)] : Versions()) yield return version;
+        foreach (Item version in isCheckpoint ? [new Item(StoreItem.Pages)] : ReadAhead is { } ahead ? VersionsWithValues(ahead) : Versions()) yield return version;
         foreach (LeaseRecord lease in root.Leases)
         {
             yield return new Item(StoreItem.Lease, Lease: lease);
@@ -107,9 +121,22 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
         }
     }
 
+    private IEnumerable<Item> VersionsWithValues(IReadAhead ahead)
+    {
+        using IEnumerator<Item> versions = Versions().GetEnumerator();
+        List<StoreItem> kinds = [];
+        do
+        {
+            for (kinds.Clear(); !ahead.IsFull && versions.MoveNext(); kinds.Add(versions.Current.Kind)) ahead.Add(versions.Current.Record!);
+            while (ahead.ReadNext()) yield return new Item(default, IsPause: true);
+            foreach (StoreItem kind in kinds) yield return new Item(kind, ahead.Take());
+        }
+        while (kinds.Count > 0);
+    }
+
     private KeyValueRecord Load(KeyValueRecord record)
     {
-        KeyValueRecord whole = record.IsTombstone ? record : root.Values.LoadOnce(record);
+        KeyValueRecord whole = record.IsTombstone || ReadAhead is not null ? record : root.Values.LoadOnce(record);
         _written += whole.Digest();
         return whole;
     }
@@ -145,5 +172,5 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
         return whole.KeyLength + whole.ValueLength;
     }
 
-    private readonly record struct Item(StoreItem Kind, KeyValueRecord? Record = null, LeaseRecord? Lease = null, byte[]? Key = null);
+    private readonly record struct Item(StoreItem Kind, KeyValueRecord? Record = null, LeaseRecord? Lease = null, byte[]? Key = null, bool IsPause = false);
 }

@@ -1,0 +1,119 @@
+using System.Buffers;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.KeyValue;
+
+namespace DEngine.Storage.Pages;
+
+/// <summary>
+/// Reads the values of a window of versions in the order in which they lie on disk, and fills no cache. Values that lie close together take one read, and the
+/// reads go side by side. The snapshots' thread.
+/// </summary>
+/// <param name="files">Of the directory.</param>
+/// <param name="volume">Has the versions, and keeps their pages while this is used.</param>
+/// <param name="readers">Decide how many reads make a step.</param>
+internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers readers) : IReadAhead
+{
+    private const int WindowBytesMax = 1 << 20, WindowVersionsMax = 4096;
+
+    /// <summary>With portions of 4 MiB, one read takes up to 256 KiB, and bridges gaps of up to 16 KiB: those cost less than another read.</summary>
+    private const int ReadsPerPortion = 16, GapsPerPortion = 256;
+
+    private readonly List<KeyValueRecord> _window = [];
+
+    /// <summary>The versions of the window whose values are on disk only.</summary>
+    private readonly List<(long Address, int Position)> _cold = [];
+    private readonly List<Run> _runs = [];
+    private long _bytes;
+    private int _nextRun;
+    private int _taken;
+
+    public bool IsFull => _bytes >= Math.Min(WindowBytesMax, files.Options.PortionBytes) || _window.Count >= WindowVersionsMax;
+
+    public void Add(KeyValueRecord record)
+    {
+        KeyValueRecord? whole = record.IsTombstone ? record : record.TryCopy() ?? volume.FindCached(record)?.TryCopy();
+        if (whole is null) _cold.Add((record.Address, _window.Count));
+        _window.Add(whole ?? record);
+        _bytes += Page.BytesOf(record);
+    }
+
+    public bool ReadNext()
+    {
+        if (_runs.Count == 0) PlanRuns();
+        if (_nextRun == _runs.Count) return false;
+        _nextRun = readers.Read(_nextRun, _runs.Count, number => Read(_runs[number]));
+        return true;
+    }
+
+    public KeyValueRecord Take()
+    {
+        KeyValueRecord whole = _window[_taken++];
+        if (_taken < _window.Count) return whole;
+        _window.Clear();
+        _cold.Clear();
+        _runs.Clear();
+        (_bytes, _nextRun, _taken) = (0, 0, 0);
+        return whole;
+    }
+
+    private void PlanRuns()
+    {
+        _cold.Sort();
+        IReadOnlyList<Page> pages = volume.Pages;
+        (int readBytesMax, int gapBytesMax) = (files.Options.PortionBytes / ReadsPerPortion, files.Options.PortionBytes / GapsPerPortion);
+        for (int at = 0, pageAt = 0; at < _cold.Count; at++)
+        {
+            long address = _cold[at].Address;
+            while (pageAt + 1 < pages.Count && pages[pageAt + 1].FirstAddress <= address) pageAt++;
+            if (pageAt == pages.Count || pages[pageAt].SlotOf(address) is not (>= 0 and var slot))
+            {
+                // The version has died since the state was pinned, and only a retired page has it.
+                _runs.Add(new Run(at, 1, Page: null, 0, 0));
+                continue;
+            }
+
+            Page page = pages[pageAt];
+            (int start, int end) = (page.OffsetOf(slot), page.OffsetOf(slot + 1));
+            if (_runs is [.., var last] && last.Page == page && start - last.End <= gapBytesMax && end - last.Start <= readBytesMax)
+                _runs[^1] = last with { Count = last.Count + 1, End = end };
+            else
+                _runs.Add(new Run(at, 1, page, start, end));
+        }
+    }
+
+    /// <summary>Any thread. A value that is not what its digest says is left to the volume, which repairs it or reports the damage.</summary>
+    private void Read(Run run)
+    {
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(run.Count > 1 ? run.End - run.Start : 0);
+        bool isRead = run.Count > 1 && TryRead(run, buffer);
+        for (int at = run.First; at < run.First + run.Count; at++)
+        {
+            KeyValueRecord record = _window[_cold[at].Position];
+            _window[_cold[at].Position] = (isRead ? CutOut(record, run, buffer) : null) ?? volume.LoadOnce(record);
+        }
+
+        ArrayPool<byte>.Shared.Return(buffer);
+    }
+
+    private bool TryRead(Run run, byte[] buffer)
+    {
+        try
+        {
+            return files.Reads.Read(run.Page!.Number, run.Start, buffer.AsSpan(0, run.End - run.Start)) == run.End - run.Start;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    private static KeyValueRecord? CutOut(KeyValueRecord record, Run run, byte[] buffer)
+    {
+        int offset = run.Page!.OffsetOf(run.Page.SlotOf(record.Address)) + PageWriter.ChecksumBytes;
+        ReadOnlySpan<byte> value = buffer.AsSpan(offset - run.Start, record.ValueLength);
+        return record.Facts.Digest(record.KeyBytes, value) == record.Digest() ? record.CopyWith([.. record.KeyBytes, .. value]) : null;
+    }
+
+    /// <summary>One read: so many of the cold versions from the first on, and where their values are in a page's file.</summary>
+    private readonly record struct Run(int First, int Count, Page? Page, int Start, int End);
+}

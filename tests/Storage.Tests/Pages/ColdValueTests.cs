@@ -1,0 +1,159 @@
+using System.Buffers;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Pages;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Pages;
+
+/// <summary>A store without a cache, whose keys were written in another order than their own. A read may take long, so a step does only a few.</summary>
+public sealed class ColdValueTests : IDisposable, IPageReads
+{
+    private const int Keys = 3000, ReadsPerStepMax = 8;
+
+    private static readonly NodeId Peer = new(2);
+
+    private readonly SimulatedDisk _disk = new();
+    private readonly KeyValueStore _memory = new();
+    private PagedStore _paged = null!;
+    private long _index = 1;
+    private int _reads;
+
+    public void Dispose() => _disk.Dispose();
+
+    [Theory]
+    [InlineData(4 << 20, Keys / 20)]
+    [InlineData(64 << 10, Keys)]
+    public void A_transfer_reads_in_short_steps_and_gives_the_bytes_of_a_whole_snapshot(int portionBytes, int readsMax)
+    {
+        Fill(portionBytes);
+        StateOffer offer = _paged.BeginOffer(() => CaptureOf(_paged));
+
+        Assert.InRange(RunSteps(offer.Step), 1, readsMax);
+
+        byte[] expected = WholeSnapshot();
+        Assert.Equal(expected.Length, offer.Id.Bytes);
+        Assert.Equal(expected, Read(offer, 0, expected.Length));
+    }
+
+    [Fact]
+    public void Bytes_that_a_peer_has_lost_are_given_again_and_the_last_ones_cost_no_read()
+    {
+        Fill(64 << 10);
+        StateOffer offer = _paged.BeginOffer(() => CaptureOf(_paged));
+        RunSteps(offer.Step);
+        byte[] expected = WholeSnapshot();
+        Read(offer, 0, 2_000_000);
+
+        _reads = 0;
+        Assert.Equal(expected[1_600_000..2_000_000], Read(offer, 1_600_000, 2_000_000));
+        Assert.Equal(0, _reads);
+        Assert.Equal(expected[500_000..700_000], Read(offer, 500_000, 700_000));
+    }
+
+    [Fact]
+    public void A_damaged_value_among_its_neighbours_is_never_sent()
+    {
+        Fill(4 << 20);
+        using (var file = _disk.Open(PageName.Of(_paged.Volume.Pages[0].Number))) file.Write(5000, new byte[64]);
+        StateOffer offer = _paged.BeginOffer(() => CaptureOf(_paged));
+
+        while (offer.Step()) Assert.True(offer.Id.IsNone);
+
+        Assert.True(offer.Id.IsNone);
+        Assert.NotNull(_paged.Damage);
+    }
+
+    [Theory]
+    [InlineData(true, Keys, Keys)]
+    [InlineData(false, 1, Keys / 10)]
+    public void A_comparison_of_a_range_reads_in_short_steps_and_not_far_beyond_what_it_needs(bool holdsForAll, int readsMin, int readsMax)
+    {
+        Fill(4 << 20);
+        var compare = new StoreCommand.Transact(Txn.If(Txn.Value(KeyRange.Prefix("k")).IsLessThan(holdsForAll ? "z" : "A")));
+        byte[] payload = [.. new byte[SessionEnvelope.HeaderSize], .. compare.Encode().Span];
+        var entry = new Entry(new LogPosition(1, _index + 1), EntryKind.Command, payload, default);
+        PublishedRoot root = _paged.Read(0, static (root, _) => root);
+        var prefetch = new ValuePrefetch(root, [entry]);
+
+        Assert.InRange(RunSteps(() => prefetch.Step(Readers.OneByOne)), readsMin, readsMax);
+
+        _reads = 0;
+        Assert.True(new HeldValues(root.Values).TryGather(entry, () => root.Tree, prefetch.Load));
+        Assert.Equal(0, _reads);
+    }
+
+    int IPageReads.Read(long page, long offset, Span<byte> bytes)
+    {
+        _reads++;
+        return new DiskPageReads(_disk).Read(page, offset, bytes);
+    }
+
+    /// <returns>The reads of all steps.</returns>
+    private int RunSteps(Func<bool> step)
+    {
+        int first = _reads;
+        for (bool goesOn = true; goesOn;)
+        {
+            int before = _reads;
+            goesOn = step();
+            Assert.InRange(_reads - before, 0, ReadsPerStepMax);
+        }
+
+        return _reads - first;
+    }
+
+    private byte[] Read(StateOffer offer, int start, int end)
+    {
+        const int ChunkBytes = 100_000;
+        byte[] bytes = new byte[end - start];
+        for (int at = 0; at < bytes.Length; at += ChunkBytes)
+            RunSteps(() => offer.Read(Peer, start + at, bytes.AsSpan(at, Math.Min(ChunkBytes, bytes.Length - at))) == ISnapshotStorage.ReadGoesOn);
+        return bytes;
+    }
+
+    private SnapshotCapture CaptureOf(IStateMachine store) => new(new LogPosition(1, _index), null, null, store.Capture(), 0, store.StateDigest, TimeSpan.Zero);
+
+    private byte[] WholeSnapshot()
+    {
+        using SnapshotCapture capture = CaptureOf(_memory);
+        var encoder = new SnapshotEncoder(capture.Last, capture.Level);
+        ArrayBufferWriter<byte> output = new(), piece = new();
+        encoder.Begin(output);
+        for (; capture.WriteNext(piece, out SnapshotSection section); piece.ResetWrittenCount()) encoder.Write(output, section, piece.WrittenSpan);
+        encoder.End(output);
+        return output.WrittenSpan.ToArray();
+    }
+
+    private void Fill(int portionBytes)
+    {
+        _paged = new PagedStore(new PageFiles(_disk, this, new PageOptions { PageBytes = 512 << 10, CacheBytes = 0, ReserveBytes = 0, PortionBytes = portionBytes }));
+        for (int i = 0; i < Keys; i++)
+        {
+            Apply(new StoreCommand.Transact(Txn.Do(Txn.Put($"k{i * 1237 % Keys:0000}", $"v{i}".PadRight(1000, '-')))));
+
+            // The older versions are sent in order of key, and the newer ones as history.
+            if (i == Keys * 2 / 3) Apply(new StoreCommand.Compact(_index));
+        }
+
+        using IPageWriting save = _paged.BeginSave(isCheckpoint: true, () => null!, snapshotBytes: 0).Pages!;
+        while (save.Step(isRoomShort: false)) Assert.Null(_paged.Damage);
+    }
+
+    private void Apply(StoreCommand command)
+    {
+        var context = new ApplyContext(++_index, Term: 1, TimeSpan.FromMilliseconds(_index)) { Level = FeatureLevel.Third };
+        foreach (IStateMachine store in (IStateMachine[])[_memory, _paged])
+        {
+            ((IStore)store).Engine.OnSecondLevel(1);
+            store.Apply(context, command.Encode().Span, new ArrayBufferWriter<byte>());
+            store.Publish(_index);
+        }
+    }
+}

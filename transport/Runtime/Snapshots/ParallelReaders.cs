@@ -1,0 +1,116 @@
+using System.Diagnostics;
+using System.Runtime.ExceptionServices;
+using DEngine.Core.Snapshots;
+using DEngine.Runtime.Threads;
+
+namespace DEngine.Runtime.Snapshots;
+
+/// <summary>
+/// Reads side by side, and begins no read after a step's time is over. The calling thread reads too. Helper threads join it only when a read has had to wait
+/// for the device, and they end when they have been idle for a while. One caller at a time.
+/// </summary>
+/// <param name="name">Of the helper threads.</param>
+internal sealed class ParallelReaders(string name) : Readers
+{
+    private const int HelpersMax = 15;
+
+    private static readonly TimeSpan StepTime = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>A read from the system's cache is quicker than this, and not worth waking a thread for.</summary>
+    private static readonly TimeSpan ColdReadTime = TimeSpan.FromMicroseconds(400);
+
+    private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(2);
+
+    private readonly object _gate = new();
+    private Action<int>? _read;
+    private ExceptionDispatchInfo? _failure;
+    private long _beganAt;
+    private int _next;
+    private int _end;
+    private int _helpers;
+    private int _helpersReading;
+    private bool _wantsHelp;
+
+    /// <summary>The caller's last read was a cold one, so the next step begins with helpers.</summary>
+    private bool _isCold;
+
+    public override int Read(int first, int end, Action<int> read)
+    {
+        lock (_gate) (_read, _next, _end, _failure, _beganAt) = (read, first + 1, end, null, Stopwatch.GetTimestamp());
+        for (int? number = first; number is not null; number = TakeNext())
+        {
+            if (_isCold) CallHelpers();
+            long began = Stopwatch.GetTimestamp();
+            Run(read, number.Value);
+            _isCold = Stopwatch.GetElapsedTime(began) > ColdReadTime;
+        }
+
+        lock (_gate)
+        {
+            _wantsHelp = false;
+            while (_helpersReading > 0) Monitor.Wait(_gate);
+            _read = null;
+            _failure?.Throw();
+            return _next;
+        }
+    }
+
+    private int? TakeNext()
+    {
+        lock (_gate) return _next < _end && _failure is null && Stopwatch.GetElapsedTime(_beganAt) < StepTime ? _next++ : null;
+    }
+
+    private void CallHelpers()
+    {
+        lock (_gate)
+        {
+            if (_wantsHelp) return;
+
+            // The first read alone may have used up the step's time.
+            (_wantsHelp, _beganAt) = (true, Stopwatch.GetTimestamp());
+            for (; _helpers < Math.Min(HelpersMax, _end - _next); _helpers++) NodeThread.Create(name, Help).Start();
+            Monitor.PulseAll(_gate);
+        }
+    }
+
+    private void Help()
+    {
+        while (WaitForRead() is var (read, number))
+        {
+            Run(read, number);
+            lock (_gate)
+            {
+                if (--_helpersReading == 0 && !_wantsHelp) Monitor.PulseAll(_gate);
+            }
+        }
+    }
+
+    /// <returns>Null: the helper is to end.</returns>
+    private (Action<int> Read, int Number)? WaitForRead()
+    {
+        lock (_gate)
+        {
+            do
+            {
+                if (!_wantsHelp || TakeNext() is not { } number) continue;
+                _helpersReading++;
+                return (_read!, number);
+            }
+            while (Monitor.Wait(_gate, IdleTime));
+            _helpers--;
+            return null;
+        }
+    }
+
+    private void Run(Action<int> read, int number)
+    {
+        try
+        {
+            read(number);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            lock (_gate) _failure ??= ExceptionDispatchInfo.Capture(error);
+        }
+    }
+}
