@@ -114,7 +114,7 @@ public sealed partial class RaftNode
     private void GiveUpMendingIfHopeless(PeerProgress peer)
     {
         TimeSpan patience = (_options.ElectionTimeoutMax * OfferSilenceTimeouts) + TimeSpan.FromSeconds(StateBytes / StateBytesPerSecondMin);
-        if (!IsStateDamaged && MayPause(peer.Id) && !peer.Owed.HasStalled(peer.Transfer?.Confirmed ?? 0, patience, _now)) return;
+        if (!IsStateDamaged && MayPause(peer.Id) && !peer.Owed.HasStalled(peer.TransferProgress, patience, _now)) return;
         peer.Owed.End();
         peer.GiveUpTransfer();
     }
@@ -262,7 +262,13 @@ public sealed partial class RaftNode
         Invariant.Holds(!Snapshot.IsNone || peer.Owed.Index > 0, "what was dropped is in a snapshot (K2)", peer.Next, Log.FirstIndex);
         bool goesOn = peer.Transfer is { } current && current.Snapshot.Last.Index >= StateNeededBy(peer) && (current.Offer is null || current.Offer == Offers.Current);
         if (!goesOn) BeginTransfer(peer);
-        if (peer.Transfer is not { Offer: null }) Offers.OnNeeded(StateNeededBy(peer), _now - peer.HeardAt < _options.ElectionTimeoutMax, _now);
+        if (peer.Transfer is not { Offer: null })
+        {
+            bool isAnswering = _now - peer.HeardAt < _options.ElectionTimeoutMax;
+            Offers.OnNeeded(StateNeededBy(peer), isAnswering, _now);
+            if (isAnswering) peer.OnOfferSteps(Offers.Steps);
+        }
+
         if (peer.Transfer is not { } transfer) return;
         while (_sender.TryBeginRead(transfer, _now, out long offset, out int length))
             Effects.Snapshots.Add(new SnapshotRequest.Read(peer.Id, Term, transfer.Snapshot, offset, length, transfer.InMemory) { Offer = transfer.Offer });

@@ -45,15 +45,15 @@ public sealed partial class RaftNode
     private CommitStall.Progress MeasureProgress()
     {
         long reached = _progress.MatchedByQuorum(Membership, own: Counts ? DurableIndex : 0);
-        (long entries, long snapshotBytes) = (reached + CommitIndex, 0);
+        (long entries, long transfers) = (reached + CommitIndex, 0);
         foreach (PeerProgress peer in Peers)
         {
             if (!Membership.IsVoter(peer.Id)) continue;
             entries += Math.Min(peer.CountedMatch, reached);
-            snapshotBytes += peer.Transfer?.Confirmed ?? 0;
+            transfers += peer.TransferProgress;
         }
 
-        return new CommitStall.Progress(entries, snapshotBytes);
+        return new CommitStall.Progress(entries, transfers);
     }
 
     private NodeId[] VotersBehind() =>

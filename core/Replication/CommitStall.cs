@@ -43,7 +43,7 @@ internal sealed class CommitStall(RaftOptions options)
     /// <returns>Whether the leader gives up.</returns>
     public bool OnHeartbeat(Progress progress, int entryBytes, bool hasSuccessors, TimeSpan now)
     {
-        bool hasMoved = progress.Entries > _seen.Entries || progress.SnapshotBytes > _seen.SnapshotBytes;
+        bool hasMoved = progress.Entries > _seen.Entries || progress.Transfers > _seen.Transfers;
         _seen = progress;
         Waited = hasMoved ? TimeSpan.Zero : Waited + options.HeartbeatInterval;
         _waitedWithSuccessors = hasMoved || !hasSuccessors ? TimeSpan.Zero : _waitedWithSuccessors + options.HeartbeatInterval;
@@ -58,6 +58,6 @@ internal sealed class CommitStall(RaftOptions options)
 
     /// <summary>Two sums that rise while the next commit comes closer.</summary>
     /// <param name="Entries">Of what the voters hold, each up to what a quorum holds.</param>
-    /// <param name="SnapshotBytes">Of what they have taken in of snapshots.</param>
-    public readonly record struct Progress(long Entries, long SnapshotBytes);
+    /// <param name="Transfers">Of their <see cref="PeerProgress.TransferProgress"/>.</param>
+    public readonly record struct Progress(long Entries, long Transfers);
 }

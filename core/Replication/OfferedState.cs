@@ -11,6 +11,7 @@ internal sealed class OfferedState(Func<List<SnapshotRequest>> requests)
 {
     private bool _isMeasured;
     private bool _isInUse;
+    private bool _hasFailed;
     private TimeSpan _heardAt;
 
     public StateOffer? Current { get; private set; }
@@ -20,6 +21,9 @@ internal sealed class OfferedState(Func<List<SnapshotRequest>> requests)
 
     /// <summary>A peer that answers needs a state that reaches this index, and there is none; 0: no peer does. Of the last pass.</summary>
     public long WantedIndex { get; private set; }
+
+    /// <summary>See <see cref="StateOffer.Steps"/>. After a first pass that has failed the next one does not count, or failing again and again would be progress.</summary>
+    public long Steps => _hasFailed ? 0 : Current?.Steps ?? 0;
 
     public void BeginPass() => (_isInUse, WantedIndex) = (false, 0);
 
@@ -52,7 +56,7 @@ internal sealed class OfferedState(Func<List<SnapshotRequest>> requests)
     public void OnMeasured(StateOffer offer)
     {
         if (offer != Current) return;
-        _isMeasured = true;
+        (_isMeasured, _hasFailed) = (true, offer.Id.IsNone);
         if (offer.Id.IsNone) Close();
     }
 

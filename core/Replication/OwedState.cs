@@ -6,7 +6,7 @@ namespace DEngine.Core.Replication;
 /// </summary>
 internal sealed class OwedState
 {
-    private long _confirmed;
+    private long _progress;
     private TimeSpan _progressAt;
     private TimeSpan _nextAt;
 
@@ -15,17 +15,17 @@ internal sealed class OwedState
 
     public void Begin(long commitIndex, TimeSpan now)
     {
-        if (Index == 0 && now >= _nextAt) (Index, _confirmed, _progressAt) = (commitIndex, 0, now);
+        if (Index == 0 && now >= _nextAt) (Index, _progress, _progressAt) = (commitIndex, 0, now);
     }
 
     public void End() => Index = 0;
 
-    /// <param name="confirmed">Bytes that the peer has.</param>
-    /// <param name="patience">Enough for the first pass, or for the peer to build the state.</param>
+    /// <param name="progress">See <see cref="PeerProgress.TransferProgress"/>.</param>
+    /// <param name="patience">Enough for a peer of release 0.3.0 to build the state, which reports nothing meanwhile.</param>
     /// <param name="now">The instant of the pass.</param>
-    public bool HasStalled(long confirmed, TimeSpan patience, TimeSpan now)
+    public bool HasStalled(long progress, TimeSpan patience, TimeSpan now)
     {
-        if (confirmed > _confirmed) (_confirmed, _progressAt) = (confirmed, now);
+        if (progress > _progress) (_progress, _progressAt) = (progress, now);
         if (now - _progressAt <= patience) return false;
         _nextAt = now + patience;
         return true;

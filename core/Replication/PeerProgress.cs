@@ -30,6 +30,8 @@ public enum ReplicationState : byte
 public sealed class PeerProgress(NodeId id, RaftOptions options)
 {
     private long _probedNext;
+    private long _offerSteps;
+    private long _transferSteps;
 
     public NodeId Id { get; } = id;
 
@@ -118,6 +120,12 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
 
     internal OwedState Owed { get; } = new();
 
+    /// <summary>
+    /// Rises while a state gets closer to the peer: while the leader reads it, while the peer confirms its bytes, and while the peer builds it. Whatever waits
+    /// for a transfer is patient for as long as this rises.
+    /// </summary>
+    internal long TransferProgress => _transferSteps + (Transfer is { } transfer ? transfer.Confirmed + transfer.RestoreSteps : 0);
+
     /// <summary>The block of the backlog that was last read for the peer.</summary>
     internal RaftLog? Block { get; set; }
 
@@ -163,6 +171,13 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         if (State != ReplicationState.Snapshot) return;
         Next = next;
         GiveUpTransfer();
+    }
+
+    /// <summary>The peer waits for a state on which the leader has done so many steps.</summary>
+    internal void OnOfferSteps(long steps)
+    {
+        if (steps > _offerSteps) _transferSteps++;
+        _offerSteps = steps;
     }
 
     internal void GiveUpTransfer()

@@ -9,6 +9,11 @@ namespace DEngine.Core.Replication;
 /// </summary>
 internal sealed class SnapshotSender(SnapshotPolicy policy)
 {
+    /// <summary>A transfer begins with this window, and never has less.</summary>
+    private const int WindowBytesMin = 128 << 10;
+
+    private const int ChunksPerWindow = 4;
+
     private TimeSpan _nextBytesAt;
     private TimeSpan _readProgressAt;
 
@@ -39,8 +44,9 @@ internal sealed class SnapshotSender(SnapshotPolicy policy)
         }
         else
         {
+            transfer.Pace.Fade(policy.Patience / 3, now);
             if (!IsWindowOpen(transfer) || now < _nextBytesAt) return false;
-            length = (int)Math.Min(policy.ChunkBytes, transfer.Snapshot.Bytes - offset);
+            length = (int)Math.Min(Math.Min(policy.ChunkBytes, FittingBytes(transfer) / ChunksPerWindow), transfer.Snapshot.Bytes - offset);
             Invariant.Holds(length > 0, "an open window has room for bytes", offset, transfer.Snapshot);
             transfer.OnSent(length);
             Throttle(length, now);
@@ -74,5 +80,11 @@ internal sealed class SnapshotSender(SnapshotPolicy policy)
     }
 
     private bool IsWindowOpen(SnapshotTransfer transfer) =>
-        !transfer.IsAsking && transfer.Next < transfer.Snapshot.Bytes && transfer.Next - transfer.Confirmed < policy.WindowBytes;
+        !transfer.IsAsking && transfer.Next < transfer.Snapshot.Bytes && transfer.Next - transfer.Confirmed < Math.Min(policy.WindowBytes, FittingBytes(transfer));
+
+    /// <summary>
+    /// About what the link carries in a third of the patience. More would only wait in the link's queues, where heartbeats would wait behind it, and the peer's
+    /// progress would show too seldom.
+    /// </summary>
+    private static long FittingBytes(SnapshotTransfer transfer) => WindowBytesMin + transfer.Pace.Bytes;
 }

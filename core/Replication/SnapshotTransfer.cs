@@ -9,15 +9,24 @@ namespace DEngine.Core.Replication;
 /// A snapshot on its way from a leader to one peer. It begins with the question how much of it the peer has already (from this leader, an earlier one, or
 /// before a restart), and asks again whenever nothing has been heard for a while.
 /// </summary>
+/// <remarks>
+/// Silence proves no loss, because a chunk may need any time on a thin link. A question travels behind the chunks that were sent before it. So bytes are sent
+/// again only when the peer reports the same offset twice, and no question was asked at that offset.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotTransfer(SnapshotId snapshot)
 {
     /// <summary>Each question that brings no news doubles the wait for the next, up to so many times the first.</summary>
     private const int WaitGrowthMax = 16;
 
+    private const int OpenQuestionsMax = 64;
+
+    private readonly List<Question> _openQuestions = [];
     private TimeSpan _heardAt;
     private int _waitGrowth = 1;
+    private long _sentEnd;
     private long _repeatedFrom = -1;
+    private bool _hasAskedSinceRepeat;
 
     public SnapshotId Snapshot { get; } = snapshot;
 
@@ -27,13 +36,19 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     /// <summary>What makes its bytes, where no file holds them.</summary>
     internal StateOffer? Offer { get; init; }
 
+    /// <summary>How fast the peer confirms bytes.</summary>
+    internal RecentBytes Pace { get; } = new();
+
+    /// <summary>How often the peer has reported, with all bytes there, that it has built another part of the state from them.</summary>
+    internal long RestoreSteps { get; private set; }
+
     /// <summary>What the peer has said that it has.</summary>
     public long Confirmed { get; private set; }
 
     /// <summary>Where the next bytes to send begin.</summary>
     public long Next { get; private set; }
 
-    /// <summary>Whether the peer is still to say how much it has, and nothing is sent until it does.</summary>
+    /// <summary>Whether the peer is still to say for the first time how much it has. Nothing is sent until it does.</summary>
     public bool IsAsking { get; private set; } = true;
 
     /// <summary>Whether the question is still to be sent.</summary>
@@ -42,8 +57,9 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     public void OnAsked(TimeSpan now)
     {
         Invariant.Holds(IsQuestionDue, "a question is asked once");
-        IsQuestionDue = false;
-        _heardAt = now;
+        (IsQuestionDue, _hasAskedSinceRepeat, _heardAt) = (false, true, now);
+        if (_openQuestions.Count == OpenQuestionsMax) _openQuestions.RemoveAt(0);
+        _openQuestions.Add(new Question(Next, _sentEnd));
     }
 
     public void OnSent(int bytes)
@@ -51,37 +67,83 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
         Invariant.Holds(!IsAsking, "nothing is sent before the peer has said what it has", Snapshot, Next);
         Invariant.Holds(bytes > 0 && Next + bytes <= Snapshot.Bytes, "what is sent is in the snapshot", Next, bytes);
         Next += bytes;
+        _sentEnd = Math.Max(_sentEnd, Next);
     }
 
-    /// <summary>
-    /// The peer has so much of it. Late news of less is no news, unless it was asked for. The same news again, while more is on its way, says that something
-    /// did not arrive: it is sent once more from there, once.
-    /// </summary>
+    /// <summary>The peer has so much of it. A report of less than before is a late one, unless it was asked for: then the peer has lost bytes.</summary>
     public void OnProgress(long nextOffset, TimeSpan now)
     {
-        if (!IsAsking && nextOffset == Confirmed && Next > Confirmed && _repeatedFrom != Confirmed)
-        {
-            Next = _repeatedFrom = Confirmed;
-            return;
-        }
-
-        if (!IsAsking && nextOffset <= Confirmed) return;
-        _heardAt = now;
-        if (nextOffset > Confirmed) _waitGrowth = 1;
-        Confirmed = nextOffset;
-        Next = IsAsking ? nextOffset : Math.Max(Next, nextOffset);
-        IsAsking = false;
+        if (IsAsking || (nextOffset < Confirmed && _openQuestions.Count > 0)) BeginAt(nextOffset, now);
+        else if (nextOffset > Confirmed) Advance(nextOffset, now);
+        else if (nextOffset == Confirmed) OnSameOffset(now);
     }
 
     /// <summary>
-    /// Asks again when nothing new has been heard for a while: something was lost, or the peer has begun a new life. Where answers take longer than that, it
-    /// waits longer: questions would only stand in the way of what they ask for.
+    /// Asks again when nothing new has been heard for a while: something may be lost, or the peer may have begun a new life. Where answers take longer than
+    /// that, it waits longer: questions would only stand in the way of what they ask for.
     /// </summary>
     public void AskIfSilent(TimeSpan now, TimeSpan patience)
     {
         if (IsQuestionDue || now - _heardAt < patience * _waitGrowth) return;
         _waitGrowth = Math.Min(_waitGrowth * 2, WaitGrowthMax);
-        IsAsking = true;
         IsQuestionDue = true;
     }
+
+    private void BeginAt(long offset, TimeSpan now)
+    {
+        if (IsAsking)
+        {
+            // The other questions will get the same answer.
+            _waitGrowth = 1;
+            if (_openQuestions.Count > 0) _openQuestions.RemoveAt(0);
+            for (int at = 0; at < _openQuestions.Count; at++) _openQuestions[at] = new Question(offset, offset);
+        }
+        else
+        {
+            _openQuestions.Clear();
+            (_repeatedFrom, _hasAskedSinceRepeat) = (offset, false);
+        }
+
+        (Confirmed, Next, _sentEnd, _heardAt, IsAsking) = (offset, offset, offset, now, false);
+    }
+
+    private void Advance(long offset, TimeSpan now)
+    {
+        Pace.Add(offset - Confirmed);
+        (Confirmed, Next, _heardAt, _waitGrowth) = (offset, Math.Max(Next, offset), now, 1);
+
+        // Bytes that were sent after these questions have arrived, so their answers have come or are lost.
+        while (_openQuestions is [var oldest, ..] && oldest.SentEnd < offset) _openQuestions.RemoveAt(0);
+    }
+
+    private void OnSameOffset(TimeSpan now)
+    {
+        int answered = _openQuestions.FindIndex(question => question.AskedAt <= Confirmed);
+        if (answered >= 0)
+        {
+            _openQuestions.RemoveAt(answered);
+            if (Next > Confirmed) _waitGrowth = 1;
+        }
+        else if (Next > Confirmed)
+        {
+            _heardAt = now;
+            RepeatLostBytes();
+        }
+        else if (Confirmed == Snapshot.Bytes)
+        {
+            (RestoreSteps, _heardAt) = (RestoreSteps + 1, now);
+        }
+    }
+
+    /// <summary>The peer reports a gap once for each chunk and question behind it. Only a later question can show that the repeated bytes are lost too.</summary>
+    private void RepeatLostBytes()
+    {
+        if (_repeatedFrom != Confirmed) _openQuestions.Clear();
+        else if (!_hasAskedSinceRepeat) return;
+        (Next, _repeatedFrom, _hasAskedSinceRepeat) = (Confirmed, Confirmed, false);
+    }
+
+    /// <param name="AskedAt">The offset that the peer answers at least, if nothing is lost.</param>
+    /// <param name="SentEnd">The end of all bytes that had been sent by then; beyond <paramref name="AskedAt"/> while some are being repeated.</param>
+    private readonly record struct Question(long AskedAt, long SentEnd);
 }

@@ -48,6 +48,8 @@ public sealed class SnapshotWork(
     private SnapshotRestore? _finishing;
     private SnapshotId _lastReceived;
     private long _received;
+    private (SnapshotId Snapshot, int Steps) _furthestRestore;
+    private int _restoreSteps;
     private int _shortJobsInARow;
     private bool _isSavesTurn;
     private bool _isJobsTurn;
@@ -317,9 +319,17 @@ public sealed class SnapshotWork(
             return new SnapshotResult.Stored(store.Snapshot, _receiving == store.Snapshot ? _received : 0) { IsFull = true };
         }
 
-        _finishing = beginRestore();
+        (_finishing, _restoreSteps) = (beginRestore(), 0);
         _finishing.NeedsData = !store.MayLackData;
         return StepFinish(_finishing);
+    }
+
+    /// <summary>Tells the sender that the state is being built. A restore that fails and begins again makes progress only beyond the step at which it failed.</summary>
+    private SnapshotResult.Stored? ReportRestoreStep(SnapshotId snapshot)
+    {
+        if (++_restoreSteps <= _furthestRestore.Steps && snapshot == _furthestRestore.Snapshot) return null;
+        _furthestRestore = (snapshot, _restoreSteps);
+        return new SnapshotResult.Stored(snapshot, snapshot.Bytes);
     }
 
     /// <summary>What else is asked for waits: it may be about the same snapshot.</summary>
@@ -340,7 +350,7 @@ public sealed class SnapshotWork(
         try
         {
             check = storage.FinishReceive(restore);
-            if (check == SnapshotCheck.GoesOn) return null;
+            if (check == SnapshotCheck.GoesOn) return ReportRestoreStep(snapshot);
         }
         catch (DiskFullException)
         {

@@ -46,15 +46,36 @@ public sealed class SnapshotTransferTests
     }
 
     [Theory]
-    [InlineData(50)]
-    [InlineData(100)]
-    [InlineData(200)]
-    public void The_answer_to_a_question_says_where_to_go_on(long answer)
+    [InlineData(50, 50)]
+    [InlineData(100, 100)]
+    [InlineData(200, 300)]
+    public void After_a_question_bytes_are_sent_again_only_if_the_peer_has_not_got_further(long report, long next)
     {
         Send(confirmed: 100, bytes: 200);
         AssertAsksAt(1100);
-        _transfer.OnProgress(answer, Ms(1100));
-        Assert.Equal((answer, answer, false), (_transfer.Confirmed, _transfer.Next, _transfer.IsAsking));
+        _transfer.OnProgress(report, Ms(1100));
+        Assert.Equal((report, next), (_transfer.Confirmed, _transfer.Next));
+    }
+
+    [Fact]
+    public void Repeated_bytes_that_are_lost_too_are_sent_again_after_the_next_question()
+    {
+        Send(confirmed: 100, bytes: 200);
+        Send(confirmed: 100, bytes: 200);
+        AssertAsksAt(1100);
+        _transfer.OnProgress(100, Ms(1100));
+        Assert.Equal(100, _transfer.Next);
+    }
+
+    [Fact]
+    public void A_peer_that_has_all_bytes_makes_progress_by_its_own_reports_and_not_by_answers()
+    {
+        _transfer.OnProgress(1000, Ms(1000));
+        AssertAsksAt(1100);
+        _transfer.OnProgress(1000, Ms(1100));
+        Assert.Equal(0, _transfer.RestoreSteps);
+        _transfer.OnProgress(1000, Ms(1100));
+        Assert.Equal(1, _transfer.RestoreSteps);
     }
 
     [Fact]
@@ -64,13 +85,13 @@ public sealed class SnapshotTransferTests
     }
 
     [Theory]
-    [InlineData(0, 1350)]
-    [InlineData(100, 1250)]
-    public void The_wait_begins_anew_with_an_answer_and_is_short_again_with_progress(long answer, int nextQuestionMs)
+    [InlineData(0)]
+    [InlineData(100)]
+    public void The_wait_is_short_again_after_the_first_answer(long answer)
     {
         AssertAsksAt(1100);
         _transfer.OnProgress(answer, Ms(1150));
-        AssertAsksAt(nextQuestionMs);
+        AssertAsksAt(1250);
     }
 
     [Fact]
@@ -110,7 +131,7 @@ public sealed class SnapshotTransferTests
         _transfer.AskIfSilent(Ms(ms) - OneTick, Patience);
         Assert.False(_transfer.IsQuestionDue);
         _transfer.AskIfSilent(Ms(ms), Patience);
-        Assert.True(_transfer is { IsQuestionDue: true, IsAsking: true });
+        Assert.True(_transfer.IsQuestionDue);
         _transfer.OnAsked(Ms(ms));
     }
 }

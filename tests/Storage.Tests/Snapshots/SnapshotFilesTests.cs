@@ -242,7 +242,7 @@ public sealed class SnapshotFilesTests
         var work = new SnapshotWork(files, 2, state.BeginRestore);
         work.Add(new SnapshotRequest.Store(snapshot, 0, SnapshotBytes.CopyOf(bytes)));
         work.Add(new SnapshotRequest.Store(snapshot, 0, SnapshotBytes.Rent(0)));
-        Assert.Null(work.Step());
+        Assert.Equal(new SnapshotResult.Stored(snapshot, bytes.Length), work.Step());
         work.Add(new SnapshotRequest.Save(state.ApplyThrough(90).Applier.Capture()));
         var kinds = new List<string>();
         while (work.HasWork)
@@ -252,8 +252,8 @@ public sealed class SnapshotFilesTests
             if (result is SnapshotResult.Received received) state.Applier.Restore(received.Restore, snapshot.Last);
         }
 
-        // Save, check, save, check and done; the question is answered behind it.
-        Assert.Equal(["-", "-", "-", "Received", "-", "Stored", "Saved"], kinds);
+        // Save, check (of which the sender hears), save, check and done; the question is answered behind it.
+        Assert.Equal(["-", "Stored", "-", "Received", "-", "Stored", "Saved"], kinds);
         Assert.Equal(digest, state.Digest);
     }
 

@@ -65,7 +65,9 @@ internal sealed class ReceiveModel(TroubledDisk disk, DirectoryModel directory, 
         int pause = offer.Image.EndBeyond(_checked + portionBytes);
         bool isEnd = pause == offer.Image.Ends[^1] && offer.Kind != OfferKind.Unfinished;
         _checked = pause <= sound && pause < refusedAt && !isEnd ? pause : 0;
-        if (IsChecking) return null;
+
+        // A check reports its steps, unless it only repeats those of an earlier check.
+        if (IsChecking) return found is null ? null : new SnapshotResult.Stored(offer.Id, offer.Bytes.Length);
         if (refusedAt <= sound || _wrongAt < offer.Bytes.Length || offer.Kind > OfferKind.Witness)
         {
             Drop();

@@ -1,0 +1,17 @@
+namespace DEngine.Core.Replication;
+
+/// <summary>About how many bytes were counted in the last period. Older bytes fade, so at a steady rate it comes to the rate times the period.</summary>
+internal sealed class RecentBytes
+{
+    private double _bytes;
+    private TimeSpan _fadedAt;
+
+    public long Bytes => (long)_bytes;
+
+    public void Add(long bytes) => _bytes += bytes;
+
+    public void Fade(TimeSpan period, TimeSpan now)
+    {
+        if (now > _fadedAt) (_bytes, _fadedAt) = (_bytes * (period / (period + now - _fadedAt)), now);
+    }
+}
