@@ -7,6 +7,6 @@ internal static class ResetAdvice
         "Keep a copy of the directory. If the other members have a leader, they have the data too: empty the directory ('dengine reset', with the node's "
         + "configuration), see that its cluster.initial_cluster lists the other voters, start it, and say 'dengine replace N', N being its number. "
         + "If they have none, or there is no other member, empty nothing: "
-        + "try to save what can be read with 'dengine snapshot save FILE --data-dir DIRECTORY'. If that is refused too, see "
+        + "save the data with 'dengine snapshot save FILE --data-dir DIRECTORY'. If that is refused, add --salvage, which leaves out what is lost. See "
         + "\"If a node refuses to start\" in docs/recovery.md.";
 }

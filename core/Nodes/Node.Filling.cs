@@ -34,6 +34,39 @@ public sealed partial class Node
     /// <summary>The last entry that can be read behind a gap; 0: there is none.</summary>
     public long ReadableIndex => _pieces.Count > 0 ? _pieces.Max(piece => piece.Last.Index) : 0;
 
+    /// <summary>
+    /// The directory may hold the last copy of what this node cannot use: a checkpoint that was set aside, its pages, and the log that was cut. So the node
+    /// writes no snapshot and deletes no file until a leader can give it something better, or an operator accepts the loss.
+    /// </summary>
+    private bool KeepsAllFiles => _raft.Recovery == RecoveryReason.Damaged && !_mayBeFilled && !_raft.Counts && _raft.Leader.IsNone;
+
+    /// <summary>What <see cref="AcceptLoss"/> would answer now, and what it would cost. Changes nothing.</summary>
+    internal (LossAnswer Answer, LossCost Cost) PreviewLoss(ReadOnlySpan<NodeId> givenUp)
+    {
+        StopFillingIfReplaced(_raft.Effects.Persist);
+        List<Entry> joined = _joined is { } entries && _raft.MayExtend(entries) ? entries : [];
+        LogPosition own = joined is [.., var last] ? last.Position : _raft.Log.Last;
+        LossAnswer answer = _raft.PreviewLoss(own, givenUp);
+        bool emptiesStore = answer.Outcome == LossOutcome.Accepted && answer.Longest == Id && _raft.Recovery == RecoveryReason.Damaged
+            && !HoldsData && !joined.Exists(static entry => entry.Kind == EntryKind.Command);
+        return (answer, new LossCost(own.Index, ReadableIndex, emptiesStore));
+    }
+
+    /// <summary>A key, an application's state, or a command that may make one.</summary>
+    private bool HoldsData
+    {
+        get
+        {
+            if (Store?.Keys.Live.Count > 0 || (AppliedIndex > 0 && (Store is null || _machineHolder is { Set.Program.Count: > 0 }))) return true;
+            for (long index = AppliedIndex + 1; index <= _raft.Log.LastIndex; index++)
+            {
+                if (_raft.Log[index].Kind == EntryKind.Command) return true;
+            }
+
+            return false;
+        }
+    }
+
     private void BeginFilling()
     {
         if (_pieces.Count == 0) return;

@@ -55,11 +55,12 @@ public sealed partial class Node
         ApplyCommitted();
         Gate.AfterApplying(_raft, AppliedIndex, !MayShow, now);
         TendMachines(now);
+        if (!KeepsAllFiles) _pages?.SweepIfDue(now);
         MaintainStore(now);
-        SaveSnapshotIfDue();
+        if (!KeepsAllFiles) SaveSnapshotIfDue();
         ReleaseAppliedReads();
         FinishConfirmedReads();
-        _raft.Compact(AppliedIndex);
+        if (!KeepsAllFiles) _raft.Compact(AppliedIndex);
         Invariant.Holds(AppliedIndex <= _raft.CommitIndex, "what is applied is committed", AppliedIndex, _raft.CommitIndex);
         Invariant.Holds(_raft.Log.Base.Index <= AppliedIndex, "what has left the log is applied (K3)", _raft.Log.Base, AppliedIndex);
         SettledIndex = AppliedIndex;

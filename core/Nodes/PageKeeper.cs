@@ -2,6 +2,7 @@ using DEngine.Core.Elections;
 using DEngine.Core.Output;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
+using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Identity;
@@ -18,6 +19,10 @@ internal sealed record PagesDamaged(string? Damage, bool HasPeers) : NodeEvent
     /// <summary>Of one such value.</summary>
     public ReadOnlyMemory<byte> Key { get; init; }
 }
+
+/// <summary>The system has refused to read a value that the next entry needs. The node applies nothing, and tries again until the read succeeds.</summary>
+/// <param name="Failure">Names the file and the error.</param>
+internal sealed record PageUnreadable(string Failure) : NodeEvent;
 
 /// <summary>Stands between the loop and a paged store: it has values read before they are needed, and gets what is damaged from its peers (K6).</summary>
 internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts ports, MessageSender sender, RaftOptions options)
@@ -37,6 +42,10 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
 
     /// <summary>The state in which the next entry needs a damaged value; null: there is none.</summary>
     private IValueStore? _stuckIn;
+
+    /// <summary>The system has refused a read for the next entry, and the node waits until then; null: it does not wait.</summary>
+    private TimeSpan? _fetchAgainAt;
+    private int _failedFetches;
     private bool _isDamageTold;
     private bool _hasMendedDuringFetch;
     private TimeSpan _damageEndedAt = TimeSpan.MinValue;
@@ -47,7 +56,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     public IPagedStore Store => store;
 
     /// <summary>The next entry cannot be applied before values have been read, or the state has been replaced.</summary>
-    public bool IsWaiting => _fetch is not null || _stuckIn == store.Engine.Keys.Values;
+    public bool IsWaiting => _fetch is not null || _fetchAgainAt is not null || _stuckIn == store.Engine.Keys.Values;
 
     /// <summary>Another member could lead, and give this one its state.</summary>
     private bool HasPeers => raft.Membership.Voters.ToArray().Any(voter => voter != raft.Id && !raft.Membership.IsWitness(voter));
@@ -81,7 +90,10 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
         raft.OnReadEnded(now);
         _fetch = null;
         if (fetch.Source != store.Engine.Keys.Values) return;
+        _failedFetches = fetch.IsReadFailure ? _failedFetches + 1 : 0;
+        if (_failedFetches == 1) ports.Observer.OnEvent(new PageUnreadable(fetch.Damage!));
         if (fetch.Damage is null) store.Engine.Held.Take(fetch.Values);
+        else if (fetch.IsReadFailure) _fetchAgainAt = now + options.ElectionTimeoutMin;
         else if (HasPeers) _stuckIn = _hasMendedDuringFetch ? null : fetch.Source;
         else throw new StorageDamagedException($"{fetch.Damage}, and a committed entry needs it. {PageAdvice.ForLoneNode}");
     }
@@ -91,18 +103,21 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
         if (_repair.OnAnswer(answer, value)) (_stuckIn, _hasMendedDuringFetch) = (null, true);
     }
 
+    /// <summary>Has the pages deleted that nothing needs.</summary>
+    public void SweepIfDue(TimeSpan now)
+    {
+        if (now < _nextSweepAt) return;
+        _nextSweepAt = now + options.ElectionTimeoutMin;
+        if (store.BeginSweep() is { } sweep) ports.Snapshots.Submit(new SnapshotRequest.ForStore(sweep));
+    }
+
     /// <summary>At the end of a pass.</summary>
     /// <param name="hasCheckpoints">The applied entries have reached feature level 0.3.</param>
     /// <param name="now">The instant of the pass.</param>
     /// <exception cref="StorageDamagedException">The pages are scratch files, so a start mends them.</exception>
     public void Tick(bool hasCheckpoints, TimeSpan now)
     {
-        if (now >= _nextSweepAt)
-        {
-            _nextSweepAt = now + options.ElectionTimeoutMin;
-            if (store.BeginSweep() is { } sweep) ports.Snapshots.Submit(new SnapshotRequest.ForStore(sweep));
-        }
-
+        if (now >= _fetchAgainAt) _fetchAgainAt = null;
         store.PackAtRest();
         string? damage = store.Damage;
 
@@ -120,7 +135,9 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     /// <summary>Before the messages of a pass leave, and with them the lease.</summary>
     public void HandOverIfDamaged(TimeSpan now)
     {
-        if (!raft.IsStateDamaged || !raft.IsLeader || now < _nextHandOverAt || store.Damage is null) return;
+        if (!raft.IsLeader || now < _nextHandOverAt) return;
+        bool staysUnreadable = _fetchAgainAt is not null && _failedFetches > RepairTimeouts;
+        if (!staysUnreadable && (!raft.IsStateDamaged || store.Damage is null)) return;
         if (raft.TryHandOver(LeaderTrouble.StateDamaged, now)) _nextHandOverAt = now + (options.ElectionTimeoutMax * HandOverInterval);
     }
 
@@ -147,7 +164,8 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
 internal static class PageAdvice
 {
     public const string ForLoneNode =
-        "No other voter has the data. Put a sound copy of the file back, or restore the newest backup with 'dengine snapshot restore': see docs/recovery.md.";
+        "No other voter has the data. Put a sound copy of the file back, or restore the newest backup with 'dengine snapshot restore'. Without either, "
+        + $"{NodeRecovery.SalvageAdvice} See docs/recovery.md.";
 
     public const string ForPeers = "The node takes the value from another member. If none has it, put or delete the key, and compact.";
 

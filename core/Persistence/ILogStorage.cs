@@ -59,8 +59,8 @@ public interface ILogStorage : IDisposable
     /// that a crash in between could show.
     /// </summary>
     /// <param name="bytesMax">How much to read; 1 and up. One record is read whole however long it is.</param>
-    /// <exception cref="IOException">The device failed at putting something right. The storage must not be used again. What cannot be read is no failure but a
-    /// finding.</exception>
+    /// <exception cref="IOException">The device failed at putting something right. The storage must not be used again. A read that the system refuses is no
+    /// failure, and no damage either: the next pass tries it again.</exception>
     ScrubStep Scrub(int bytesMax) => ScrubStep.Nothing;
 }
 
@@ -91,10 +91,19 @@ public readonly record struct LogRecovery(
 {
     /// <summary>What the log ended with, behind the last gap, where peers may fill what precedes it; null: they may not.</summary>
     public IReadOnlyList<Entry>? Behind => MayBeFilled ? Pieces![^1] : null;
+
+    /// <summary>
+    /// The index at which the log ended when a start cut it for a lost snapshot, if it lacked nothing then and has got no entry since. 0: it is not such a log.
+    /// </summary>
+    internal long WholeBeforeCut { get; init; }
 }
 
 /// <summary>Part of a log that was once durable can no longer be read. The message names file, offset and what to do.</summary>
-public sealed class StorageDamagedException(string message) : IOException(message);
+public sealed class StorageDamagedException(string message) : IOException(message)
+{
+    /// <summary>The system has refused the read, so the bytes may be sound. The caller fails or tries again later, and changes nothing on disk.</summary>
+    internal bool IsReadFailure { get; init; }
+}
 
 /// <summary>What was found belongs to another data directory. The log has not been changed. The message names both, and what to do.</summary>
 public sealed class ForeignStorageException(string message) : IOException(message);

@@ -59,14 +59,19 @@ public sealed partial class RaftNode
     public void TryExtend(List<Entry> entries, TimeSpan now)
     {
         AdvanceTo(now);
-        if (Recovery != RecoveryReason.Damaged || _recovery.IsLossAccepted || !Leader.IsNone) return;
+        if (MayExtend(entries)) AppendMissing(CollectionsMarshal.AsSpan(entries));
+    }
+
+    /// <summary>Whether <see cref="TryExtend"/> would take these entries.</summary>
+    internal bool MayExtend(List<Entry> entries)
+    {
+        if (Recovery != RecoveryReason.Damaged || _recovery.IsLossAccepted || !Leader.IsNone) return false;
 
         // A piece of an older term may be one that a leader has replaced since, by what is committed. A restart forgets that it has.
-        if (entries[^1].Position <= Log.Last) return;
+        if (entries[^1].Position <= Log.Last) return false;
         long first = entries[0].Index;
         int missing = entries.FindIndex(entry => !Log.Contains(entry.Position));
-        if (missing < 0 || first < Log.FirstIndex || first > Log.LastIndex + 1 || entries[missing].Index <= Math.Max(CommitIndex, AgreedIndex)) return;
-        AppendMissing(CollectionsMarshal.AsSpan(entries));
+        return missing >= 0 && first >= Log.FirstIndex && first <= Log.LastIndex + 1 && entries[missing].Index > Math.Max(CommitIndex, AgreedIndex);
     }
 
     /// <summary>Whether an operator's order to accept the loss would be followed now.</summary>

@@ -60,16 +60,24 @@ public sealed partial class RaftNode
     public LossAnswer AcceptLoss(TimeSpan now, params ReadOnlySpan<NodeId> givenUp)
     {
         AdvanceTo(now);
+        LossAnswer answer = PreviewLoss(Log.Last, givenUp);
+        if (answer.Outcome != LossOutcome.Accepted) return answer;
+        _reports.GiveUp();
+        AcceptLoss(RecoveryStage.LossOrdered);
+        return answer;
+    }
+
+    /// <summary>The answer that an order to accept the loss would get if this node's log ended at <paramref name="own"/>.</summary>
+    internal LossAnswer PreviewLoss(LogPosition own, ReadOnlySpan<NodeId> givenUp)
+    {
         if (!IsRecovering || Recovery == RecoveryReason.Superseded) return new LossAnswer(LossOutcome.NothingToAccept);
         ReportToItself();
         if (_reports.FindGivenUp(Membership, givenUp) is { Node.IsNone: false } more) return new LossAnswer(LossOutcome.WouldGiveUpMore, more.Node, more.Last);
-        _reports.GiveUp();
-        AcceptLoss(RecoveryStage.LossOrdered);
-        (NodeId longest, LogPosition last) = _reports.FindLongestOfVoters(Membership);
+        (NodeId longest, LogPosition last) = _reports.FindLongestKept(Membership);
 
         // The operator takes the order to the node that is named: a learner or a witness names itself only if it knows no voter's log.
-        bool isOwn = MayLead ? Log.Last >= last : longest.IsNone;
-        return isOwn ? new LossAnswer(LossOutcome.Accepted, Id, Log.Last) : new LossAnswer(LossOutcome.Accepted, longest, last);
+        bool isOwn = MayLead ? own >= last : longest.IsNone;
+        return isOwn ? new LossAnswer(LossOutcome.Accepted, Id, own) : new LossAnswer(LossOutcome.Accepted, longest, last);
     }
 
     /// <summary>A peer has something to say about its recovery or about this node's.</summary>

@@ -17,6 +17,9 @@ namespace DEngine.Core.Recovery;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeRecovery
 {
+    /// <summary>The last resort that every refused start names.</summary>
+    internal const string SalvageAdvice = "'dengine snapshot save FILE --data-dir DIR --salvage' saves what can still be read, and lists what is lost.";
+
     private NodeRecovery()
     {
     }
@@ -74,7 +77,8 @@ public sealed record NodeRecovery
     }
 
     /// <summary>
-    /// Reads everything; blocks. A log that a snapshot has overtaken is cut, and a damaged snapshot is set aside, durably, before this returns.
+    /// Reads everything; blocks. A log that a snapshot has overtaken is cut, and a damaged snapshot is set aside, durably, before this returns. A snapshot that
+    /// an earlier start has set aside is taken back if it can be read again, and the node has got nothing better since.
     /// </summary>
     /// <param name="log">Not opened yet.</param>
     /// <param name="snapshots">Not opened yet.</param>
@@ -88,6 +92,18 @@ public sealed record NodeRecovery
     /// <exception cref="IOException">The device failed.</exception>
     public static NodeRecovery Read(ILogStorage log, ISnapshotStorage snapshots, IStateMachine stateMachine, SessionOptions sessions, bool isOnlyVoter = false)
     {
+        try
+        {
+            return ReadAll(log, snapshots, stateMachine, sessions, isOnlyVoter);
+        }
+        catch (StorageDamagedException failure) when (failure.IsReadFailure)
+        {
+            throw new IOException($"{failure.Message} Nothing has been given up. Check the disk and the file's permissions, and start again. {SalvageAdvice}", failure);
+        }
+    }
+
+    private static NodeRecovery ReadAll(ILogStorage log, ISnapshotStorage snapshots, IStateMachine stateMachine, SessionOptions sessions, bool isOnlyVoter)
+    {
         var damaged = new List<SnapshotId>();
         string damage = "";
         SnapshotRestore? restore = null;
@@ -100,11 +116,11 @@ public sealed record NodeRecovery
                 snapshot = snapshots.Load(snapshot, restore);
                 break;
             }
-            catch (StorageDamagedException problem)
+            catch (StorageDamagedException problem) when (!problem.IsReadFailure)
             {
                 restore.Dispose();
                 restore = null;
-                damage += (damage.Length == 0 ? "" : "; ") + problem.Message;
+                Report(problem.Message);
                 damaged.Add(snapshot);
                 snapshot = snapshots.OlderThan(snapshot);
             }
@@ -116,8 +132,10 @@ public sealed record NodeRecovery
         // The log says that there was a newer snapshot, though it may have no entry left to show it (D10). Or its first entry shows it: damage may once have
         // taken the note (seed 28939).
         long restsOn = Math.Max(found.DroppedBefore, entries.Count > 0 && found.Recovery != RecoveryReason.Damaged ? entries[0].Index : 0) - 1;
+        bool isTakenBack = snapshots is ISetAsideSnapshots setAside && TryLoadSetAside(setAside);
+        if (isTakenBack || found.WholeBeforeCut > 0) found = ReturnedSnapshot.Rejoin(log, snapshot.Last, entries, found, isTakenBack);
         bool isMissing = damaged.Count == 0 && snapshot.Last.Index < restsOn;
-        if (isMissing) damage = $"The snapshot of entries up to {restsOn}, on which the log rests, is missing";
+        if (isMissing && damage.Length == 0) damage = $"The snapshot of entries up to {restsOn}, on which the log rests, is missing";
         var assembly = new LogAssembly(snapshot.Last, isIncomplete: found.Recovery == RecoveryReason.Damaged || damaged.Count > 0 || isMissing);
         foreach (Entry entry in entries) assembly.Add(entry);
         RaftLog joined = assembly.Complete(out bool isDiscarded);
@@ -144,7 +162,11 @@ public sealed record NodeRecovery
             MayBeFilled = found.MayBeFilled && !isLost && !isDiscarded && Reaches(joined, found.Pieces![^1]),
             Committed = isLost ? 0 : Math.Min(found.Committed, joined.LastIndex),
         };
-        WriteDown(log, isLost ? reason : null, isDiscarded ? snapshot.Last.Index : null);
+
+        // An empty log is cut too: that record lets a later start see that the snapshot is all that the node lacks.
+        bool isAllInSnapshot = isLost && entries.Count == 0 && found.Recovery == RecoveryReason.None && restsOn > snapshot.Last.Index;
+        WriteDown(log, isLost ? reason : null, isDiscarded ? snapshot.Last.Index : isAllInSnapshot ? restsOn : null);
+        if (isTakenBack) ((ISetAsideSnapshots)snapshots).TakeBack(snapshot);
 
         // Only now: what was lost with it is written down.
         foreach (SnapshotId aside in damaged) snapshots.SetAside(aside);
@@ -155,6 +177,36 @@ public sealed record NodeRecovery
         return new NodeRecovery { HardState = hardState, Log = joined, Snapshot = snapshot, Restore = restore, Storage = storage };
 
         SnapshotRestore Begin() => new(new SessionTable(sessions), stateMachine.BeginRestore());
+
+        void Report(string problem) => damage += (damage.Length == 0 ? "" : "; ") + problem;
+
+        bool TryLoadSetAside(ISetAsideSnapshots aside)
+        {
+            SnapshotId[] wanted = [.. aside.ListSetAside().Where(other => ReturnedSnapshot.IsWanted(other.Last, snapshot.Last, restsOn, entries, found))];
+            if (wanted.Length == 0) return false;
+
+            // Memory may not hold two states, so the older one is loaded again if it is needed after all.
+            restore?.Dispose();
+            string damageBefore = damage;
+            foreach (SnapshotId other in wanted)
+            {
+                restore = Begin();
+                try
+                {
+                    (snapshot, damage) = (aside.LoadSetAside(other, restore), damageBefore);
+                    return true;
+                }
+                catch (StorageDamagedException problem) when (!problem.IsReadFailure)
+                {
+                    restore.Dispose();
+                    Report(problem.Message);
+                }
+            }
+
+            restore = snapshot.IsNone ? null : Begin();
+            if (restore is not null) snapshot = snapshots.Load(snapshot, restore);
+            return false;
+        }
     }
 
     /// <summary>There may be a sound copy of the file, and a start that went on would cut the log for good (D10).</summary>
@@ -164,7 +216,7 @@ public sealed record NodeRecovery
         return new StorageDamagedException(
             $"{damage}. This node is the only voter, and its log is of no use without that snapshot. No entry has been changed: put a sound copy of the file "
             + "snapshot-*.snap back, or of the page that is named, and start again. If its cluster has grown since, list the other voters in cluster.initial_cluster instead: it gets the "
-            + "data from them. If there is no copy, see \"If a node refuses to start\" in docs/recovery.md.");
+            + $"data from them. If there is no copy, {SalvageAdvice} See \"If a node refuses to start\" in docs/recovery.md.");
     }
 
     /// <summary>
@@ -215,7 +267,7 @@ public sealed record NodeRecovery
             older = snapshots.Load(older, restore);
             return joined;
         }
-        catch (StorageDamagedException)
+        catch (StorageDamagedException problem) when (!problem.IsReadFailure)
         {
             restore.Dispose();
             restore = null;

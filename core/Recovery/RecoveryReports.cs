@@ -32,6 +32,18 @@ internal sealed class RecoveryReports
     public (NodeId Node, LogPosition Last) FindLongestOfVoters(Membership membership) =>
         FindLongest((node, report) => report.MayLead && membership.IsVoter(node));
 
+    /// <summary>What <see cref="FindLongestOfVoters"/> would find after <see cref="GiveUp"/>.</summary>
+    public (NodeId Node, LogPosition Last) FindLongestKept(Membership membership)
+    {
+        (NodeId Node, LogPosition Last) longest = default;
+        foreach ((NodeId node, Report report) in _reports)
+        {
+            if (report.Last > longest.Last && report.MayLead && membership.IsVoter(node) && !IsSilent(report)) longest = (node, report.Last);
+        }
+
+        return longest;
+    }
+
     /// <summary>Where the longest log of any member ends that has been reported: a running node holds that much.</summary>
     public LogPosition LongestOfMembers(Membership membership) => FindLongest((node, _) => membership.IsMember(node)).Last;
 

@@ -12,6 +12,9 @@ namespace DEngine.Core.Scrub;
 public readonly record struct ScrubStep(
     long Bytes, bool EndsPass, string Repaired = "", string Damage = "", long DropThrough = 0, SnapshotId DamagedSnapshot = default)
 {
+    /// <summary>A read that the system has refused, with file and error; null: none. The rest of that file is left for the next pass.</summary>
+    internal string? ReadFailure { get; init; }
+
     /// <summary>There was nothing to look at.</summary>
     public static ScrubStep Nothing => new(0, EndsPass: true);
 }

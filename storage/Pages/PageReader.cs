@@ -9,10 +9,11 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Pages;
 
 /// <summary>Reads what <see cref="PageWriter"/> has written, and believes only what its digest confirms (K6). A single flipped bit is put right in memory.</summary>
+/// <remarks>A read that the system refuses marks nothing, and throws a <see cref="ReadFailure"/>.</remarks>
 internal static class PageReader
 {
     /// <summary>Reads one value.</summary>
-    /// <returns>The key and then the value; null: it is damaged or cannot be read.</returns>
+    /// <returns>The key and then the value; null: it is damaged or missing.</returns>
     /// <param name="reads">Of the files.</param>
     /// <param name="page">Marked as flawed unless the file has the value as it was written.</param>
     /// <param name="offset">Of its checksum.</param>
@@ -32,7 +33,7 @@ internal static class PageReader
         return bytes;
     }
 
-    /// <returns>Null: it is damaged or cannot be read.</returns>
+    /// <returns>Null: it is damaged or missing.</returns>
     public static byte[]? ReadSummary(IPageReads reads, PageHead head, out bool isFlawed)
     {
         byte[] summary = new byte[head.SummaryLength];
@@ -77,9 +78,15 @@ internal static class PageReader
         {
             return reads.Read(page, offset, bytes) == bytes.Length;
         }
-        catch (IOException error) when (!DiskErrors.LacksDescriptor(error))
+        catch (FileNotFoundException)
         {
             return false;
+        }
+        catch (Exception error) when (ReadFailure.Is(error))
+        {
+            // The next attempt opens the file anew.
+            reads.Close(page);
+            throw ReadFailure.Of(PageName.Of(page), error);
         }
     }
 

@@ -86,8 +86,11 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
             volume.Merge(victims, victims.SelectMany(page => PageContents.Of(files.Reads, page, () => state)));
             return true;
         }
-        catch (StorageDamagedException)
+        catch (StorageDamagedException failure)
         {
+            // The next save tries again.
+            if (failure.IsReadFailure) return false;
+
             // The volume knows of the damage now, and that page is left alone.
             foreach (Page page in victims.Where(volume.HasLostIn)) FindAllLostIn(page);
             return true;

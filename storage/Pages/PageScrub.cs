@@ -1,3 +1,4 @@
+using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Storage.Disk;
@@ -30,7 +31,7 @@ internal sealed class PageScrub(PageFiles files, PagedStore store)
         _versions ??= PageContents.Of(reads, page, () => store.Read(0, static (root, _) => root)).GetEnumerator();
         do
         {
-            if (!_versions.MoveNext())
+            if (reads.Failure is not null || !_versions.MoveNext())
             {
                 _versions = null;
             }
@@ -41,26 +42,39 @@ internal sealed class PageScrub(PageFiles files, PagedStore store)
             }
         }
         while (_versions is not null && bytes < bytesMax);
+        if (reads.Failure is not null) _versions = null;
         if (page.IsFlawed && !hasLost && !volume.HasLostIn(page)) volume.WantsSave = true;
         string repaired = page.IsFlawed && !wasFlawed && !hasLost ? $"{PageName.Of(page.Number)} is damaged, and is written again" : "";
 
         // The node learns of a lost value from the store, as when a reader has met it.
-        return new ScrubStep(bytes, EndsPass: false, repaired);
+        return new ScrubStep(bytes, EndsPass: false, repaired) { ReadFailure = reads.Failure };
     }
 
     private sealed class OneFile(IDisk disk, bool dropsCache) : IPageReads, IDisposable
     {
         private IDiskFile? _file;
 
+        /// <summary>Names a read that the system has refused; null: there was none.</summary>
+        public string? Failure { get; private set; }
+
         public int Read(long page, long offset, Span<byte> bytes)
         {
-            if (_file is null)
+            try
             {
-                _file = disk.Open(PageName.Of(page));
-                if (dropsCache) _file.DropCache();
-            }
+                if (_file is null)
+                {
+                    _file = disk.Open(PageName.Of(page));
+                    if (dropsCache) _file.DropCache();
+                }
 
-            return _file.Read(offset, bytes);
+                return _file.Read(offset, bytes);
+            }
+            catch (Exception error) when (ReadFailure.Is(error))
+            {
+                StorageDamagedException failure = ReadFailure.Of(PageName.Of(page), error);
+                Failure = failure.Message;
+                throw failure;
+            }
         }
 
         public void Dispose() => _file?.Dispose();

@@ -91,13 +91,21 @@ internal sealed class PageVolume : IValueStore
 
     public KeyValueRecord LoadOnce(KeyValueRecord record) => InMemory(record) ?? record.CopyWith(Read(record, record.Digest()));
 
-    /// <summary>For the scrub: whether the file has a long value as it was written, or memory still has it.</summary>
+    /// <summary>For the scrub: false if a long value is wrong or missing in the file, and memory does not have it either.</summary>
     public bool TryVerify(Page page, KeyValueRecord record, IPageReads reads)
     {
-        // Readers may still have a file open that has lost its name.
-        if (IsIn(reads) || IsIn(_files.Reads))
+        try
         {
-            Lost.Remove(record);
+            // Readers may still have a file open that has lost its name.
+            if (IsIn(reads) || IsIn(_files.Reads))
+            {
+                Lost.Remove(record);
+                return true;
+            }
+        }
+        catch (StorageDamagedException failure) when (failure.IsReadFailure)
+        {
+            // Nothing has been learned about the value.
             return true;
         }
 

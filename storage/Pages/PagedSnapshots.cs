@@ -16,7 +16,7 @@ namespace DEngine.Storage.Pages;
 /// <param name="snapshots">Of the same directory; this disposes of them.</param>
 /// <param name="files">The pages.</param>
 /// <param name="store">Null: the node's store has no pages.</param>
-internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, PagedStore? store) : ISnapshotStorage
+internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, PagedStore? store) : ISnapshotStorage, ISetAsideSnapshots
 {
     /// <summary>What only older snapshots need may be this share of the newest one's pages.</summary>
     private const int OlderShare = 8;
@@ -44,6 +44,8 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         }
     }
 
+    private ISetAsideSnapshots SetAsideFiles => snapshots;
+
     /// <summary>For a tool, which reads a directory on one thread into a store without pages.</summary>
     public static PagedSnapshots ForReading(IDisk disk) => new(new SnapshotFiles(disk), new PageFiles(disk, new DiskPageReads(disk), new PageOptions()), store: null);
 
@@ -61,22 +63,14 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         return newest;
     }
 
-    public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore)
-    {
-        if (restore.IsStateOnly) return snapshots.Load(snapshot, restore);
-        var load = new CheckpointLoad(files, store);
-        (restore.Pages, files.IsStarting) = (load, true);
-        try
-        {
-            SnapshotId loaded = snapshots.Load(snapshot, restore);
-            if (restore.IsCheckpoint) Remember(loaded.Last, load.Manifest);
-            return loaded;
-        }
-        finally
-        {
-            (restore.Pages, files.IsStarting) = (null, false);
-        }
-    }
+    public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore) =>
+        restore.IsStateOnly ? snapshots.Load(snapshot, restore) : LoadWithPages(snapshots.Load, snapshot, restore);
+
+    public IReadOnlyList<SnapshotId> ListSetAside() => SetAsideFiles.ListSetAside();
+
+    public SnapshotId LoadSetAside(SnapshotId snapshot, SnapshotRestore restore) => LoadWithPages(SetAsideFiles.LoadSetAside, snapshot, restore);
+
+    public void TakeBack(SnapshotId snapshot) => SetAsideFiles.TakeBack(snapshot);
 
     public SnapshotId OlderThan(SnapshotId snapshot) => snapshots.OlderThan(snapshot);
 
@@ -111,7 +105,18 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         files.Writing = null;
     }
 
-    public int Read(SnapshotId snapshot, long offset, Span<byte> bytes) => snapshots.Read(snapshot, offset, bytes);
+    public int Read(SnapshotId snapshot, long offset, Span<byte> bytes)
+    {
+        try
+        {
+            return snapshots.Read(snapshot, offset, bytes);
+        }
+        catch (Exception failure) when (failure is StorageDamagedException { IsReadFailure: true } or UnauthorizedAccessException)
+        {
+            // The transfer ends as if the snapshot were gone, and the next one tries again.
+            return 0;
+        }
+    }
 
     public ScrubStep Scrub(int bytesMax)
     {
@@ -156,6 +161,22 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
 
     public void Dispose() => snapshots.Dispose();
 
+    private SnapshotId LoadWithPages(Func<SnapshotId, SnapshotRestore, SnapshotId> loadFile, SnapshotId snapshot, SnapshotRestore restore)
+    {
+        var load = new CheckpointLoad(files, store);
+        (restore.Pages, files.IsStarting) = (load, true);
+        try
+        {
+            SnapshotId loaded = loadFile(snapshot, restore);
+            if (restore.IsCheckpoint) Remember(loaded.Last, load.Manifest);
+            return loaded;
+        }
+        finally
+        {
+            (restore.Pages, files.IsStarting) = (null, false);
+        }
+    }
+
     private void Remember(LogPosition last, Manifest? manifest)
     {
         if (manifest is null) files.Checkpoints.Remove(last);
@@ -173,9 +194,14 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
             while (reader.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> piece) && section == SnapshotSection.Pages) (manifest ??= new()).Add(piece);
             return manifest;
         }
-        catch (Exception unreadable) when (unreadable is IOException or InvalidDataException)
+        catch (InvalidDataException)
         {
             return null;
+        }
+        catch (Exception error) when (ReadFailure.Is(error))
+        {
+            // A start that went on would not know which pages this file names, and would delete them.
+            throw ReadFailure.Of(name, error);
         }
     }
 }

@@ -19,7 +19,8 @@ internal sealed class ScrubbedSnapshot(IDiskFile file, LogPosition last) : IDisp
     /// <summary>Reads on.</summary>
     /// <param name="bytesMax">Stops behind the chunk that reaches it.</param>
     /// <param name="bytes">How much has been read.</param>
-    /// <returns>False: what follows is not what was written, or cannot be read at all.</returns>
+    /// <returns>False: what follows is not what was written.</returns>
+    /// <exception cref="IOException">A <see cref="ReadFailure"/>.</exception>
     public bool TryRead(long bytesMax, out long bytes)
     {
         long from = Sound;
@@ -35,9 +36,9 @@ internal sealed class ScrubbedSnapshot(IDiskFile file, LogPosition last) : IDisp
 
             return !IsWhole || Sound == file.Length;
         }
-        catch (IOException)
+        catch (Exception error) when (ReadFailure.Is(error))
         {
-            return false;
+            throw ReadFailure.Of(SnapshotName.Of(last), error);
         }
         finally
         {

@@ -10,7 +10,7 @@ namespace DEngine.Storage.Snapshots;
 /// </summary>
 internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
 {
-    private readonly SnapshotReader _reader = Rewind(new SnapshotReader(file, mayRepair: false));
+    private readonly SnapshotReader _reader = Open(file, id);
 
     public SnapshotId Id => id;
 
@@ -24,15 +24,15 @@ internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
     /// <returns>Bytes read; -1 when they, or what precedes them, are not what was written.</returns>
     public int Read(long offset, Span<byte> bytes)
     {
-        if (offset == 0 && _reader.Sound > SnapshotFormat.HeaderBytes) Rewind(_reader);
         try
         {
+            if (offset == 0 && _reader.Sound > SnapshotFormat.HeaderBytes) _reader.Rewind();
             int count = file.Read(offset, bytes);
             return TryCheckBefore(offset + count) ? count : -1;
         }
-        catch (IOException)
+        catch (Exception error) when (ReadFailure.Is(error))
         {
-            return -1;
+            throw ReadFailure.Of(SnapshotName.Of(id.Last), error);
         }
     }
 
@@ -48,25 +48,24 @@ internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
 
             return _reader.Sound >= end;
         }
-        catch (IOException)
+        catch (Exception error) when (ReadFailure.Is(error))
         {
-            return false;
+            throw ReadFailure.Of(SnapshotName.Of(id.Last), error);
         }
     }
 
     public void Dispose() => file.Dispose();
 
-    private static SnapshotReader Rewind(SnapshotReader reader)
+    private static SnapshotReader Open(IDiskFile file, SnapshotId id)
     {
         try
         {
-            reader.Rewind();
+            return SnapshotReader.Open(file);
         }
-        catch (IOException)
+        catch (Exception error) when (ReadFailure.Is(error))
         {
-            // A header that cannot be read is damaged: nothing of the file is sound.
+            file.Dispose();
+            throw ReadFailure.Of(SnapshotName.Of(id.Last), error);
         }
-
-        return reader;
     }
 }

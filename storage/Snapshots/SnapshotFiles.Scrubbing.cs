@@ -20,6 +20,19 @@ public sealed partial class SnapshotFiles
     /// <inheritdoc/>
     public ScrubStep Scrub(int bytesMax)
     {
+        try
+        {
+            return ScrubNext(bytesMax);
+        }
+        catch (StorageDamagedException failure) when (failure.IsReadFailure)
+        {
+            EndScrub();
+            return new ScrubStep(0, EndsPass: false) { ReadFailure = failure.Message };
+        }
+    }
+
+    private ScrubStep ScrubNext(int bytesMax)
+    {
         if (_scrubbed is null && !TryBeginScrub()) return ScrubStep.Nothing;
         ScrubbedSnapshot snapshot = _scrubbed!;
         bool isSound = snapshot.TryRead(bytesMax, out long bytes);
@@ -38,11 +51,18 @@ public sealed partial class SnapshotFiles
         foreach (LogPosition last in List())
         {
             if (last.Index <= _scrubbedThrough || _damaged.Contains(last)) continue;
-            IDiskFile file = _disk.Open(SnapshotName.Of(last));
-            file.DropCache();
-            _scrubbed = new ScrubbedSnapshot(file, last);
             _scrubbedThrough = last.Index;
-            return true;
+            try
+            {
+                IDiskFile file = _disk.Open(SnapshotName.Of(last));
+                _scrubbed = new ScrubbedSnapshot(file, last);
+                file.DropCache();
+                return true;
+            }
+            catch (Exception error) when (ReadFailure.Is(error))
+            {
+                throw ReadFailure.Of(SnapshotName.Of(last), error);
+            }
         }
 
         _scrubbedThrough = 0;

@@ -15,7 +15,7 @@ namespace DEngine.Storage.Snapshots;
 /// only (K5). One thread at a time; on a <see cref="RealDisk"/> another thread may keep the log there meanwhile.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SnapshotFiles : ISnapshotStorage
+public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
 {
     private readonly IDisk _disk;
     private IDiskFile? _new;
@@ -73,7 +73,31 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
     public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore)
     {
         ArgumentNullException.ThrowIfNull(restore);
-        string name = SnapshotName.Of(snapshot.Last);
+        return Load(SnapshotName.Of(snapshot.Last), snapshot, restore);
+    }
+
+    IReadOnlyList<SnapshotId> ISetAsideSnapshots.ListSetAside()
+    {
+        IReadOnlyList<string> names = _disk.List();
+        var found = new List<SnapshotId>();
+        foreach (string name in names)
+        {
+            if (SnapshotName.TryParseDamaged(name, out LogPosition last) && !names.Contains(SnapshotName.Of(last))) found.Add(new SnapshotId(last, 1, 0));
+        }
+
+        return [.. found.OrderByDescending(static snapshot => snapshot.Last)];
+    }
+
+    SnapshotId ISetAsideSnapshots.LoadSetAside(SnapshotId snapshot, SnapshotRestore restore) => Load(SnapshotName.Damaged(snapshot.Last), snapshot, restore);
+
+    void ISetAsideSnapshots.TakeBack(SnapshotId snapshot)
+    {
+        _disk.Rename(SnapshotName.Damaged(snapshot.Last), SnapshotName.Of(snapshot.Last));
+        SyncDirectory();
+    }
+
+    private SnapshotId Load(string name, SnapshotId snapshot, SnapshotRestore restore)
+    {
         using IDiskFile file = _disk.Open(name);
         SnapshotReader reader = SnapshotReader.Open(file, mayRepair: true);
         restore.BackupLevel = reader.Level;
@@ -266,7 +290,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage
         }
         catch (IOException)
         {
-            // A read that fails is damage, and the reader meets it too.
+            // The checksum stays unknown. Whoever uses the file reads it, and learns what is wrong.
         }
 
         return new SnapshotId(last, Math.Max(1, file.Length), SnapshotFormat.ChecksumIn(end));

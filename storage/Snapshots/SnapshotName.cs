@@ -24,7 +24,7 @@ internal static class SnapshotName
     /// <summary>A whole snapshot on the way to the name it has already.</summary>
     public static string Again(LogPosition last) => Position(last) + AgainSuffix;
 
-    /// <summary>One that was whole once and cannot be read any more: of no use but to look at.</summary>
+    /// <summary>One that was whole once and is damaged, or names a damaged page. A start that lacks it tries it again.</summary>
     public static string Damaged(LogPosition last) => Position(last) + DamagedSuffix;
 
     /// <summary>What has come of a snapshot so far; its name says which bytes are to come.</summary>

@@ -66,10 +66,11 @@ internal sealed class SnapshotReader
     /// <exception cref="InvalidDataException">It is of another version.</exception>
     public void Rewind()
     {
-        (Last, Sound, Checksum, IsWhole, Chunks, NeedsDigest) = (LogPosition.Origin, 0, 0, false, 0, false);
-        _repairs.Clear();
+        // Read first: after a read that fails, the reader must not look like that of a damaged header.
         Span<byte> header = stackalloc byte[SnapshotFormat.HeaderBytes];
         int count = _file.Read(0, header);
+        (Last, Sound, Checksum, IsWhole, Chunks, NeedsDigest) = (LogPosition.Origin, 0, 0, false, 0, false);
+        _repairs.Clear();
         int flipped = -1;
         if (!SnapshotFormat.TryReadHeader(header[..count], out LogPosition last, out uint checksum)
             && !(_mayRepair && SnapshotRepair.TryRepairHeader(header[..count], out last, out checksum, out flipped))) return;

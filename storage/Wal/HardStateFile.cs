@@ -303,7 +303,8 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         }
         catch (IOException)
         {
-            return false;
+            // A read that the system refuses shows no damage. The next pass tries again.
+            return true;
         }
 
         int newest = (int)(_version & 1);

@@ -1,3 +1,4 @@
+using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Wal.Format;
@@ -62,6 +63,10 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
         {
             return Lose("its beginning: the file is gone");
         }
+        catch (StorageDamagedException failure) when (failure.IsReadFailure)
+        {
+            return Leave() with { ReadFailure = failure.Message };
+        }
 
         for (; ; )
         {
@@ -70,9 +75,13 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
             {
                 if (!TryRead(segment, from + bytesMax, out wrong)) return Lose($"offset {_at.Offset}: what was durable there is not what was written");
             }
-            catch (IOException error)
+            catch (FileNotFoundException error)
             {
                 return Lose($"offset {_at.Offset}: {error.Message}");
+            }
+            catch (Exception error) when (ReadFailure.Is(error))
+            {
+                return Leave() with { ReadFailure = ReadFailure.Of(name, error).Message };
             }
 
             if (wrong is not { } repair) return new ScrubStep(_at.Offset - from, EndsPass: false, repaired);
@@ -80,11 +89,15 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
             repaired += $"{(repaired.Length == 0 ? "" : "; ")}{name} at offset {repair.Offset}";
         }
 
-        ScrubStep Lose(string where)
+        ScrubStep Lose(string where) => Leave() with { Damage = $"{name} is damaged at {where}" };
+
+        ScrubStep Leave()
         {
             long bytes = _at.Offset - from;
-            _at = LogAddress.At(segment.Sequence, segment.End);
-            return new ScrubStep(bytes, EndsPass: false, repaired, $"{name} is damaged at {where}");
+
+            // Beyond any end: the open segment may grow, and the checksum that its next record follows is not known here.
+            _at = LogAddress.At(segment.Sequence, int.MaxValue);
+            return new ScrubStep(bytes, EndsPass: false, repaired);
         }
     }
 
@@ -141,9 +154,9 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
             if (dropsCache) file.DropCache();
             return file.Read(0, found) == found.Length && found.SequenceEqual(expected);
         }
-        catch (IOException)
+        catch (Exception error) when (ReadFailure.Is(error))
         {
-            return false;
+            throw ReadFailure.Of(name, error);
         }
     }
 

@@ -77,7 +77,10 @@ public sealed partial class WriteAheadLog
         string damage = LogDamage.Of(replay);
         return new LogRecovery(
             hardState, last, isNew, replay.TornBytes, life.Recovery, repairs, damage, replay.Pieces, IsFillable(standing), replay.DroppedBefore,
-            _committed);
+            _committed)
+        {
+            WholeBeforeCut = replay.WholeBeforeCut,
+        };
     }
 
     /// <summary>The notes of this opening become durable, and from then on the copy says what is.</summary>

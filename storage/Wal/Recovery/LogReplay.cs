@@ -19,6 +19,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 {
     private readonly SparseLog _entries = new();
     private readonly List<SegmentSummary> _segments = [];
+    private readonly WholeLogCut _cut = new();
     private LogExtent _extent = LogExtent.New;
     private DroppedPrefix _dropped;
     private long _highestClosed;
@@ -38,6 +39,9 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     /// <inheritdoc cref="DroppedPrefix.Before"/>
     /// <remarks>The note of a drop may have been lost: where the first segments are gone, a whole log says it by where it begins (D10).</remarks>
     public long DroppedBefore => IsDamaged || FirstNeeded == 1 ? _dropped.Before : Math.Max(_dropped.Before, _extent.First);
+
+    /// <inheritdoc cref="LogRecovery.WholeBeforeCut"/>
+    public long WholeBeforeCut => IsDamaged || MayLackEnd ? 0 : _cut.LastIndex;
 
     public HardState HardState { get; private set; }
 
@@ -157,6 +161,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         Chain = record.Checksum;
         SyncedThrough = LogAddress.Unpack(record.SyncedThrough);
         if (record.Stamp.Level.IsNewer) throw new IOException(record.Stamp.Level.Refusal("The log"));
+        _cut.OnRecord(record, IsDamaged ? RecoveryReason.Damaged : Life.Recovery, _extent);
         switch (record.Kind)
         {
             case RecordKind.Entry:

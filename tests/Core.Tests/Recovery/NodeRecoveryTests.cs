@@ -38,7 +38,7 @@ public sealed class NodeRecoveryTests
         Assert.Equal(expected, Start(snapshots, log, Sound with { DroppedBefore = droppedBefore }));
 
     [Theory]
-    [InlineData("", RecoveryReason.None, "1:2 to 1:2, Damaged, write Damaged, sync")]
+    [InlineData("", RecoveryReason.None, "1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 3, sync")]
     [InlineData("1:4", RecoveryReason.UnsyncedLost, "1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 2, sync")]
     [InlineData("", RecoveryReason.Superseded, "1:2 to 1:2, Superseded, write Superseded, sync")]
     public void A_log_that_rests_on_a_missing_snapshot_is_damaged_and_an_older_image_stays_one(string log, RecoveryReason found, string expected) =>

@@ -131,7 +131,7 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, false)]
-    public void A_header_or_an_end_that_cannot_be_read_is_damage_and_the_snapshot_can_be_replaced(bool isHeader, bool wasOpen)
+    public void A_header_or_an_end_that_cannot_be_read_is_not_sent_and_the_snapshot_can_be_replaced(bool isHeader, bool wasOpen)
     {
         if (wasOpen) Read(2, _newer, 0, Length);
         _unreadableAt = isHeader ? 0 : _newer.Bytes - 1;

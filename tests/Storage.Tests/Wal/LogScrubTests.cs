@@ -178,14 +178,13 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_segment_that_cannot_be_read_is_damaged_and_the_log_goes_on()
+    public void A_segment_that_cannot_be_read_stays_and_the_log_goes_on()
     {
         var disk = new SimulatedDisk();
         using WriteAheadLog log = Filled(disk);
         disk.Faults = new ReadFault(SegmentName.Of(2));
-        ScrubStep found = Pass(log).News[0];
-        Assert.Contains($"{SegmentName.Of(2)} is damaged", found.Damage, StringComparison.Ordinal);
-        Assert.True(found.DropThrough > 0);
+        Assert.Empty(Pass(log).News);
+        Assert.True(disk.Exists(SegmentName.Of(2)));
         LogHarness.Append(log, term: 1, firstIndex: 181, count: 1);
     }
 

@@ -19,11 +19,15 @@ internal sealed class ValueFetch(PublishedRoot root, Entry[] entries, IDisposabl
     /// <summary>Why a value cannot be read; null: all are there.</summary>
     public string? Damage { get; private set; }
 
+    /// <summary>The system has refused the read, so a later fetch may succeed.</summary>
+    public bool IsReadFailure { get; private set; }
+
     public override bool Step()
     {
         using (pin)
         {
-            Damage = Gather(Values, entries[0]);
+            StorageDamagedException? failure = Gather(Values, entries[0]);
+            (Damage, IsReadFailure) = (failure?.Message, failure is { IsReadFailure: true });
             var ahead = new HeldValues(root.Values);
             for (int i = 1; i < entries.Length && Damage is null && ahead.Bytes < StoreLimits.PageBytesMax; i++) _ = Gather(ahead, entries[i]);
         }
@@ -31,7 +35,7 @@ internal sealed class ValueFetch(PublishedRoot root, Entry[] entries, IDisposabl
         return false;
     }
 
-    private string? Gather(HeldValues values, in Entry entry)
+    private StorageDamagedException? Gather(HeldValues values, in Entry entry)
     {
         try
         {
@@ -40,7 +44,7 @@ internal sealed class ValueFetch(PublishedRoot root, Entry[] entries, IDisposabl
         }
         catch (StorageDamagedException damaged)
         {
-            return damaged.Message;
+            return damaged;
         }
     }
 }

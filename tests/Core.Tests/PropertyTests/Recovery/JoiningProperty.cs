@@ -87,6 +87,8 @@ internal static class JoiningProperty
         RecoveryReason reason = isLost && found.Recovery != RecoveryReason.Superseded ? RecoveryReason.Damaged : found.Recovery;
         if (isLost) changes.AddRange(FoundStorage.Written(reason, null, 0), "sync");
         if (isCut) changes.AddRange(FoundStorage.Written(isLost ? reason : null, 1, used.Path.Length), "sync");
+        bool wasAllInSnapshot = isLost && entries.Length == 0 && found.Recovery == RecoveryReason.None && restsOn > used.Path.Length;
+        if (wasAllInSnapshot) changes.AddRange(FoundStorage.Written(reason, 1, restsOn), "sync");
         changes.AddRange(damaged.Select(snapshot => $"set aside {snapshot.Id.Last}"));
 
         NodeRecovery start = NodeRecovery.Read(storage, storage, storage, Sessions, isOnlyVoter);

@@ -26,13 +26,11 @@ public sealed class SnapshotPassTests : SnapshotDirectory
     [InlineData("position", 36)]
     [InlineData("longer", 356)]
     [InlineData("shorter", 336)]
-    [InlineData("unreadable", 136)]
     public void Each_kind_of_damage_is_told_once_with_its_offset(string kind, long offset)
     {
         byte[] bytes = Encode(kind == "position" ? 11 : 10, 3, out _);
         Put(Name(10), kind switch { "longer" => [.. bytes, 0], "shorter" => bytes[..^1], _ => bytes });
         if (kind == "bit") Disk.FlipBit(Name(10), 200, 0);
-        if (kind == "unreadable") Fault = operation => operation.Offset == 136 ? DiskFaultKind.IoError : DiskFaultKind.None;
         ScrubStep step = Assert.Single(Pass());
         Assert.StartsWith($"{Name(10)} is damaged at offset {offset}: the newest", step.Damage, StringComparison.Ordinal);
         Assert.Equal((offset, Files.Open()), (step.Bytes, step.DamagedSnapshot));

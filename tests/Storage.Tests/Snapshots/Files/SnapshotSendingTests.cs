@@ -60,13 +60,15 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     }
 
     [Theory]
-    [InlineData(500, 500, 36)]
-    [InlineData(500, 136, 136)]
-    [InlineData(2500, 136, 136)]
-    public void What_the_device_cannot_read_is_damaged(long asked, long unreadable, long offset)
+    [InlineData(500, 500)]
+    [InlineData(500, 136)]
+    [InlineData(2500, 136)]
+    public void What_the_device_cannot_read_now_is_sent_later(long asked, long unreadable)
     {
         Fault = operation => operation.Kind == DiskOperationKind.Read && operation.Offset == unreadable ? DiskFaultKind.IoError : DiskFaultKind.None;
-        AssertDamaged(offset, () => Read(_newer, asked, 10));
+        Assert.Contains("cannot be read now", Assert.ThrowsAny<IOException>(() => Read(_newer, asked, 10)).Message, StringComparison.Ordinal);
+        Fault = _ => DiskFaultKind.None;
+        Assert.Equal(10, Read(_newer, 500, 10));
     }
 
     [Fact]

@@ -1,0 +1,84 @@
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Recovery;
+
+/// <summary>The rules for a snapshot that an earlier start could not read, and that an operator may have put back or repaired since.</summary>
+internal static class ReturnedSnapshot
+{
+    private const int PartBytes = 1 << 20;
+
+    /// <summary>
+    /// Whether a snapshot that was set aside is better than what the node has. Positions are ordered by term first, so a snapshot from before an accepted loss
+    /// is older than anything that the node has received since, even if its index is higher.
+    /// </summary>
+    /// <param name="aside">Where the snapshot ends that was set aside.</param>
+    /// <param name="usable">Where the newest snapshot in use ends; the origin: there is none.</param>
+    /// <param name="restsOn">The log needs a snapshot up to this index.</param>
+    /// <param name="entries">The log.</param>
+    /// <param name="found">What the log's storage says.</param>
+    public static bool IsWanted(LogPosition aside, LogPosition usable, long restsOn, List<Entry> entries, in LogRecovery found)
+    {
+        if (aside <= usable || aside.Index <= usable.Index || aside.Index < restsOn) return false;
+        if (found.Recovery == RecoveryReason.Damaged && (entries.Count == 0 || aside > entries[^1].Position)) return true;
+        return restsOn > usable.Index && (entries.Count == 0 ? aside.Index == restsOn : Continues(entries, aside));
+    }
+
+    /// <summary>
+    /// Writes the entries back that a start has cut from the log because their snapshot was lost. The recovery ends if the log was whole at that cut and has
+    /// not changed since: the node then has everything that it has acknowledged. Term and vote are never touched.
+    /// </summary>
+    /// <param name="log">Open.</param>
+    /// <param name="snapshot">Where the snapshot ends that this start has loaded.</param>
+    /// <param name="entries">The log; gets the entries.</param>
+    /// <param name="found">What the log's storage says.</param>
+    /// <param name="isTakenBack">The snapshot is still set aside, so a start that ended early may have written some of the entries already.</param>
+    /// <returns>What the storage would say now.</returns>
+    public static LogRecovery Rejoin(ILogStorage log, LogPosition snapshot, List<Entry> entries, LogRecovery found, bool isTakenBack)
+    {
+        if (found.Recovery != RecoveryReason.Damaged || found.MayBeFilled || snapshot.Index < Math.Max(1, found.DroppedBefore - 1)) return found;
+        if (entries.Count > 0 && !(isTakenBack && Continues(entries, snapshot))) return found;
+        LogPosition last = entries.Count > 0 ? entries[^1].Position : snapshot;
+        IReadOnlyList<Entry>? piece = found.Pieces?.MaxBy(static piece => piece[^1].Position);
+        if (piece is not null && !Continues(piece, last)) return found;
+        Queue<Entry> behind = new((piece ?? []).Where(entry => entry.Index > last.Index));
+        bool isWhole = found.WholeBeforeCut == last.Index + behind.Count;
+        try
+        {
+            while (behind.Count > 0)
+            {
+                PersistBatch part = NextPart(behind);
+                log.Write(part);
+                entries.AddRange(part.Entries);
+                found = found with { LastPosition = entries[^1].Position, DroppedBefore = entries[0].Index };
+            }
+
+            // An empty log has only its cut to say on which snapshot it rests.
+            if (isWhole && entries.Count == 0) log.Write(new PersistBatch { TruncateFrom = 1, RestartsBehind = snapshot.Index });
+            if (isWhole) log.Write(new PersistBatch { Recovery = RecoveryReason.None });
+        }
+        catch (DiskFullException)
+        {
+            // The node goes on recovering, and the entries stay readable where they are.
+            isWhole = false;
+        }
+
+        if (isWhole || entries.Count > 0) log.Sync();
+        return isWhole ? found with { Recovery = RecoveryReason.None, Pieces = null } : found;
+    }
+
+    private static PersistBatch NextPart(Queue<Entry> entries)
+    {
+        var part = new PersistBatch();
+        for (long bytes = 0; bytes < PartBytes && entries.TryDequeue(out Entry entry); bytes += entry.Size) part.Add(entry);
+        return part;
+    }
+
+    private static bool Continues(IReadOnlyList<Entry> entries, LogPosition last)
+    {
+        long at = last.Index - entries[0].Index;
+        return at == -1 ? entries[0].Term >= last.Term : at >= 0 && at < entries.Count && entries[(int)at].Position == last;
+    }
+}

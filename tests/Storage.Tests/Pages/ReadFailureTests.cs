@@ -1,0 +1,173 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Core.Recovery;
+using DEngine.Core.Scrub;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Pages;
+using DEngine.Storage.Snapshots;
+using DEngine.Storage.Tests.Snapshots;
+using DEngine.Storage.Wal;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Pages;
+
+/// <summary>A read that the system refuses is no damage. The directory has a log, a checkpoint, and several pages.</summary>
+public sealed class ReadFailureTests : IDiskFaults, IDisposable
+{
+    private const int Entries = 40;
+
+    private readonly SimulatedDisk _disk = new();
+    private Func<DiskOperation, bool> _fails = static _ => false;
+    private int _changes;
+
+    public ReadFailureTests()
+    {
+        using var node = new Storages(_disk);
+        node.Log.Write(new PersistBatch { HardState = new HardState(1, new NodeId(1)) });
+        for (long index = 1; index <= Entries; index++)
+        {
+            Entry entry = SnapshotHarness.Put(1, index, [(byte)index], new byte[500]) with { Stamp = new EntryStamp(TimeSpan.Zero, FeatureLevel.Third) };
+            node.Log.Write(LogHarness.Batch(entry));
+            _ = node.Applier.Apply(entry, out _);
+        }
+
+        node.Applier.Publish();
+        var work = new SnapshotWork(node.Snapshots, SnapshotWork.RetainCount, node.Applier.BeginRestore);
+        work.Add(node.Store.BeginSave(isCheckpoint: true, () => node.Applier.Capture(level: FeatureLevel.Third), snapshotBytes: 0) with { Ages = new byte[] { 0 } });
+        while (work.HasWork) _ = work.Step();
+        node.Log.DropBefore(Entries);
+        node.Log.Finish();
+        _disk.Faults = this;
+    }
+
+    public DiskFault Before(in DiskOperation operation)
+    {
+        if (operation.IsMutation) _changes++;
+        return operation.Kind is DiskOperationKind.Read or DiskOperationKind.Open && _fails(operation) ? new DiskFault(DiskFaultKind.IoError) : DiskFault.None;
+    }
+
+    public void Dispose() => _disk.Dispose();
+
+    [Fact]
+    public void A_start_that_meets_one_gives_nothing_up()
+    {
+        string[] files = [.. _disk.Shown().Order(StringComparer.Ordinal)];
+        for (int failing = 1, reads = 1; reads >= failing; failing++)
+        {
+            reads = 0;
+            _fails = _ => ++reads == failing;
+            Exception? failure = Record.Exception(() =>
+            {
+                using var node = new Storages(_disk);
+                node.Snapshots.Retain(SnapshotWork.RetainCount);
+            });
+            Assert.True(failure is null or (IOException and not StorageDamagedException), $"read {failing}: {failure}");
+
+            _fails = static _ => false;
+            using var next = new Storages(_disk);
+            Assert.Equal((RecoveryReason.None, Entries), (next.Found.Storage.Recovery, next.Store.Engine.Keys.Live.Count));
+            Assert.Equal(files, _disk.Shown().Order(StringComparer.Ordinal));
+            if (reads == failing) reads++;
+        }
+    }
+
+    [Theory]
+    [InlineData(".log")]
+    [InlineData(".snap")]
+    [InlineData(".page")]
+    public void The_scrub_reports_it_and_changes_nothing(string suffix)
+    {
+        using var node = new Storages(_disk);
+        (_changes, _fails) = (0, operation => operation.File.EndsWith(suffix, StringComparison.Ordinal));
+        List<ScrubStep> failing = node.Scrub();
+        _fails = static _ => false;
+        List<ScrubStep> later = node.Scrub();
+
+        Assert.Contains(failing, step => step.ReadFailure?.Contains(suffix, StringComparison.Ordinal) == true);
+        Assert.All(later, step => Assert.Null(step.ReadFailure));
+        Assert.All(failing.Concat(later), step => Assert.Equal(("", "", 0), (step.Damage, step.Repaired, step.DropThrough)));
+        Assert.Equal((0, null, false), (_changes, node.Store.Damage, node.Store.WantsSave(snapshotBytes: 0)));
+    }
+
+    [Fact]
+    public void A_value_is_not_lost_for_it()
+    {
+        using var node = new Storages(_disk);
+        _fails = static _ => true;
+        IOException failure = Assert.ThrowsAny<IOException>(() => node.Store.TryGet([1], out _));
+        _fails = static _ => false;
+
+        Assert.Contains(".page cannot be read now", failure.Message, StringComparison.Ordinal);
+        Assert.Equal((null, false), (node.Store.Damage, node.Store.WantsSave(snapshotBytes: 0)));
+        Assert.True(node.Store.TryGet([1], out _));
+    }
+
+    [Fact]
+    public void A_snapshot_is_sent_when_it_can_be_read_again()
+    {
+        using var node = new Storages(_disk);
+        byte[] bytes = new byte[100];
+        for (int failing = 1; failing <= 4; failing++)
+        {
+            int reads = 0;
+            (_changes, _fails) = (0, operation => operation.Kind == DiskOperationKind.Read && ++reads >= failing);
+            _ = node.Snapshots.Read(node.Found.Snapshot, 0, bytes);
+            _fails = static _ => false;
+
+            Assert.Equal((bytes.Length, 0), (node.Snapshots.Read(node.Found.Snapshot, 0, bytes), _changes));
+        }
+    }
+
+    /// <summary>What a start opens.</summary>
+    private sealed class Storages : IDisposable
+    {
+        public Storages(SimulatedDisk disk)
+        {
+            var files = new PageFiles(disk, new DiskPageReads(disk), new PageOptions { PageBytes = 8192, CacheBytes = 0, ReserveBytes = 0 });
+            Store = new PagedStore(files);
+            Log = new WriteAheadLog(disk, LogHarness.Tiny with { SegmentBytes = 1 << 16 });
+            Snapshots = new PagedSnapshots(new SnapshotFiles(disk), files, Store);
+            var machines = new StateMachineSet(Store);
+            Found = NodeRecovery.Read(Log, Snapshots, machines, new SessionOptions());
+            Applier = new Applier(machines, new SessionOptions());
+            if (Found.Restore is { } restore) Applier.Restore(restore, Found.Snapshot.Last);
+        }
+
+        public PagedStore Store { get; }
+
+        public WriteAheadLog Log { get; }
+
+        public PagedSnapshots Snapshots { get; }
+
+        public NodeRecovery Found { get; }
+
+        public Applier Applier { get; }
+
+        /// <summary>One pass over all files.</summary>
+        public List<ScrubStep> Scrub()
+        {
+            List<ScrubStep> steps = [];
+            foreach (Func<int, ScrubStep> scrub in new Func<int, ScrubStep>[] { Log.Scrub, Snapshots.Scrub })
+            {
+                do steps.Add(scrub(2000));
+                while (!steps[^1].EndsPass);
+            }
+
+            return steps;
+        }
+
+        public void Dispose()
+        {
+            Log.Dispose();
+            Snapshots.Dispose();
+        }
+    }
+}

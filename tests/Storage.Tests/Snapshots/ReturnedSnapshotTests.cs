@@ -1,0 +1,160 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Core.Recovery;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Snapshots;
+using DEngine.Storage.Tests.Wal.Replay;
+using DEngine.Storage.Wal;
+using DEngine.Storage.Wal.Format;
+using DEngine.Testing;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Storage.Tests.Snapshots;
+
+/// <summary>A start has lost the snapshot at entry 20, on which its log rests. Later the snapshot can be read again.</summary>
+public sealed class ReturnedSnapshotTests : IDisposable
+{
+    private static readonly LogPosition Snapshot = new(1, 20);
+
+    private readonly SimulatedDisk _disk = new();
+    private byte[] _sound = [];
+
+    public void Dispose() => _disk.Dispose();
+
+    [Theory]
+    [InlineData(30, 15, false)]
+    [InlineData(30, 21, false)]
+    [InlineData(20, 21, false)]
+    [InlineData(30, 15, true)]
+    [InlineData(20, 21, true)]
+    public void The_node_has_all_it_had_and_no_longer_recovers(long last, long first, bool isDeleted)
+    {
+        Fill(last, first);
+        if (isDeleted) _disk.Delete(SnapshotName.Of(Snapshot));
+        else Spoil();
+        Assert.All([Start(), Start()], lost => Assert.Equal((RecoveryReason.Damaged, 0), (lost.Storage.Recovery, lost.Log.LastIndex)));
+        var laterTerm = new HardState(7, new NodeId(3));
+        Write(new PersistBatch { HardState = laterTerm });
+
+        if (isDeleted) Create(SnapshotName.Of(Snapshot));
+        else Repair();
+
+        for (int start = 0; start < 2; start++)
+        {
+            (NodeRecovery found, SnapshotHarness state) = SnapshotHarness.Recover(_disk, Harm.OneSegment);
+            Assert.Equal((RecoveryReason.None, "", laterTerm), (found.Storage.Recovery, found.Storage.Damage, found.HardState));
+            Assert.Equal(new SnapshotHarness().ApplyThrough(last).Digest, state.Digest);
+        }
+    }
+
+    [Theory]
+    [InlineData(30, 15, 25, true)]
+    [InlineData(30, 15, 25, false)]
+    [InlineData(30, 21, 21, true)]
+    [InlineData(30, 21, 21, false)]
+    public void A_log_that_has_also_lost_its_end_goes_on_recovering(long last, long first, long lostFrom, bool startsBetween)
+    {
+        Fill(last, first);
+        long end = Harm.Find(_disk, lostFrom).Offset;
+        using (IDiskFile segment = _disk.Open(SegmentName.Of(1))) segment.SetLength(end);
+        if (startsBetween) Start();
+        Spoil();
+        Start();
+
+        Repair();
+
+        NodeRecovery found = Start();
+        Assert.Equal((RecoveryReason.Damaged, Snapshot), (found.Storage.Recovery, found.Snapshot.Last));
+    }
+
+    [Fact]
+    public void Entries_from_a_leader_since_then_keep_the_node_recovering()
+    {
+        LoseSnapshot();
+        Write(LogHarness.Batch(SnapshotHarness.Put(1, 1), SnapshotHarness.Put(1, 2)));
+
+        Repair();
+
+        NodeRecovery found = Start();
+        Assert.Equal((RecoveryReason.Damaged, Snapshot), (found.Storage.Recovery, found.Snapshot.Last));
+        Assert.Equal(RecoveryReason.Damaged, Start().Storage.Recovery);
+    }
+
+    [Theory]
+    [InlineData(RecoveryReason.None)]
+    [InlineData(RecoveryReason.Damaged)]
+    public void A_snapshot_that_an_accepted_loss_has_given_up_stays_aside(RecoveryReason since)
+    {
+        LoseSnapshot();
+        PersistBatch newHistory = LogHarness.Batch(SnapshotHarness.Put(2, 1));
+        (newHistory.HardState, newHistory.Recovery) = (new HardState(2, NodeId.None), since);
+        Write(newHistory);
+
+        Repair();
+
+        NodeRecovery found = Start();
+        Assert.Equal((true, new LogPosition(2, 1)), (found.Snapshot.IsNone, found.Log.Last));
+        Assert.True(_disk.Exists(SnapshotName.Damaged(Snapshot)));
+    }
+
+    [Fact]
+    public void A_power_loss_while_the_snapshot_is_taken_back_loses_no_entry()
+    {
+        LoseSnapshot();
+        Repair();
+        var random = new DeterministicRandom(1);
+        for (long operation = 1; ; operation++)
+        {
+            using SimulatedDisk disk = _disk.Copy();
+            disk.Faults = new FaultAt(disk.OperationCount + operation, new DiskFault(DiskFaultKind.CrashDuring, KeptBytes: 300));
+            if (Record.Exception(() => SnapshotHarness.Recover(disk, Harm.OneSegment)) is not { } crash) break;
+            Assert.IsType<SimulatedCrashException>(crash);
+            disk.Faults = null;
+            disk.PowerLoss(ref random, PowerLossPolicy.KeepEverything);
+
+            NodeRecovery found = SnapshotHarness.Recover(disk, Harm.OneSegment).Recovery;
+            Assert.Equal((Snapshot, 30), (found.Snapshot.Last, found.Log.LastIndex));
+        }
+    }
+
+    private void LoseSnapshot()
+    {
+        Fill(last: 30, first: 15);
+        Spoil();
+        Start();
+    }
+
+    private void Fill(long last, long first)
+    {
+        using WriteAheadLog log = LogHarness.Open(_disk, Harm.OneSegment);
+        log.Write(new PersistBatch { HardState = new HardState(1, new NodeId(1)) });
+        for (long index = 1; index <= 20; index++) log.Write(LogHarness.Batch(SnapshotHarness.Put(1, index)));
+        using var files = new SnapshotFiles(_disk);
+        new SnapshotHarness().ApplyThrough(Snapshot.Index).Save(files);
+        log.DropBefore(first);
+        for (long index = 21; index <= last; index++) log.Write(LogHarness.Batch(SnapshotHarness.Put(1, index)));
+        log.Finish();
+        _sound = _disk.Peek(SnapshotName.Of(Snapshot));
+    }
+
+    private void Spoil() => _disk.Poke(SnapshotName.Of(Snapshot), 100, "garbage"u8);
+
+    private void Repair() => _disk.Poke(SnapshotName.Damaged(Snapshot), 0, _sound);
+
+    private void Create(string name)
+    {
+        using IDiskFile file = _disk.Create(name);
+        file.Write(0, _sound);
+    }
+
+    private void Write(PersistBatch batch)
+    {
+        using WriteAheadLog log = LogHarness.Open(_disk, Harm.OneSegment);
+        log.Write(batch);
+        log.Finish();
+    }
+
+    private NodeRecovery Start() => SnapshotHarness.Recover(_disk, Harm.OneSegment).Recovery;
+}
