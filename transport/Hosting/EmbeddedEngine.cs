@@ -118,32 +118,59 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <param name="giveUp">Nodes with longer logs that are gone for good. Without their numbers here such logs are not given up.</param>
     /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="InvalidRequestException">
-    /// Nothing has happened: this node is not recovering, does not count (<see cref="EngineStatus.Standing"/>), or a longer log would be given up.
+    /// Nothing has happened: this node is not recovering, does not count (<see cref="EngineStatus.Standing"/>), a longer log would be given up, or the cluster
+    /// would go on with an empty store (see <see cref="AcceptEmptyStoreAsync"/>).
     /// </exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<LossAcceptance> AcceptLossAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>
         AcceptLossAsync(by: null, giveUp, cancellationToken);
 
-    internal async Task<LossAcceptance> AcceptLossAsync(Administrator? by, IEnumerable<uint>? giveUp, CancellationToken cancellationToken)
+    /// <summary>Accepts a loss even if damage has left no data, so that the cluster goes on with an empty store.</summary>
+    /// <inheritdoc cref="AcceptLossAsync(IEnumerable{uint}, CancellationToken)" path="/param"/>
+    /// <exception cref="InvalidRequestException">Nothing has happened: this node is not recovering, does not count, or a longer log would be given up.</exception>
+    /// <exception cref="NotReadyException">The node has stopped.</exception>
+    public Task<LossAcceptance> AcceptEmptyStoreAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>
+        OrderLossAsync(by: null, new LossOrder(giveUp, MayEmptyStore: true), cancellationToken);
+
+    /// <summary>Says what accepting the loss would cost now, and changes nothing.</summary>
+    /// <inheritdoc cref="AcceptEmptyStoreAsync" path="/param|/exception"/>
+    public Task<LossAcceptance> PreviewLossAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>
+        OrderLossAsync(by: null, new LossOrder(giveUp, IsDryRun: true), cancellationToken);
+
+    internal Task<LossAcceptance> AcceptLossAsync(Administrator? by, IEnumerable<uint>? giveUp, CancellationToken cancellationToken) =>
+        OrderLossAsync(by, new LossOrder(giveUp), cancellationToken);
+
+    internal async Task<LossAcceptance> OrderLossAsync(Administrator? by, LossOrder order, CancellationToken cancellationToken) =>
+        await TryOrderLossAsync(by, order, cancellationToken).ConfigureAwait(false) ?? throw new InvalidRequestException(_condition.WhyNoLossToAccept);
+
+    /// <returns>Null: there is no loss to accept at this node.</returns>
+    private async Task<LossAcceptance?> TryOrderLossAsync(Administrator? by, LossOrder order, CancellationToken cancellationToken)
     {
-        NodeId[] givenUp = [.. (giveUp ?? []).Select(node => new NodeId(node))];
-        (LossAnswer answer, long last, long readable) = await AskLoopAsync(
-            by, (node, now) => (node.AcceptLoss(now, givenUp), node.Raft.Log.LastIndex, node.ReadableIndex),
-            cancellationToken).ConfigureAwait(false);
+        NodeId[] givenUp = [.. (order.GiveUp ?? []).Select(node => new NodeId(node))];
+        (LossAnswer answer, LossCost cost) = await AskLoopAsync(by, Order, cancellationToken).ConfigureAwait(false);
         return answer.Outcome switch
         {
+            LossOutcome.Accepted when !order.Allows(cost) && !order.IsDryRun => throw new InvalidRequestException(LossAcceptance.WhyNotEmptied(NodeId)),
             LossOutcome.Accepted => new LossAcceptance
             {
                 NodeId = NodeId,
-                LastIndex = last,
+                LastIndex = cost.LastIndex,
                 LongestNodeId = answer.Longest.Value,
                 LongestIndex = answer.Last.Index,
-                ReadableIndex = readable,
+                ReadableIndex = cost.ReadableIndex,
+                EmptiesStore = cost.EmptiesStore,
+                IsDryRun = order.IsDryRun,
             },
-            LossOutcome.NothingToAccept => throw new InvalidRequestException(_condition.WhyNoLossToAccept),
+            LossOutcome.NothingToAccept => null,
             LossOutcome.WouldGiveUpMore => throw new InvalidRequestException(NodeCondition.WhyNotGivenUp(answer.Longest.Value, answer.Last.Index)),
             _ => throw new InvariantViolationException($"unknown outcome {answer.Outcome}"),
         };
+
+        (LossAnswer, LossCost) Order(Node node, TimeSpan now)
+        {
+            (LossAnswer expected, LossCost price) = node.PreviewLoss(givenUp);
+            return (order.Allows(price) ? node.AcceptLoss(now, givenUp) : expected, price);
+        }
     }
 
     /// <summary>Whether a read that asks for this consistency gets it.</summary>

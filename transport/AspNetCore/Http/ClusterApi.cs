@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using DEngine.Engine;
 using DEngine.Protocol.Members;
 
 namespace DEngine.Server.Http;
@@ -72,14 +73,16 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     public async Task AcceptLossAsync(HttpContext context)
     {
         RequestBody body = await RequestReader.ReadAsync(
-            context, RequestFields.None, RequestFields.GiveUp, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        LossAcceptance accepted = await node.Require().AcceptLossAsync(Callers.AdministratorOf(context), body.GiveUp, context.RequestAborted).ConfigureAwait(false);
+            context, RequestFields.None, RequestFields.GiveUp | RequestFields.EmptyStore | RequestFields.DryRun, limits, limits.BodyBytesMax).ConfigureAwait(false);
+        var order = new LossOrder(body.GiveUp, body.Switches.HasFlag(RequestFields.EmptyStore), body.Switches.HasFlag(RequestFields.DryRun));
+        LossAcceptance accepted = await node.Require().OrderLossAsync(Callers.AdministratorOf(context), order, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, accepted, static (json, accepted) =>
         {
             json.WriteNumber("node_id"u8, accepted.NodeId);
             json.WriteNumber("last_index"u8, accepted.LastIndex);
             json.WriteNumber("longest_node_id"u8, accepted.LongestNodeId);
             json.WriteNumber("longest_index"u8, accepted.LongestIndex);
+            json.WriteBoolean("empties_store"u8, accepted.EmptiesStore);
             json.WriteString("message"u8, accepted.Message);
         }).ConfigureAwait(false);
     }

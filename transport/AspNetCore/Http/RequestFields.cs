@@ -29,6 +29,8 @@ internal enum RequestFields
     Prefix = 16384,
     Revision = 32768,
     Limit = 65536,
+    EmptyStore = 131072,
+    DryRun = 262144,
 }
 
 /// <summary>What a body said. Only the fields that were <see cref="Given"/> mean anything.</summary>
@@ -67,6 +69,9 @@ internal sealed class RequestBody
 
     /// <summary>Numbers of nodes.</summary>
     public IReadOnlyList<uint> GiveUp { get; set; } = [];
+
+    /// <summary>The fields that were given as true.</summary>
+    public RequestFields Switches { get; set; }
 
     /// <summary>Whether values travel as base64.</summary>
     public bool IsBase64 { get; set; }

@@ -38,6 +38,8 @@ internal static class RequestReader
         (RequestFields.Name, "name"),
         (RequestFields.Index, "index"),
         (RequestFields.Limit, "limit"),
+        (RequestFields.EmptyStore, "empty_store"),
+        (RequestFields.DryRun, "dry_run"),
     ];
 
     /// <exception cref="ApiException">The body is not what the request needs; nothing was done.</exception>
@@ -191,6 +193,10 @@ internal static class RequestReader
                 break;
             case RequestFields.GiveUp:
                 body.GiveUp = NodeNumbers(ref reader, field);
+                break;
+            case RequestFields.EmptyStore or RequestFields.DryRun:
+                if (reader.TokenType is not (JsonTokenType.True or JsonTokenType.False)) throw Invalid($"{name} must be true or false");
+                if (reader.GetBoolean()) body.Switches |= field;
                 break;
             case RequestFields.TtlSecs:
                 body.TimeToLive = LeaseFields.ReadTimeToLive(ref reader, name);

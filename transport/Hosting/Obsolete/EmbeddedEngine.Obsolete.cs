@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
-using DEngine.Core.Recovery;
 using DEngine.Engine;
 using DEngine.Protocol.Messages;
 
@@ -43,14 +42,10 @@ public sealed partial class EmbeddedEngine
 
     /// <summary>Has a recovering node go on although acknowledged writes may be lost.</summary>
     /// <returns>False when this node is not recovering: nothing has happened.</returns>
-    /// <exception cref="InvalidRequestException">Nothing has happened: another node may have a longer log.</exception>
+    /// <exception cref="InvalidRequestException">Nothing has happened: another node may have a longer log, or the store would be empty.</exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     [Obsolete("Use AcceptLossAsync(cancellationToken: token). It throws InvalidRequestException where this returns false.")]
     [EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
-    public async Task<bool> AcceptLossAsync(CancellationToken cancellation)
-    {
-        LossAnswer answer = await AskLoopAsync(static (node, now) => node.AcceptLoss(now), cancellation).ConfigureAwait(false);
-        if (answer.Outcome == LossOutcome.WouldGiveUpMore) throw new InvalidRequestException(NodeCondition.WhyNotGivenUp(answer.Longest.Value, answer.Last.Index));
-        return answer.Outcome == LossOutcome.Accepted;
-    }
+    public async Task<bool> AcceptLossAsync(CancellationToken cancellation) =>
+        await TryOrderLossAsync(by: null, new LossOrder(GiveUp: null), cancellation).ConfigureAwait(false) is not null;
 }

@@ -22,7 +22,8 @@ internal sealed record JoinRequest(uint NodeId, string? Address);
 
 internal sealed record MembersRequest(uint[] NodeIds, uint[]? Remove = null);
 
-internal sealed record AcceptLossRequest(uint[] GiveUp);
+/// <summary>A switch that is off is left out, because a node of release 0.3.0 refuses fields that it does not know.</summary>
+internal sealed record AcceptLossRequest(uint[] GiveUp, bool? EmptyStore, bool? DryRun);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,

@@ -8,6 +8,8 @@ namespace DEngine.Server.CommandLine.Cluster;
 internal sealed class AcceptLossCommand(Terminal terminal) : ClusterCommand(terminal, oneNode: true)
 {
     private readonly Option<bool> _yes = new("--yes") { Description = "Acknowledged writes may be lost, and that is accepted" };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only say what would be lost" };
+    private readonly Option<bool> _emptyStore = new("--empty-store") { Description = "Go on even if no data is left, and every key is lost" };
     private readonly Option<uint[]> _giveUp = new("--give-up")
     {
         Description = "A node whose longer log is gone for good; may be repeated",
@@ -17,21 +19,23 @@ internal sealed class AcceptLossCommand(Terminal terminal) : ClusterCommand(term
 
     protected override Command Define()
     {
-        var command = new Command("accept-loss", "Have a recovering node go on although acknowledged writes may be lost") { _yes, _giveUp };
+        var command = new Command("accept-loss", "Have a recovering node go on although acknowledged writes may be lost") { _yes, _dryRun, _giveUp, _emptyStore };
         command.Validators.Add(result =>
         {
-            if (!result.GetValue(_yes))
+            if (!result.GetValue(_yes) && !result.GetValue(_dryRun))
             {
-                result.AddError("accept-loss may lose acknowledged writes. First try to bring every node back: then nothing needs to be accepted. "
+                result.AddError("accept-loss may lose acknowledged writes; --dry-run says which. First try to bring every node back: then nothing needs to be accepted. "
                     + "If you cannot, run it with --yes at a majority of the voters, one by one, beginning with the longest log: `dengine cluster --endpoints HOST:PORT` shows the last index of that node");
             }
         });
         return command;
     }
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
-        cluster.PostAsync("/accept-loss",
-            JsonSerializer.SerializeToUtf8Bytes(new AcceptLossRequest(parsed.GetValue(_giveUp) ?? []), ApiJson.Default.AcceptLossRequest), cancellationToken);
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
+    {
+        var order = new AcceptLossRequest(parsed.GetValue(_giveUp) ?? [], parsed.GetValue(_emptyStore) ? true : null, parsed.GetValue(_dryRun) ? true : null);
+        return cluster.PostAsync("/accept-loss", JsonSerializer.SerializeToUtf8Bytes(order, ApiJson.Default.AcceptLossRequest), cancellationToken);
+    }
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
