@@ -36,6 +36,9 @@ internal sealed record MemoryBudget(long Bytes)
     /// <summary>What may gather while a snapshot is written, or while history is too young to be compacted.</summary>
     public long BurstBytes => Bytes / Sixteenths * 2;
 
+    /// <summary>For the <see cref="DeletionCost"/> of one command, and of all that are under way together. A deletion is a burst of history.</summary>
+    public long DeletionBytes => BurstBytes;
+
     /// <summary>
     /// What may gather during one save. A checkpoint writes what has gathered during the one before it. So under writers that outrun the disk each would be longer
     /// than the last, and more room only delays the moment at which they wait.

@@ -6,6 +6,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -39,6 +40,10 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     /// <summary>Of the commands that are proposed and not applied.</summary>
     private StoreSize _promised;
     private StoreSize _admitted;
+
+    /// <summary>The same for their <see cref="DeletionCost"/>.</summary>
+    private long _promisedDeletionBytes;
+    private long _admittedDeletionBytes;
 
     /// <summary>Of the commands that earlier leaders have left, until they are applied.</summary>
     private (long Term, StoreSize Growth) _inherited;
@@ -78,11 +83,8 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         }
     }
 
-    /// <summary>
-    /// Whether writers have outrun a compaction, or the snapshots of followers that a commit needs. That ends by itself. A leader that held back no puts then
-    /// would have renewals wait behind them.
-    /// </summary>
-    public bool IsBursting => store() is { } engine && (IsHistoryBursting(engine) || AreFollowersOutgrown);
+    /// <summary>Whether puts or deletions may have to wait for memory that comes free by itself.</summary>
+    public bool IsBursting => ArePutsBursting || _promisedDeletionBytes > 0 || _promised.IndexBytes > DeletionBytesMax;
 
     /// <summary>The bound of history that a leader keeps to; 0: none.</summary>
     public long HistoryBytesMax
@@ -101,6 +103,23 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
             if (bound == 0) bound = long.MaxValue;
             foreach (Voter voter in _voters) bound = Math.Min(bound, HistoryBytesIn(voter.Budget, engine));
             return Math.Max(1, Budget is { } own ? Math.Min(bound, HistoryBytesIn(own, engine)) : bound);
+        }
+    }
+
+    /// <summary>
+    /// Whether writers have outrun a compaction, or the snapshots of followers that a commit needs. That ends by itself. A leader that held back no puts then
+    /// would have renewals wait behind them.
+    /// </summary>
+    private bool ArePutsBursting => store() is { } engine && (IsHistoryBursting(engine) || AreFollowersOutgrown);
+
+    /// <summary>The <see cref="MemoryBudget.DeletionBytes"/> of the smallest voter.</summary>
+    private long DeletionBytesMax
+    {
+        get
+        {
+            long bytes = Budget?.DeletionBytes ?? long.MaxValue;
+            foreach (Voter voter in _voters) bytes = Math.Min(bytes, voter.Budget.DeletionBytes);
+            return bytes;
         }
     }
 
@@ -149,20 +168,69 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     /// <param name="payload">Of the entry.</param>
     /// <param name="isOutgrown">Writers have outrun a snapshot, or a compaction that the disk needs.</param>
     /// <param name="applied">The newest entry that the store has.</param>
-    public CommandStatus? RefusalOf(ReadOnlySpan<byte> payload, bool isOutgrown, LogPosition applied)
+    /// <param name="isLargeDeletion">The command is refused because it deletes too much at once, and waiting does not help.</param>
+    public CommandStatus? RefusalOf(ReadOnlySpan<byte> payload, bool isOutgrown, LogPosition applied, out bool isLargeDeletion)
     {
-        _admitted = default;
+        (_admitted, _admittedDeletionBytes, isLargeDeletion) = (default, 0, false);
         if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return null;
+        CountInherited(engine, applied);
+        CommandStatus? refusal = RefusalOfDeletions(payload, engine);
+        isLargeDeletion = refusal == CommandStatus.StorageFull;
+        return refusal ?? RefusalOfGrowth(payload, engine, isOutgrown);
+    }
 
+    /// <summary>The command that was judged last is proposed. Its room is held until <see cref="Release"/>.</summary>
+    public PromisedMemory Promise()
+    {
+        _promised += _admitted;
+        _promisedDeletionBytes += _admittedDeletionBytes;
+        return new PromisedMemory(_admitted, _admittedDeletionBytes);
+    }
+
+    public void Release(PromisedMemory promised)
+    {
+        _promised -= promised.Growth;
+        _promisedDeletionBytes -= promised.DeletionBytes;
+    }
+
+    /// <summary>
+    /// Deletions have a room of their own, so a full store can be emptied. A deletion that exceeds it is refused. One that only finds it taken waits for a commit
+    /// or a compaction, which come by themselves.
+    /// </summary>
+    private CommandStatus? RefusalOfDeletions(ReadOnlySpan<byte> payload, StoreEngine engine)
+    {
+        long room = DeletionBytesMax;
+        long comingBytes = (_promised + _inherited.Growth).IndexBytes;
+
+        // Deleting a key takes at most twice its share of the data. Where all keys could go at once, a command is not worth reading.
+        if ((2 * (engine.Keys.LiveSize.IndexBytes + comingBytes)) + engine.Keys.DeletionBytes <= room) return null;
+        ReadOnlySpan<byte> command = CommandIn(payload);
+        if (KeyValueCommand.TryRead(command, out KeyValueCommand simple) && simple.Operation != KeyValueOperation.Delete) return null;
+
+        // A store from an earlier release, or from a larger budget, may have leases that were never charged for their end.
+        var cost = DeletionCost.Of(command, engine, room, areLeasesPaid: DataBytes <= RefusedFromBytes);
+        if (cost.HasRange && cost.Bytes > room) return CommandStatus.StorageFull;
+
+        // Entries before this one may put keys into the range, which have not been counted. After a restart that may be all keys. The client asks again.
+        if (cost.HasRange && comingBytes > room) return _inherited.Growth != default ? CommandStatus.NoLeader : CommandStatus.Overloaded;
+        if (cost.Bytes == 0) return null;
+        long pendingBytes = _promisedDeletionBytes + cost.Bytes;
+        if (_promisedDeletionBytes > 0 && pendingBytes > room) return CommandStatus.Overloaded;
+        if (engine.Keys.DeletionBytes + pendingBytes > room && IsHistoryBursting(engine)) return CommandStatus.Overloaded;
+        _admittedDeletionBytes = cost.Bytes;
+        return null;
+    }
+
+    private CommandStatus? RefusalOfGrowth(ReadOnlySpan<byte> payload, StoreEngine engine, bool isOutgrown)
+    {
         // Far from every limit, a command is not worth reading.
         long worstCase = StoreGrowth.FactorMax * (options.PendingWriteBytesMax + payload.Length);
-        bool isBursting = isOutgrown || IsBursting;
+        bool isBursting = isOutgrown || ArePutsBursting;
         if (!isBursting && FirstWithoutRoom(engine, new StoreSize(worstCase, 0)).IsNone) return null;
         ReadOnlySpan<byte> command = CommandIn(payload);
         _admitted = StoreGrowth.Gross(command, engine);
         if (_admitted == default) return null;
         if (isBursting) return CommandStatus.Overloaded;
-        CountInherited(engine, applied);
         if (FirstWithoutRoom(engine, _admitted).IsNone) return null;
 
         // Those entries may delete a key that this one seems only to replace, and fill its room (seed 619). The client asks again.
@@ -171,15 +239,6 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         (Refusals, FullNode) = (Refusals + 1, full);
         return CommandStatus.StorageFull;
     }
-
-    /// <summary>The command that was judged last is proposed. Its room is held until <see cref="Release"/>.</summary>
-    public StoreSize Promise()
-    {
-        _promised += _admitted;
-        return _admitted;
-    }
-
-    public void Release(StoreSize promised) => _promised -= promised;
 
     private static ReadOnlySpan<byte> CommandIn(ReadOnlySpan<byte> payload)
     {

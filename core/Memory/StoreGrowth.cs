@@ -9,7 +9,7 @@ namespace DEngine.Core.Memory;
 internal readonly struct StoreGrowth
 {
     /// <summary>No command adds more data than so many times its length: a put of 5 bytes with a time to live takes a key, a lease and an attachment.</summary>
-    public const int FactorMax = 128;
+    public const int FactorMax = 144;
 
     private readonly StoreEngine _present;
     private readonly bool _isNet;
@@ -57,7 +57,7 @@ internal readonly struct StoreGrowth
         KeyValueRecord? current = _isNet ? _present.Keys.Live.Find(key) : null;
         LeaseRecord? lease = current is { Lease: not 0 } ? _present.Leases.Find(current.Lease) : null;
         long index = current is null ? key.Length + StoreSize.KeyOverheadBytes : 0;
-        if (lease is null && (options.Lease != 0 || options.TimeToLive is not null)) index += key.Length + StoreSize.AttachmentOverheadBytes;
+        if (lease is null && (options.Lease != 0 || options.TimeToLive is not null)) index += StoreSize.AttachmentBytesOf(key.Length);
         if (options.TimeToLive is not null && lease is not { IsImplicit: true, Keys.Count: 1 }) index += StoreSize.LeaseBytes;
         return new StoreSize(index, current is null ? valueBytes : Math.Max(0, valueBytes - _present.Keys.Values.LengthOf(current)));
     }

@@ -11,8 +11,16 @@ internal readonly record struct StoreSize(long IndexBytes, long ValueBytes)
     /// <summary>A lease, and its places among the ids and the deadlines.</summary>
     public const int LeaseBytes = 256;
 
-    /// <summary>Beside a second copy of the key, in its lease's set.</summary>
-    public const int AttachmentOverheadBytes = 80;
+    /// <summary>
+    /// A second copy of the key in its lease's set, and what deleting the key takes beyond that copy. An expiry cannot be refused, so its memory is charged when
+    /// the key gets its lease.
+    /// </summary>
+    public static long AttachmentBytesOf(int keyLength) => (2L * keyLength) + 240;
+
+    /// <summary>
+    /// What deleting a key takes beyond the key's share of the data, until a compaction: a tombstone, the deleted version as an object, and their places in history.
+    /// </summary>
+    public static long DeletionBytesOf(int keyLength) => (2L * keyLength) + 192;
 
     public static StoreSize operator +(StoreSize left, StoreSize right) => new(left.IndexBytes + right.IndexBytes, left.ValueBytes + right.ValueBytes);
 

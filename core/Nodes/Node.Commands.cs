@@ -134,7 +134,8 @@ public sealed partial class Node
         if (kind != EntryKind.Command) return null;
         if (_pages?.NeedsLostValue(payload) == true) return CommandStatus.NoLeader;
         if (IsOutgrown && _timer.CostOf(payload) is not null) return new Refusal(CommandStatus.Overloaded, IsOfMemory: true);
-        return Memory.RefusalOf(payload, IsOutgrown || IsHistoryInTheWay, _applier.Applied) is { } byMemory ? new Refusal(byMemory, IsOfMemory: byMemory != CommandStatus.NoLeader) : null;
+        return Memory.RefusalOf(payload, IsOutgrown || IsHistoryInTheWay, _applier.Applied, out bool isLargeDeletion) is { } byMemory
+            ? new Refusal(byMemory, IsOfMemory: byMemory != CommandStatus.NoLeader, isLargeDeletion) : null;
     }
 
     private bool IsFull(ReadOnlySpan<byte> payload) => RenewalReserve.IsFull(
@@ -162,13 +163,13 @@ public sealed partial class Node
         Proposal proposal = _proposals.Dequeue();
         PendingWriteBytes -= proposal.Bytes;
         proposal.Cost?.Proposed -= 1;
-        Memory.Release(proposal.Growth);
+        Memory.Release(proposal.Memory);
     }
 
     private void Refuse(ReplyTarget target, Refusal refusal)
     {
         CountRefusal(refusal.Status);
-        Answer(target, refusal.Status, refusal.IsOfMemory ? RefusalCause.Memory : default);
+        Answer(target, refusal.Status, refusal.IsLargeDeletion ? RefusalCause.LargeDeletion : refusal.IsOfMemory ? RefusalCause.Memory : default);
     }
 
     private void CountRefusal(CommandStatus refusal)
@@ -312,9 +313,9 @@ public sealed partial class Node
         _ => throw new InvariantViolationException($"unknown apply status {status}"),
     };
 
-    private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, MachineCost? Cost, StoreSize Growth);
+    private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, MachineCost? Cost, PromisedMemory Memory);
 
-    private readonly record struct Refusal(CommandStatus Status, bool IsOfMemory)
+    private readonly record struct Refusal(CommandStatus Status, bool IsOfMemory, bool IsLargeDeletion = false)
     {
         public static implicit operator Refusal(CommandStatus status) => new(status, IsOfMemory: false);
     }

@@ -283,7 +283,12 @@ public sealed partial class DEngineClient
             EngineActivities.End(write.Span, outcome, OperationOutcome.Applied);
             write.Span?.SetReply(reply);
             bool isOther = !KeyValueReply.TryRead(reply, out KeyValueReply read) && outcome == OperationOutcome.Applied;
-            write.End(new WriteResult(outcome, read) { OtherReply = isOther ? reply.ToArray() : null, IsOfMemory = RefusalCause.IsMemory(reply) });
+            write.End(new WriteResult(outcome, read)
+            {
+                OtherReply = isOther ? reply.ToArray() : null,
+                IsOfMemory = RefusalCause.IsMemory(reply),
+                IsLargeDeletion = outcome == OperationOutcome.StorageFull && RefusalCause.IsLargeDeletion(reply),
+            });
         }
 
         public void FailRead(ulong read, ReadStatus status)

@@ -62,7 +62,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
     Call<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken) => SubmitAsync(
         command,
         static (client, written) => written.Outcome is OperationOutcome.Applied or OperationOutcome.Malformed ? written.OtherReply
-            : throw client.ErrorOf(written.Outcome, written.IsOfMemory),
+            : throw (written.IsLargeDeletion ? StoreErrors.LargeDeletion() : client.ErrorOf(written.Outcome, written.IsOfMemory)),
         cancellationToken);
 
     void IStoreChannel.LeaveSilentNode(TimeSpan unanswered)

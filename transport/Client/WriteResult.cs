@@ -10,6 +10,9 @@ internal readonly record struct WriteResult(OperationOutcome Outcome, KeyValueRe
     /// <summary>For <see cref="OperationOutcome.StorageFull"/>: it is not the disk.</summary>
     public bool IsOfMemory { get; init; }
 
+    /// <summary>For <see cref="OperationOutcome.StorageFull"/>: the command deletes too many keys at once.</summary>
+    public bool IsLargeDeletion { get; init; }
+
     /// <summary>In a remote client, the bytes of a reply that is no <see cref="KeyValueReply"/>.</summary>
     public byte[]? OtherReply { get; init; }
 

@@ -8,5 +8,10 @@ internal static class RefusalCause
 {
     public static ReadOnlySpan<byte> Memory => "memory"u8;
 
+    /// <summary>With <see cref="CommandStatus.StorageFull"/>: the command deletes more keys than a voter's memory takes at once. Clients of 0.3.0 blame the disk.</summary>
+    public static ReadOnlySpan<byte> LargeDeletion => "deletion"u8;
+
+    public static bool IsLargeDeletion(ReadOnlySpan<byte> reply) => reply.SequenceEqual(LargeDeletion);
+
     public static bool IsMemory(ReadOnlySpan<byte> reply) => reply.SequenceEqual(Memory);
 }

@@ -114,6 +114,9 @@ public sealed class KeyValueRecord
     /// <param name="array">Ends with its key and value.</param>
     internal KeyValueRecord CopyWith(byte[] array) => new(_sizes, array, Facts);
 
+    /// <summary>The key in an array of its own, which never changes. A record whose value is empty or on disk shares the array that it has.</summary>
+    internal byte[] KeyArray() => _array is var array && array.Length == KeyLength ? array : KeyBytes.ToArray();
+
     /// <summary>Lets go of a value that is longer than <see cref="ResidentBytesMax"/>. Any thread.</summary>
     /// <remarks>It takes the key of the version before it, if that is evicted too, and so costs the collector one object.</remarks>
     internal void Evict() => Volatile.Write(ref _array, Previous?._array is { } earlier && earlier.Length == KeyLength ? earlier : KeyBytes.ToArray());

@@ -19,10 +19,24 @@ internal sealed partial class StoreEngine
         for (int step = 0; step < steps.Operations.Count; step++)
         {
             if (steps.Operations[step] is PutOperation put) steps.Numbers[step] = Put(put, context, step);
-            foreach (KeyValueRecord record in deletions[step] ?? []) steps.Numbers[step] += Delete(record.KeyBytes, step) ? 1 : 0;
+            if (deletions[step] is { } records) steps.Numbers[step] = Delete(records, step);
         }
 
         return Done([.. steps.Numbers]) with { Succeeded = steps.Succeeded };
+    }
+
+    /// <summary>Empties the list as it goes: a packed key is listed as a copy, which would otherwise live beside its tombstone until the last key is deleted.</summary>
+    /// <returns>How many of the keys still existed.</returns>
+    private int Delete(KeyValueRecord[] records, int step)
+    {
+        int deleted = 0;
+        foreach (ref KeyValueRecord record in records.AsSpan())
+        {
+            if (Delete(record.KeyBytes, step)) deleted++;
+            record = KeyValueRecord.Compacted;
+        }
+
+        return deleted;
     }
 
     /// <summary>A get at a revision that is not kept refuses the whole transaction here, on every replica, although only one of them will read it.</summary>

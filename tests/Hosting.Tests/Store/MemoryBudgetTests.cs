@@ -42,7 +42,7 @@ public sealed class MemoryBudgetTests
 
         await FillAsync(batch => cluster.Any.Client.CommitAsync(Txn.Do([.. Enumerable.Range(0, 100).Select(key => Txn.Put($"{batch:000}/{key:00}", "", expiring))])).AsTask());
 
-        Assert.Equal(12_000, (await cluster.Any.GetStatusAsync()).Store.Keys);
+        Assert.Equal(9_100, (await cluster.Any.GetStatusAsync()).Store.Keys);
     }
 
     [Fact]

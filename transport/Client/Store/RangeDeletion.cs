@@ -18,18 +18,29 @@ internal static class RangeDeletion
         }
     }
 
-    /// <summary>Deletes the first keys of a range, and any that are put among them after they were read.</summary>
+    /// <summary>Deletes the first keys of a range, and any that are put among them after they were read. It takes fewer if the nodes' memory demands that.</summary>
     /// <returns>With the range behind them; null: it was empty.</returns>
     public static async Call<(DeleteResult Piece, KeyRange? Left)> FirstAsync(IKeyValueClient client, KeyRange keys, int limit, CancellationToken cancellationToken)
     {
         RangeOptions first = new() { KeysOnly = true, Limit = limit, Consistency = Consistency.Linearizable };
         RangeResult page = await Call.Of(client.GetRangeAsync(keys, first, cancellationToken));
-        if (page.Entries is not [.., var last]) return (new DeleteResult(0, page.Revision), null);
-
-        // The key just behind the last could be longer than a key may be.
-        TxnOperation lastOne = Txn.Delete(KeyRange.Key(last.Key));
-        Txn piece = page.Entries.Count == 1 ? Txn.Do(lastOne) : Txn.Do(Txn.Delete(KeyRange.Between(page.Entries[0].Key, last.Key)), lastOne);
-        TxnResult done = await Call.Of(client.CommitAsync(piece, null, cancellationToken));
-        return (new DeleteResult(done.Responses.Sum(static response => response.Deleted), done.Revision), page.More ? keys.Behind(last.Key, descending: false) : default(KeyRange?));
+        if (page.Entries.Count == 0) return (new DeleteResult(0, page.Revision), null);
+        for (int count = page.Entries.Count; ; count /= 2)
+        {
+            // The key just behind the last could be longer than a key may be.
+            KeyValueEntry last = page.Entries[count - 1];
+            TxnOperation lastOne = Txn.Delete(KeyRange.Key(last.Key));
+            Txn piece = count == 1 ? Txn.Do(lastOne) : Txn.Do(Txn.Delete(KeyRange.Between(page.Entries[0].Key, last.Key)), lastOne);
+            try
+            {
+                TxnResult done = await Call.Of(client.CommitAsync(piece, null, cancellationToken));
+                KeyRange? left = page.More || count < page.Entries.Count ? keys.Behind(last.Key, descending: false) : default(KeyRange?);
+                return (new DeleteResult(done.Responses.Sum(static response => response.Deleted), done.Revision), left);
+            }
+            catch (InvalidRequestException refusal) when (refusal.Code == ErrorCodes.TooLarge && count > 1)
+            {
+                // Nothing was deleted. A single key is never refused.
+            }
+        }
     }
 }

@@ -24,6 +24,12 @@ internal static class StoreErrors
         _ => throw new InvariantViolationException($"{status} is no refusal"),
     };
 
+    public static InvalidRequestException LargeDeletion() => new(
+        $"Nothing was done: one request may delete as many keys as an eighth of each voter's memory budget holds, and at most {StoreLimits.KeysPerRevisionMax}. "
+        + "Delete in pieces: read some keys with a limit, and delete up to the last. DeleteAllAsync, 'dengine delete --prefix --in-pieces' and POST /delete with "
+        + "a limit do that.",
+        ErrorCodes.TooLarge);
+
     public static StorageFullException QuotaExceeded() =>
         new("Nothing was written: the store's keys and values would exceed store.max_bytes. Delete keys, or raise that setting on every node.");
 

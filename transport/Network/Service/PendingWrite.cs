@@ -29,6 +29,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
 
     private OperationOutcome _outcome;
     private bool _isOfMemory;
+    private bool _isLargeDeletion;
     private KeyValueReply _simple;
     private T _result = default!;
 
@@ -57,6 +58,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     {
         (_outcome, _result) = (outcome, form.Read(outcome == OperationOutcome.Applied ? reply : default));
         _isOfMemory = RefusalCause.IsMemory(reply);
+        _isLargeDeletion = outcome == OperationOutcome.StorageFull && RefusalCause.IsLargeDeletion(reply);
         EngineActivities.End(Span?.SetTag(EngineActivities.LeaderTag, (long)service.Loop.Counters.Leader.Value), outcome, OperationOutcome.Applied);
         if (form.Machine is null)
         {
@@ -74,6 +76,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
             : _outcome == OperationOutcome.Applied && (form.Machine is not null || _simple.Status == KeyValueStatus.Ok);
         if (_outcome != OperationOutcome.Unknown && AccessRefusal.In(_simple) is not AccessVerdict.Allowed and var verdict) _ = RepeatAsync(verdict);
         else if (isDone) Complete(_result);
+        else if (_isLargeDeletion) Fail(StoreErrors.LargeDeletion());
         else Fail(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome));
     }
 

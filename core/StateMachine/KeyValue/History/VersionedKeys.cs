@@ -38,6 +38,9 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     /// <summary>Bytes that dropping all <see cref="Changes"/> would free.</summary>
     public long HistoryBytes { get; private set; }
 
+    /// <summary>The <see cref="StoreSize.DeletionBytesOf"/> of all deletions among <see cref="Changes"/>.</summary>
+    public long DeletionBytes { get; private set; }
+
     /// <summary>Different revisions among <see cref="Changes"/>.</summary>
     public long HistoryRevisions { get; private set; }
 
@@ -59,8 +62,9 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
         return Replace(slot, NewRecord(key, value, RecordFacts.OfPut(slot.Record, revision, lease), step, payload));
     }
 
+    /// <summary>The tombstone takes the key's array if the caller has one that never changes.</summary>
     /// <returns>What was deleted; null: the key did not exist.</returns>
-    public KeyValueRecord? Delete(ReadOnlySpan<byte> key, long revision, int step)
+    public KeyValueRecord? Delete(ReadOnlySpan<byte> key, long revision, int step, byte[]? keyArray = null)
     {
         if (Live.Remove(key) is not { } removed) return null;
         Uncount(removed);
@@ -72,7 +76,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
             return removed;
         }
 
-        Bury(new KeyValueRecord(key.ToArray(), key.Length, RecordFacts.OfTombstone(revision)) { Step = step }, removed);
+        Bury(new KeyValueRecord(keyArray ?? removed.KeyArray(), key.Length, RecordFacts.OfTombstone(revision)) { Step = step }, removed);
         return removed;
     }
 
@@ -216,6 +220,7 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     {
         long bytes = BytesOf(change);
         HistoryBytes += sign * bytes;
+        if (change.Record.IsTombstone) DeletionBytes += sign * StoreSize.DeletionBytesOf(change.Record.KeyLength);
         _historyValueBytes += sign * (bytes - ChangeOverheadBytes - change.Record.KeyLength);
     }
 

@@ -67,7 +67,7 @@ internal sealed class LeaseTable
 
     public void Remove(LeaseRecord lease)
     {
-        foreach (byte[] key in lease.Keys) _attachedBytes -= key.Length + StoreSize.AttachmentOverheadBytes;
+        foreach (byte[] key in lease.Keys) _attachedBytes -= StoreSize.AttachmentBytesOf(key.Length);
         _leases = _leases.Without(lease.Id, _stamp);
         _deadlines.Remove((lease.DeadlineMs, lease.Id));
         Digest -= lease.Digest();
@@ -77,7 +77,7 @@ internal sealed class LeaseTable
     public void Attach(KeyValueRecord record)
     {
         LeaseRecord lease = Find(record.Lease)!;
-        _attachedBytes += record.Key.Length + StoreSize.AttachmentOverheadBytes;
+        _attachedBytes += StoreSize.AttachmentBytesOf(record.KeyLength);
         _leases = _leases.With(lease with { Keys = lease.Keys.Add(record.KeyBytes.ToArray()) }, _stamp);
     }
 
@@ -85,7 +85,7 @@ internal sealed class LeaseTable
     public bool Detach(KeyValueRecord record)
     {
         LeaseRecord lease = Find(record.Lease)!;
-        _attachedBytes -= record.Key.Length + StoreSize.AttachmentOverheadBytes;
+        _attachedBytes -= StoreSize.AttachmentBytesOf(record.KeyLength);
         _leases = _leases.With(lease with { Keys = lease.Keys.Remove(record.KeyBytes.ToArray()) }, _stamp);
         return lease is { IsImplicit: true, Keys.Count: 1 };
     }
